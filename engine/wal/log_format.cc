@@ -1,7 +1,7 @@
 #include "engine/wal/log_format.h"
 
 #include <algorithm>
-#include <cstring>
+#include <bit>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -15,17 +15,10 @@ namespace {
 
 constexpr std::size_t kHeaderFieldBytes = 8 + 4 + 4 * 8;
 
-void PutFixed(char* to, std::uint64_t v, int bytes) {
-  for (int i = 0; i < bytes; ++i) to[i] = static_cast<char>(v >> (8 * i));
-}
-
-// Checksum of the record's position and of the header fields after the CRC.
-std::uint32_t HeaderCrc(const SegmentIdentity& identity,
-                        std::uint64_t file_offset, Slice fields) {
-  char covered[8 + kRecordHeaderBytes - 4];
-  PutFixed(covered, file_offset, 8);
-  std::memcpy(covered + 8, fields.data(), kRecordHeaderBytes - 4);
-  return Crc32c(Slice(covered, sizeof covered), identity.seed());
+template <std::size_t kWords>
+Slice BytesOf(const std::uint64_t (&words)[kWords]) {
+  static_assert(std::endian::native == std::endian::little);
+  return {reinterpret_cast<const char*>(words), sizeof words};
 }
 
 std::optional<SegmentHeader> DecodeHeaderCopy(Slice copy) {
@@ -86,40 +79,47 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
                  Slice head, Slice body, std::string* out) {
   const std::uint64_t length = head.size() + body.size();
   WR_CHECK(length <= kPayloadBytesMax);
-  char header[kRecordHeaderBytes] = {};
-  PutFixed(header + 4, length, 4);
-  PutFixed(header + 8, std::min<std::uint64_t>(spec.unsynced, kUnsyncedUnknown),
-           4);
-  header[12] = static_cast<char>(spec.type);
-  std::uint32_t crc = HeaderCrc(identity, spec.file_offset,
-                                Slice(header + 4, kRecordHeaderBytes - 4));
+  const std::uint64_t unsynced =
+      std::min<std::uint64_t>(spec.unsynced, kUnsyncedUnknown);
+  const auto type = static_cast<std::uint64_t>(spec.type);
+  // Whole words: the processor would stall if the checksum read words that were
+  // just written byte by byte.
+  const std::uint64_t covered[] = {spec.file_offset, length | unsynced << 32,
+                                   type};
+  std::uint32_t crc = Crc32c(
+      BytesOf(covered).substr(0, 8 + kRecordHeaderBytes - 4), identity.seed());
   crc = Crc32c(body, Crc32c(head, crc));
-  PutFixed(header, crc, 4);
-  out->append(header, kRecordHeaderBytes);
+  const std::uint64_t header[] = {crc | length << 32, unsynced | type << 32};
+  out->append(BytesOf(header).data(), kRecordHeaderBytes);
   out->append(head.data(), head.size());
   out->append(body.data(), body.size());
 }
 
-std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
-                                      std::uint64_t file_offset, Slice rest) {
+std::optional<RecordView> ParseUnchecked(Slice rest) {
   if (rest.size() < kRecordHeaderBytes) return std::nullopt;
   // Cheap checks first: in a damaged area, recovery tries every byte offset.
   const auto type = static_cast<std::uint8_t>(rest[12]);
   if (type < 1 || type > 4) return std::nullopt;
   if (rest[13] != 0 || rest[14] != 0 || rest[15] != 0) return std::nullopt;
-  Reader r(rest);
-  const std::uint32_t crc = r.U32();
+  Reader r(rest.substr(4));
   const std::uint64_t length = r.U32();
   RecordView record;
   record.unsynced = r.U32();
   record.type = static_cast<RecordType>(type);
   if (length > rest.size() - kRecordHeaderBytes) return std::nullopt;
   record.payload = rest.substr(kRecordHeaderBytes, length);
-  const std::uint32_t want = Crc32c(
-      record.payload,
-      HeaderCrc(identity, file_offset, rest.substr(4, kRecordHeaderBytes - 4)));
-  if (crc != want) return std::nullopt;
   return record;
+}
+
+std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
+                                      std::uint64_t file_offset, Slice rest) {
+  const std::optional<RecordView> record = ParseUnchecked(rest);
+  if (!record.has_value()) return std::nullopt;
+  // The fields behind the checksum and the payload are next to each other.
+  const std::uint64_t place[] = {file_offset};
+  const std::uint32_t want = Crc32c(rest.substr(4, record->size() - 4),
+                                    Crc32c(BytesOf(place), identity.seed()));
+  return Reader(rest).U32() == want ? record : std::nullopt;
 }
 
 std::string SegmentFileName(SegmentNumber number) {

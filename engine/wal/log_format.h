@@ -97,6 +97,8 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
 // these bytes are not a record written to exactly that position.
 std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
                                       std::uint64_t file_offset, Slice rest);
+// Like ParseRecord, but does not look at the checksum.
+std::optional<RecordView> ParseUnchecked(Slice rest);
 
 // Returns "wal-00000012.seg". ParseSegmentFileName accepts exactly such names.
 std::string SegmentFileName(SegmentNumber number);

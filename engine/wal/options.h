@@ -27,6 +27,10 @@ struct WalOptions {
   // for a single writer. Replaces `delay`.
   bool gather = false;
   std::uint64_t segment = 4 * kMiB;  // size of one file
+  // The writer fills up to so many bytes behind its last record with zeros.
+  // Small groups then overwrite them, and their syncs need not store a new size
+  // of the file, which takes a second write. 0: every group extends the file.
+  std::uint64_t prefill = 0;
   std::uint64_t max_group_bytes = 1 * kMiB;
   // After this idle time a WAL writes a marker record, which stores how far the
   // WAL is durable. Until then recovery cannot tell damage to the last group

@@ -43,7 +43,7 @@ class Recoverer {
   void OnHole(Lsn begin, Lsn end, DamageKind kind, bool promised);
   void CutAt(std::size_t i, std::uint64_t offset);
 
-  // Also sets unreadable_.
+  // Also sets unreadable_ and intact_.
   absl::StatusOr<std::string> ReadAll(std::size_t i);
   absl::Status ReadGapsAgain(std::size_t i, env::File* file,
                              std::string* bytes);
@@ -72,6 +72,7 @@ class Recoverer {
   Lsn cursor_;        // everything before it has been delivered or reported
   bool cut_ = false;  // the torn tail was found
   std::vector<FileRange> unreadable_;  // sectors, ascending
+  std::uint64_t intact_ = 0;  // offset of the first gap at the first reading
   Recovered result_;
 };
 
@@ -153,7 +154,7 @@ absl::Status Recoverer::FindWatermark() {
     const Candidate* next = NextReadable(i);
     if (next != nullptr && next->header->start <= result_.watermark) continue;
     WR_ASSIGN_OR_RETURN(const std::string bytes, ReadAll(i));
-    SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i));
+    SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i), intact_);
     while (scanner.Next()) {
       if (scanner.is_gap()) continue;
       const Lsn lsn = LsnAt(c, scanner.begin());
@@ -176,7 +177,7 @@ absl::Status Recoverer::Replay(std::size_t i) {
 
 void Recoverer::Scan(std::size_t i, Slice bytes) {
   const Candidate& c = candidates_[i];
-  SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i));
+  SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i), intact_);
   while (scanner.Next()) {
     const Lsn begin = LsnAt(c, scanner.begin());
     const Lsn end = LsnAt(c, scanner.end());
@@ -331,6 +332,7 @@ absl::Status Recoverer::ReadGapsAgain(std::size_t i, env::File* file,
   while (scanner.Next()) {
     if (scanner.is_gap()) gaps.emplace_back(scanner.begin(), scanner.end());
   }
+  intact_ = gaps.empty() ? scanner.begin() : gaps.front().first;
   if (!gaps.empty()) file->Advise(env::Advice::kDontNeed);
   for (const auto& [begin, end] : gaps) {
     WR_ASSIGN_OR_RETURN(const std::string again,

@@ -44,7 +44,7 @@ struct Damage {
   bool operator==(const Damage&) const = default;
 };
 
-// The position of a record, as ReadRecord needs it.
+// Where a record is stored.
 struct RecordPlace {
   SegmentNumber segment{};
   std::uint64_t offset = 0;

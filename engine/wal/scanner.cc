@@ -5,8 +5,8 @@
 namespace wringer::wal {
 
 SegmentScanner::SegmentScanner(const SegmentIdentity& identity, Slice segment,
-                               std::uint64_t limit)
-    : identity_(identity), bytes_(segment.substr(0, limit)) {}
+                               std::uint64_t limit, std::uint64_t intact)
+    : identity_(identity), bytes_(segment.substr(0, limit)), intact_(intact) {}
 
 bool SegmentScanner::Next() {
   begin_ = end_;
@@ -19,13 +19,21 @@ bool SegmentScanner::Next() {
   }
   is_gap_ = true;
   end_ = begin_ + 1;
+  // A header is not all zeros, so no record begins deep inside unused space.
+  const std::size_t used = bytes_.find_first_not_of('\0', end_);
+  if (used == Slice::npos) {
+    end_ = bytes_.size();
+  } else if (used > end_ + kRecordHeaderBytes) {
+    end_ = used - kRecordHeaderBytes;
+  }
   while (end_ < bytes_.size() && !ParseAt(end_)) ++end_;
   return true;
 }
 
 bool SegmentScanner::ParseAt(std::uint64_t offset) {
-  const auto record =
-      ParseRecord(identity_, offset, bytes_.substr(offset, Slice::npos));
+  const Slice rest = bytes_.substr(offset);
+  const auto record = offset < intact_ ? ParseUnchecked(rest)
+                                       : ParseRecord(identity_, offset, rest);
   if (!record.has_value()) return false;
   record_ = *record;
   return true;

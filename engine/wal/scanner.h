@@ -16,9 +16,10 @@ namespace wringer::wal {
 class SegmentScanner {
  public:
   // `segment` holds the file from its first byte and must outlive the scanner.
-  // Offsets from `limit` on are ignored.
+  // Offsets from `limit` on are ignored. An earlier scan of the same bytes has
+  // found only records before `intact`, so their checksums are not computed.
   SegmentScanner(const SegmentIdentity& identity, Slice segment,
-                 std::uint64_t limit);
+                 std::uint64_t limit, std::uint64_t intact = 0);
 
   // Moves to the next item. Returns false at the end of the segment or at a
   // seal.
@@ -39,6 +40,7 @@ class SegmentScanner {
 
   const SegmentIdentity identity_;
   const Slice bytes_;
+  const std::uint64_t intact_;
   bool is_gap_ = false;
   bool sealed_ = false;
   std::uint64_t begin_ = 0;

@@ -51,18 +51,4 @@ std::string Wal::SegmentPathOf(SegmentNumber segment) const {
   return SegmentPath(writer_->directory(), segment);
 }
 
-absl::StatusOr<std::string> ReadRecord(env::File* file, WalId wal,
-                                       const RecordPlace& place) {
-  std::string bytes;
-  WR_RETURN_IF_ERROR(file->ReadAt(place.offset, place.size, &bytes));
-  const auto record =
-      ParseRecord(SegmentIdentity(wal, place.segment), place.offset, bytes);
-  if (!record.has_value() || record->size() != place.size) {
-    return absl::DataLossError(absl::StrCat("WAL record at ",
-                                            SegmentFileName(place.segment), ":",
-                                            place.offset, " is damaged"));
-  }
-  return std::string(record->payload.data(), record->payload.size());
-}
-
 }  // namespace wringer::wal

@@ -126,11 +126,6 @@ class Wal {
   std::shared_ptr<WalWriter> writer_;
 };
 
-// Reads the payload of the record at `place` from `file` and verifies it.
-// Returns kDataLoss if it is damaged. May yield.
-absl::StatusOr<std::string> ReadRecord(env::File* file, WalId wal,
-                                       const RecordPlace& place);
-
 }  // namespace wringer::wal
 
 #endif  // WR_ENGINE_WAL_WAL_H_

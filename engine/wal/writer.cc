@@ -224,8 +224,15 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   WR_CHECK(item.segment == segments_.back().number);
   if (WR_MUTANT(kWalAckBeforeSync)) Report(item.end);
   const bool syncs = syncs_groups() && item.records > 0;
+  if (syncs && options_.prefill > 0) {
+    WR_RETURN_IF_ERROR(Prefill(item));
+    if (closing_) return absl::OkStatus();
+  }
   std::optional<absl::Status> synced;
-  Nanos began = env_->clock->Monotonic();
+  const auto now = [this] {  // only WalOptions::gather needs the time of a sync
+    return options_.gather ? env_->clock->Monotonic() : 0;
+  };
+  Nanos began = now();
   const absl::Status wrote =
       syncs ? file_->WriteBeforeSync(item.offset, item.bytes, &synced)
             : file_->WriteAt(item.offset, item.bytes);
@@ -239,9 +246,9 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   Prove(item);
   listener_->OnWritten(written_);
   if (syncs) {
-    if (!synced.has_value()) began = env_->clock->Monotonic();
+    if (!synced.has_value()) began = now();
     WR_RETURN_IF_ERROR(SyncFile(std::move(synced)));
-    sync_time_ = env_->clock->Monotonic() - began;
+    sync_time_ = now() - began;
     writers_ = item.records + queue_.records();
     ArmMarker();
     return absl::OkStatus();
@@ -253,6 +260,22 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
         env_->fibers->ArmTimer(options_.delay, this, kIntervalTimer);
   }
   return absl::OkStatus();
+}
+
+// Writes zeros behind a group that extends the file. Large groups get none:
+// to write their space twice takes longer than to store the size.
+absl::Status WalWriter::Prefill(const WorkItem& group) {
+  constexpr std::uint64_t kLeastGroups = 8;
+  const std::uint64_t end = group.offset + group.bytes.size();
+  if (end <= filled_ || end >= options_.segment ||
+      group.bytes.size() > options_.prefill / kLeastGroups) {
+    return absl::OkStatus();
+  }
+  filled_ = std::min(end + options_.prefill, options_.segment);
+  const absl::Status wrote = file_->WriteAt(end, std::string(filled_ - end, 0));
+  // The group may still fit on a disk that has no room for the zeros.
+  if (wrote.ok() || absl::IsResourceExhausted(wrote)) return absl::OkStatus();
+  return UnknownOutcome(wrote, "write");
 }
 
 absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
@@ -290,6 +313,7 @@ void WalWriter::Prove(const WorkItem& group) {
 absl::Status WalWriter::TakeBack(const WorkItem& item,
                                  const absl::Status& cause) {
   WR_MARK(kWalNoSpace);
+  filled_ = 0;
   absl::Status undone = file_->Truncate(item.offset);
   if (undone.ok()) undone = file_->DataSync();
   if (!undone.ok()) return UnknownOutcome(undone, "undo of a failed write");
@@ -326,6 +350,7 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
   ++stats_.syncs;
   stats_.bytes_written += kSegmentHeaderBytes;
   std::unique_ptr<env::File> old = std::exchange(file_, *std::move(created));
+  filled_ = 0;
   const RecoveredSegment previous = segments_.back();
   segments_.push_back({item.segment, item.begin});
   if (options_.sync == SyncPolicy::kNone) return absl::OkStatus();

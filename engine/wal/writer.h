@@ -59,6 +59,7 @@ class WalWriter : public env::TimerTarget {
   void WaitForMore();
   absl::Status Process(WorkItem* item);
   absl::Status WriteGroup(const WorkItem& item);
+  absl::Status Prefill(const WorkItem& group);
   absl::Status Roll(const WorkItem& item);
   // `done` is the result if the file has already synced, with its last write.
   absl::Status SyncFile(std::optional<absl::Status> done = std::nullopt);
@@ -84,6 +85,7 @@ class WalWriter : public env::TimerTarget {
 
   WalId id_;
   std::unique_ptr<env::File> file_;  // the last segment
+  std::uint64_t filled_ = 0;         // end of its zeros (WalOptions::prefill)
   // Segments on disk, oldest first. Records are written to the last one.
   std::deque<RecoveredSegment> segments_;
   bool removal_unsynced_ = false;  // the last removal of a segment

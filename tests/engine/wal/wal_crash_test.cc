@@ -85,8 +85,7 @@ class WalCrash : public ::testing::TestWithParam<SyncPolicy> {
   }
 };
 
-TEST_P(WalCrash, EveryCrashPointLeavesAPrefixWithAllThatWasPromised) {
-  const WalOptions options = SmallSegments(GetParam());
+void ExpectPrefixAtEveryCrashPoint(const WalOptions& options) {
   FakeDisk whole;
   ASSERT_EQ(Workload(&whole, options), kRecords);
   const std::uint64_t mutations = whole.mutations();
@@ -102,10 +101,22 @@ TEST_P(WalCrash, EveryCrashPointLeavesAPrefixWithAllThatWasPromised) {
       }
       const Seen seen = Look(image);
       ASSERT_TRUE(seen.found.ok());
-      ExpectPrefix(seen.sink, Promised(reported));
+      ExpectPrefix(seen.sink, SyncsBeforeAck(options) ? reported : 0);
     });
-    if (HasFatalFailure()) return;
+    if (::testing::Test::HasFatalFailure()) return;
   }
+}
+
+TEST_P(WalCrash, EveryCrashPointLeavesAPrefixWithAllThatWasPromised) {
+  ExpectPrefixAtEveryCrashPoint(SmallSegments(GetParam()));
+}
+
+TEST_P(WalCrash, ZerosBehindTheRecordsAreNoDamage) {
+  WalOptions options = SmallSegments(GetParam());
+  options.prefill = 1 * kKiB;
+  ExpectPrefixAtEveryCrashPoint(options);
+  options.segment = 1 * kMiB;
+  ExpectPrefixAtEveryCrashPoint(options);
 }
 
 TEST_P(WalCrash, ProcessCrashKeepsEverythingWritten) {

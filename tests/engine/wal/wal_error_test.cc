@@ -125,6 +125,15 @@ TEST(WalErrors, FullDiskRefusesTakesBackAndResumes) {
   EXPECT_TRUE(seen.found->damage.empty());
 }
 
+TEST(WalErrors, ARecordNeedsNoRoomForTheZerosBehindIt) {
+  FakeDisk disk;
+  WalBoot boot(&disk, {.prefill = 4 * kKiB});
+  disk.set_capacity(disk.Contents("/wal/wal-00000001.seg").size() + 100);
+  boot.Put("fits");
+  EXPECT_EQ(boot.reported(), 1u);
+  EXPECT_TRUE(boot.listener().errors.empty());
+}
+
 TEST(WalErrors, WhatAFullDiskRefusedNeverComesBack) {
   FakeDisk disk;
   {

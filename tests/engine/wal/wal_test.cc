@@ -175,6 +175,30 @@ TEST(Wal, GatherDoesNotDelayASingleWriter) {
   }
 }
 
+TEST(Wal, SmallGroupsOverwriteZerosAndLargeOnesExtendTheFile) {
+  FakeDisk disk;
+  const auto size = [&disk] {
+    return disk.Contents("/wal/wal-00000001.seg").size();
+  };
+  const std::string large(8 * kKiB, 'x');
+  {
+    WalBoot boot(&disk, {.prefill = 4 * kKiB, .marker_delay = 0});
+    boot.Put("one");
+    const std::size_t filled = size();
+    EXPECT_GT(filled, kSegmentHeaderBytes + 4 * kKiB);
+    boot.Put("two");
+    EXPECT_EQ(size(), filled);
+    boot.Put(large);
+    EXPECT_EQ(size(), kSegmentHeaderBytes + boot.wal().written().value());
+    boot.Put("three");
+  }
+  LosePower(&disk);
+  WalBoot again(&disk);
+  ASSERT_TRUE(again.opened());
+  EXPECT_EQ(again.sink().records, (Records{"one", "two", large, "three"}));
+  EXPECT_EQ(again.found()->torn_bytes, 0u);
+}
+
 TEST(Wal, RollsIntoNewSegmentsThatBeginWithThePreamble) {
   FakeDisk disk;
   const WalOptions options{.segment = kSegmentHeaderBytes + 200};
@@ -306,22 +330,6 @@ TEST(Wal, ClosingWithoutACrashStopsTheWriter) {
     wal.reset();
   });
   EXPECT_TRUE(node.runtime().fibers().empty());
-}
-
-TEST(Wal, ReadRecordVerifiesWhatItReads) {
-  FakeDisk disk;
-  WalBoot boot(&disk);
-  RecordPlace place;
-  boot.node().Run(
-      [&] { place = boot.wal().Submit(Promise::kDurable, "he", "llo"); });
-  const std::string path = boot.wal().SegmentPathOf(place.segment);
-  auto file = disk.Open(path, {});
-  ASSERT_TRUE(file.ok());
-  EXPECT_EQ(*ReadRecord(file->get(), boot.wal().id(), place), "hello");
-  RecordPlace wrong = place;
-  wrong.offset += 1;
-  EXPECT_TRUE(absl::IsDataLoss(
-      ReadRecord(file->get(), boot.wal().id(), wrong).status()));
 }
 
 }  // namespace
