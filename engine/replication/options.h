@@ -97,6 +97,9 @@ struct RaftOptions {
   std::uint64_t max_batch = 64 * kKiB;  // bytes of entries in one message
   std::uint32_t max_batch_entries = 256;
   std::uint32_t max_inflight = 16;  // unacknowledged messages per follower
+  // Followers that the quorum does not need get new entries together, once in
+  // this time. 0: all followers get each entry at once.
+  Nanos thrifty = 0;
   // Applied entries; 0: when the storage engine asks for it.
   std::uint64_t snapshot_every = 0;
   std::uint64_t snapshot_chunk = 64 * kKiB;

@@ -10,6 +10,7 @@ wringer_library(
     raft.cc
     reads.cc
     snapshot.cc
+    thrifty.cc
     witness.cc
   HEADERS
     progress.h

@@ -41,7 +41,11 @@ void Raft::OnSubmit(const Submit& submit, Ready& ready) {
   }
   AppendEntry(EntryKind::kCommand, submit.payload, ready);
   writes_.push_back({submit.ticket, log_.last(), asked});
+  const bool needs_all = asked.kind == WriteLevelKind::kAll ||
+                         asked.kind == WriteLevelKind::kCopies;
+  if (needs_all && spare_end_) spare_end_ = log_.last().index;
   ShipAll(ready);
+  if (raft_.thrifty > 0 && !spare_end_) BeginPeriod(ready);
 }
 
 void Raft::AppendEntry(EntryKind kind, SharedBytes payload, Ready& ready) {
@@ -63,6 +67,7 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
     if (!probe && !NeedsWitness()) return;
     limits.last = WitnessEnd();
   }
+  if (progress.spare) limits.last = *spare_end_;
   const bool has_all = progress.next > std::min(log_.last().index, limits.last);
   if (progress.snapshotting || (has_all && !probe)) return;
   if (progress.next <= log_.base().index) {

@@ -13,6 +13,7 @@ struct Progress : Shipping {
   bool heard = false;       // answered since the last quorum check
   bool answered = false;    // at least once
   bool forgot = false;      // it has lost its disk; its answers do not count
+  bool spare = false;       // a thrifty leader does not need it for a quorum
   // Identifies the loss that the member reported.
   std::uint64_t loss_id = 0;
 };

@@ -458,6 +458,9 @@ void Raft::OnTimer(const Timer& timer, Ready& ready) {
       // The other node did not take over, so continue to lead.
       transfer_to_ = kNoNode;
       break;
+    case kThrifty:
+      EndPeriod(ready);
+      break;
   }
 }
 
@@ -540,8 +543,9 @@ void Raft::Disarm(TimerId id, Ready& ready) const {
 
 void Raft::UpdateStatus() {
   const bool changed = status_.voters_version != members_.version();
-  // MayBeNeeded depends only on the membership and the commit index.
-  if (changed || status_.commit != commit_) status_.voter = MayBeNeeded();
+  // MayBeNeeded depends only on the membership, and on which of its changes
+  // are committed.
+  if (changed || !status_.settled) status_.voter = MayBeNeeded();
   status_.forgot = forgot_ != 0 || promised_ > log_.last();
   status_.term = term_;
   status_.voted_for = voted_for_;

@@ -42,6 +42,11 @@
 //     and on each other voter that is in step. A voter that still lacks an
 //     entry after an election timeout is not in step. Then the leader's disk
 //     may be the only one with the data.
+// 11. A thrifty leader sends each entry at once only to the voters that it
+//     needs for a quorum (Moraru et al., SOSP 2013, section 6.2). The others
+//     are spare: they get all new entries at the end of a short period. The
+//     voters with the longest logs are the needed ones of the next period, so a
+//     spare one replaces one that has become slow.
 #ifndef WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 #define WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 
@@ -109,7 +114,7 @@ class Raft : public Replicator {
     Nanos asked_at = 0;
     std::vector<std::pair<Ticket, wire::ReadLevel>> reads;
   };
-  enum TimerId : std::uint8_t { kElection = 0, kHeartbeat = 1, kTransfer = 2 };
+  enum TimerId : std::uint8_t { kElection, kHeartbeat, kTransfer, kThrifty };
 
   // raft.cc: dispatches inputs; start, terms and roles.
   void OnStart(const Start& start, Ready& ready);
@@ -192,6 +197,10 @@ class Raft : public Replicator {
   bool InStep(const Progress& progress) const {
     return beats_.empty() || progress.match >= beats_.front();
   }
+
+  // thrifty.cc: rule 11.
+  void BeginPeriod(Ready& ready);
+  void EndPeriod(Ready& ready);
 
   // follower.cc.
   void OnAppend(NodeId from, const Append& append, Ready& ready);
@@ -313,6 +322,8 @@ class Raft : public Replicator {
   // Rule 10: durable_ at the heartbeats of the last election timeout. Empty
   // without a witness.
   std::deque<LogIndex> beats_;
+  // Rule 11: spare voters get entries up to here. Unset: no period runs.
+  std::optional<LogIndex> spare_end_;
   std::map<NodeId, std::uint64_t> pardoned_;  // marked_votes_, if all voted
   std::deque<PendingWrite> writes_;
   std::deque<PendingRead> reads_;

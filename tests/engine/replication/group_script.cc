@@ -82,6 +82,8 @@ bool GroupScript::SetOption(const std::string& key, const std::string& value,
     raft.lease_reads = on;
     raft.lease = raft.election.low;
     pb.lease_reads = on;
+  } else if (key == "thrifty") {
+    raft.thrifty = on ? kMillisecond : 0;
   } else if (key == "witness") {
     raft.witness = on;
   } else if (key == "joint") {

@@ -1,0 +1,41 @@
+// The leader's side of rule 11: which voters get each entry at once.
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "engine/base/marks.h"
+#include "engine/replication/raft/raft.h"
+
+namespace wringer::replication::raft {
+
+void Raft::BeginPeriod(Ready& ready) {
+  // A witness is a spare voter already, by a stricter rule.
+  if (witness_ != kNoNode) return;
+  std::vector<NodeId> longest;
+  for (const auto& [node, progress] : progress_) {
+    if (voters().Includes(node)) longest.push_back(node);
+  }
+  std::stable_sort(longest.begin(), longest.end(), [this](NodeId a, NodeId b) {
+    return MatchOf(a) > MatchOf(b);
+  });
+  std::set<NodeId> needed = {options_.self};
+  if (HasQuorum(voters(), needed)) return;
+  for (const NodeId node : longest) {
+    progress_[node].spare = HasQuorum(voters(), needed);
+    needed.insert(node);
+  }
+  spare_end_ = log_.last().index;
+  Arm(kThrifty, raft_.thrifty, ready);
+}
+
+void Raft::EndPeriod(Ready& ready) {
+  const bool held_back = spare_end_ < log_.last().index;
+  spare_end_.reset();
+  for (auto& [node, progress] : progress_) progress.spare = false;
+  if (!leads() || !held_back) return;
+  WR_MARK(kRaftSpareServed);
+  ShipAll(ready);
+  BeginPeriod(ready);
+}
+
+}  // namespace wringer::replication::raft
