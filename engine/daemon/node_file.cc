@@ -187,7 +187,9 @@ NodeFile::NodeFile() {
   storage.sqlite.cache_bytes = kCache;
   wal.segment = 16 * kMiB;
   wal.gather = true;
+  wal.prefill = 256 * kKiB;
   replication.model = settings::ReplicationModel::kRaft;
+  replication.raft.thrifty = 2 * kMillisecond;
   replication.quorum.versions = replication::VersionScheme::kAbd;
   // Real nodes may be down for days.
   replication.quorum.gc_grace = 0;

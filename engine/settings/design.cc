@@ -225,6 +225,12 @@ const Table& RaftTable() {
               Value<Count32, &S::max_inflight>(
                   "max_inflight", "unacknowledged messages per follower")
                   .Between(1, 100'000),
+              Value<DurationCodec, &S::thrifty>(
+                  "thrifty",
+                  "followers that the quorum does not need get new entries "
+                  "together, once in this time: fewer messages and syncs, but "
+                  "a follower that fails delays writes by up to twice this "
+                  "time; 0: at once"),
               Value<Count64, &S::snapshot_every>(
                   "snapshot_every",
                   "applied entries after which a checkpoint is made and the "
@@ -373,6 +379,11 @@ const Table& WalTable() {
                   "last sync answered, at most an eighth of a sync's time"),
               Value<SizeCodec, &S::segment>("segment", "size of one file")
                   .Between(16 * 1024, std::int64_t{1} << 30),
+              Value<SizeCodec, &S::prefill>(
+                  "prefill",
+                  "zeros that are written behind the last record, so that "
+                  "most syncs need not store a new size of the file")
+                  .Between(0, std::int64_t{16} << 20),
           },
       .defaults = [] {
         static const S kDefault = DefaultWal();

@@ -417,6 +417,7 @@ void Raft::DrawOptions(Chooser* draw, ReplicationSpec* replication) const {
       draw->Percent(70) ? CorruptEntryRule::kRepair : CorruptEntryRule::kHalt;
   raft->joint_membership = draw->Percent(50);
   raft->witness = draw->Percent(20);
+  if (draw->Percent(25)) raft->thrifty = draw->Between(1, 20) * kMillisecond;
 }
 
 }  // namespace

@@ -174,6 +174,7 @@ void DrawWal(std::uint64_t seed, WalOptions* wal) {
   wal->delay = draw.Between(1, 20) * 500 * kMicrosecond;
   wal->segment = draw.Doubling(16 * kKiB, 4 * kMiB);
   wal->gather = draw.Percent(25);
+  if (draw.Percent(20)) wal->prefill = draw.Doubling(2 * kKiB, 32 * kKiB);
 }
 
 }  // namespace wringer::sim::swarm

@@ -94,6 +94,7 @@ void DrawDesign(Draw* d, Scenario* s) {
   s->wal.sync = d->Coin() ? SyncPolicy::kEvery : SyncPolicy::kGroup;
   s->wal.delay = d->Wide(0, kSecond);
   s->wal.gather = d->Coin();
+  s->wal.prefill = static_cast<std::uint64_t>(d->Wide(0, 1 << 20));
   s->wal.segment = static_cast<std::uint64_t>(d->Wide(16384, 1 << 30));
   s->replication.model =
       d->Coin() ? ReplicationModel::kPrimaryBackup : ReplicationModel::kRaft;
@@ -111,6 +112,7 @@ void DrawDesign(Draw* d, Scenario* s) {
   raft.election = d->RangeIn<Nanos>(120 * kMillisecond, 5 * kSecond);
   raft.heartbeat = d->Wide(1, 100 * kMillisecond);
   raft.pre_vote = d->Coin();
+  raft.thrifty = d->Wide(0, 10 * kMillisecond);
   raft.snapshot_every = static_cast<std::uint64_t>(d->Wide(0, 1'000'000));
   raft.drift_bound = d->Small(0, 500'000);
   raft.on_corrupt_entry = d->Any<CorruptEntryRule>();
