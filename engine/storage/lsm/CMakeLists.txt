@@ -24,9 +24,9 @@ wringer_library(
     engine_storage_contract
     engine_wal
     absl::btree
+    absl::flat_hash_set
   PRIVATE_DEPS
     absl::flat_hash_map
-    absl::flat_hash_set
     absl::str_format
     absl::strings
     PkgConfig::zstd)

@@ -151,6 +151,10 @@ bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
   if (!layout.Parse(block)) return false;
   const char* at = layout.RestartFor(key);
   if (at == nullptr) return false;
+  // Each entry tells where the next one is, so the processor would wait for the
+  // memory once for each. Fetch the next entries together.
+  const std::ptrdiff_t ahead = std::min<std::ptrdiff_t>(layout.end - at, 1536);
+  for (std::ptrdiff_t i = 64; i < ahead; i += 64) __builtin_prefetch(at + i);
   std::uint64_t matched = 0;
   while (at < layout.end) {
     Head head;

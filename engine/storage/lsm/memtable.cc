@@ -1,10 +1,12 @@
 #include "engine/storage/lsm/memtable.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <limits>
 #include <new>
+#include <utility>
 
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
@@ -13,9 +15,9 @@ namespace wringer::storage::lsm {
 namespace {
 
 constexpr std::size_t kAlignment = 8;
-// With entries of 128 bytes, one false positive in twenty.
-constexpr std::uint64_t kBytesPerFilterWord = 1 << 10;
-constexpr std::uint64_t kBytesPerNewest = 128;
+constexpr std::uint64_t kUsualEntryBytes = 160;
+// Limits how long one call of Link takes, to some milliseconds.
+constexpr std::size_t kMostUnlinked = 64 << 10;
 constexpr std::uint32_t kDeletedSize =
     std::numeric_limits<std::uint32_t>::max();
 
@@ -44,6 +46,10 @@ char* Arena::Allocate(std::size_t bytes) {
   char* const at = at_;
   at_ += bytes;
   left_ -= bytes;
+  // The memory of the next allocations is in no cache yet.
+  if (left_ > 512) {
+    for (int i = 320; i < 512; i += 64) __builtin_prefetch(at_ + i, 1);
+  }
   return at;
 }
 
@@ -93,12 +99,19 @@ struct MemTable::Node {
 
 MemTable::MemTable(std::uint64_t expected_bytes)
     : arena_(std::clamp<std::size_t>(expected_bytes / 8, 1 << 10, 256 << 10)),
-      filter_(std::bit_floor(std::clamp<std::size_t>(
-          expected_bytes / kBytesPerFilterWord, 1, 1 << 16))),
-      newest_(std::bit_floor(std::clamp<std::size_t>(
-          expected_bytes / kBytesPerNewest, 1, 1 << 19))),
       head_(NewNode({}, {}, false, Ordinal{0}, kMaxHeight)),
-      empty_bytes_(arena_.bytes()) {}
+      empty_bytes_(arena_.bytes()) {
+  newest_.reserve(
+      std::min<std::uint64_t>(expected_bytes / kUsualEntryBytes, 1 << 19));
+}
+
+std::size_t MemTable::ByKey::operator()(Newest newest) const {
+  return Hash64(newest.node->key());
+}
+
+bool MemTable::ByKey::operator()(Newest a, const HashedKey& b) const {
+  return a.node->key() == b.key;
+}
 
 MemTable::Node* MemTable::NewNode(Slice key, Slice value, bool deleted,
                                   Ordinal ordinal, int height) {
@@ -127,105 +140,99 @@ int MemTable::DrawHeight() {
   return std::min(height, kMaxHeight);
 }
 
-void MemTable::Begin(Slice key, Ordinal ordinal, Search* search) const {
-  search->key = key;
-  search->ordinal = ordinal.value();
-  search->node = head_;
-  search->known = nullptr;
-  search->level = height_ - 1;
-  search->before.fill(head_);
-}
-
-void MemTable::Step(Search* search) {
-  Node* const node = search->node;
-  Node* const next = node->next(search->level);
-  if (next != nullptr && next != search->known &&
-      next->Before(search->key, search->ordinal)) {
-    search->node = next;
-  } else {
-    search->known = next;
-    search->before[std::size_t(search->level)] = node;
-    if (--search->level < 0) return;
-  }
-  PrefetchNode(search->node->next(search->level));
-}
-
-void MemTable::Finish(Search* search) {
-  Node* node = search->node;
-  const Node* known = nullptr;
-  for (int level = search->level; level >= 0; --level) {
-    Node* next = node->next(level);
-    if (level > 0) Prefetch(node->next(level - 1));  // see Find
-    while (next != nullptr && next != known &&
-           next->Before(search->key, search->ordinal)) {
-      node = next;
-      next = node->next(level);
-    }
-    known = next;
-    search->before[std::size_t(level)] = node;
-  }
-  search->known = known;
-}
-
-void MemTable::Insert(const Write& write, Search* search) {
+void MemTable::Insert(const Write& write, std::uint64_t hash, Ordinal ordinal) {
   if (write.kind == Write::Kind::kDeleteRange) {
-    return DeleteRange(write.key, write.value, Ordinal(search->ordinal));
+    return DeleteRange(write.key, write.value, ordinal);
   }
+  const bool deletes = write.kind == Write::Kind::kDelete;
   const int height = DrawHeight();
-  height_ = std::max(height_, height);
-  const std::uint64_t hash = Hash64(write.key);
-  filter_[FilterWord(hash)] |= FilterBits(hash);
-  Node* const added = NewNode(
-      write.key, write.kind == Write::Kind::kPut ? write.value : Slice(),
-      write.kind == Write::Kind::kDelete, Ordinal(search->ordinal), height);
-  newest_[NewestPlace(hash)] = added;
-  for (int level = 0; level < height; ++level) {
-    Node* left = search->before[std::size_t(level)];
-    Node* next = left->next(level);
-    // Skip nodes that were added since the search.
-    while (next != nullptr && next != search->known &&
-           next->Before(search->key, search->ordinal)) {
-      left = next;
-      next = next->next(level);
-    }
-    added->next(level) = next;
-    left->next(level) = added;
-  }
+  Node* const added = NewNode(write.key, deletes ? Slice() : Slice(write.value),
+                              deletes, ordinal, height);
+  newest_
+      .lazy_emplace(HashedKey{write.key, hash},
+                    [added](const auto& make) { make(Newest{added}); })
+      ->node = added;
+  unlinked_.push_back({.node = added, .height = height, .head = 0});
   ++entries_;
-  deletions_ += write.kind == Write::Kind::kDelete;
+  deletions_ += deletes;
 }
 
 void MemTable::Apply(absl::Span<const Write> writes, Ordinal* last) {
-  constexpr std::size_t kFew = 6;
-  constexpr std::size_t kAtOnce = 16;
-  std::array<Search, kAtOnce> searches;
-  if (writes.size() <= kFew) {
-    for (const Write& write : writes) {
-      Begin(write.key, ++*last, &searches[0]);
-      Finish(&searches[0]);
-      Insert(write, &searches[0]);
-    }
-    return;
-  }
+  // The places of several keys are fetched from memory at the same time.
+  std::array<std::uint64_t, 16> hashes;
   while (!writes.empty()) {
-    const auto part = writes.subspan(0, kAtOnce);
+    const auto part = writes.subspan(0, hashes.size());
     writes.remove_prefix(part.size());
     for (std::size_t i = 0; i < part.size(); ++i) {
-      Begin(part[i].key, Ordinal(last->value() + 1 + i), &searches[i]);
-    }
-    for (bool moving = true; moving;) {
-      moving = false;
-      for (std::size_t i = 0; i < part.size(); ++i) {
-        if (searches[i].level < 0) continue;
-        Step(&searches[i]);
-        moving = true;
-      }
+      hashes[i] = Hash64(part[i].key);
+      newest_.prefetch(HashedKey{part[i].key, hashes[i]});
     }
     for (std::size_t i = 0; i < part.size(); ++i) {
-      Insert(part[i], &searches[i]);
+      Insert(part[i], hashes[i], ++*last);
     }
-    *last = Ordinal(last->value() + part.size());
   }
+  if (unlinked_.size() >= kMostUnlinked) Link();
+}
+
+// Each pass compares eight bytes behind the common prefix, which it copies, so
+// that the comparisons need not visit the nodes.
+void MemTable::Sort(absl::Span<Unlinked> nodes, std::size_t common,
+                    int passes) {
+  constexpr std::size_t kFew = 8;
+  if (nodes.size() <= kFew || passes == 0) {
+    return std::sort(nodes.begin(), nodes.end(), [](auto& a, auto& b) {
+      return a.node->Before(b.node->key(), b.node->ordinal);
+    });
+  }
+  Slice prefix = nodes.front().node->key().substr(common);
+  for (const Unlinked& one : nodes) {
+    const Slice rest = one.node->key().substr(common);
+    prefix = prefix.substr(0, CommonPrefix(prefix, rest));
+  }
+  common += prefix.size();
+  for (Unlinked& one : nodes) one.head = HeadOf(one.node->key().substr(common));
+  std::sort(nodes.begin(), nodes.end(),
+            [](auto& a, auto& b) { return a.head < b.head; });
+  for (std::size_t begin = 0, end = 0; begin < nodes.size(); begin = end) {
+    while (end < nodes.size() && nodes[end].head == nodes[begin].head) ++end;
+    if (end - begin == 1) continue;
+    Sort(nodes.subspan(begin, end - begin), common,
+         end - begin == nodes.size() ? 0 : passes - 1);
+  }
+}
+
+void MemTable::Link() const {
+  constexpr int kPasses = 4;
+  constexpr std::size_t kAhead = 8;
+  Sort(absl::MakeSpan(unlinked_), 0, kPasses);
+  // For each level, the last node that is not behind the node linked last.
+  std::array<Node*, kMaxHeight> before;
+  before.fill(head_);
+  for (std::size_t i = 0; i < unlinked_.size(); ++i) {
+    if (i + kAhead < unlinked_.size()) PrefetchNode(unlinked_[i + kAhead].node);
+    Node* const added = unlinked_[i].node;
+    const auto passes = [added](Node* node, int level) {
+      const Node* const next = node->next(level);
+      return next != nullptr && next->Before(added->key(), added->ordinal);
+    };
+    // A level that needs no step has none above it that needs one.
+    int level = 0;
+    while (level < height_ && passes(before[std::size_t(level)], level)) {
+      ++level;
+    }
+    Node* node = level > 0 ? before[std::size_t(level - 1)] : nullptr;
+    while (--level >= 0) {
+      while (passes(node, level)) node = node->next(level);
+      before[std::size_t(level)] = node;
+    }
+    for (level = 0; level < unlinked_[i].height; ++level) {
+      Node*& left = before[std::size_t(level)];
+      added->next(level) = std::exchange(left->next(level), added);
+      left = added;
+    }
+    height_ = std::max(height_, level);
+  }
+  unlinked_.clear();
 }
 
 const MemTable::Node* MemTable::Find(Slice key, Ordinal at) const {
@@ -265,13 +272,11 @@ void MemTable::DeleteRange(Slice begin, Slice end, Ordinal ordinal) {
 
 Found MemTable::Get(Slice key, std::uint64_t hash, Ordinal at,
                     Slice* value) const {
-  const Node* node = newest_[NewestPlace(hash)];
-  bool found =
-      node != nullptr && node->ordinal <= at.value() && node->key() == key;
-  if (!found) {
-    const std::uint64_t bits = FilterBits(hash);
-    const bool likely = (filter_[FilterWord(hash)] & bits) == bits;
-    if (!likely && ranges_.empty()) return Found::kNothing;
+  const auto newest = newest_.find(HashedKey{key, hash});
+  bool found = newest != newest_.end();
+  const Node* node = found ? newest->node : nullptr;
+  if (found && node->ordinal > at.value()) {
+    Link();
     node = Find(key, at);
     found = node != nullptr && node->key() == key;
   }

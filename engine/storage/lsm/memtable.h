@@ -1,4 +1,5 @@
-// The newest writes, in memory: a skip list in an arena.
+// The newest writes, in memory: nodes in an arena, with a hash table and a skip
+// list that lead to them.
 //
 //   node   [tower: next pointers, highest first] key size, value size, ordinal,
 //          key bytes, value bytes
@@ -7,15 +8,19 @@
 // key, and those of one key from the newest to the oldest. They are never
 // changed or removed, so writes do not disturb a reader of an older point in
 // time.
+//
+// A write enters only the hash table, which answers reads of the newest value.
+// Nodes enter the skip list when a reader needs the order, all at once: to sort
+// them takes a fraction of the time of one search for each.
 #ifndef WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 #define WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/types/span.h"
 #include "engine/base/slice.h"
 #include "engine/storage/lsm/key.h"
@@ -69,34 +74,34 @@ class MemTable {
   static constexpr int kMaxHeight = 12;
   struct Node;
 
-  // The word of `filter_` for a key, and the two bits that it sets there.
-  std::size_t FilterWord(std::uint64_t hash) const {
-    return (hash >> 32) & (filter_.size() - 1);
-  }
-  std::size_t NewestPlace(std::uint64_t hash) const {
-    return (hash >> 12) & (newest_.size() - 1);
-  }
-  static std::uint64_t FilterBits(std::uint64_t hash) {
-    return (1ull << (hash & 63)) | (1ull << (hash >> 6 & 63));
-  }
-
-  // The search for the place of a new node. Many searches can take turns, so
-  // that they wait for the memory at the same time.
-  struct Search {
-    Slice key;
-    std::uint64_t ordinal;
-    Node* node;         // the last one that is known to be before the place
-    const Node* known;  // a node that is not before the place
-    int level;          // -1: done
-    // The last node before the place, for each level.
-    std::array<Node*, kMaxHeight> before;
+  // An element of `newest_`. Its key stays, its node is replaced.
+  struct Newest {
+    mutable const Node* node;
   };
-  void Begin(Slice key, Ordinal ordinal, Search* search) const;
-  // Looks at one node.
-  static void Step(Search* search);
-  // Searches to the end. Faster than steps for one search alone.
-  static void Finish(Search* search);
-  void Insert(const Write& write, Search* search);
+  struct HashedKey {
+    Slice key;
+    std::uint64_t hash;
+  };
+  // The hash function and the equality of `newest_`.
+  struct ByKey {
+    using is_transparent = void;
+    std::size_t operator()(const HashedKey& key) const { return key.hash; }
+    std::size_t operator()(Newest newest) const;
+    bool operator()(Newest a, const HashedKey& b) const;
+    bool operator()(Newest a, Newest b) const { return a.node == b.node; }
+  };
+  // A node that is not in the skip list yet.
+  struct Unlinked {
+    Node* node;
+    int height;
+    std::uint64_t head;  // the bytes of its key that Sort compares now
+  };
+
+  void Insert(const Write& write, std::uint64_t hash, Ordinal ordinal);
+  // Puts all nodes into the skip list. Call it before a search.
+  void Link() const;
+  // REQUIRES: the first `common` bytes of all keys are equal.
+  static void Sort(absl::Span<Unlinked> nodes, std::size_t common, int passes);
   void DeleteRange(Slice begin, Slice end, Ordinal ordinal);
   Node* NewNode(Slice key, Slice value, bool deleted, Ordinal ordinal,
                 int height);
@@ -107,18 +112,14 @@ class MemTable {
   const Node* FindBefore(const Slice* key) const;
 
   Arena arena_;
-  // A Bloom filter of the keys. Most keys that are looked up are only in
-  // tables, and then it saves the search.
-  std::vector<std::uint64_t> filter_;
-  // The newest node of a key, by hash. Keys with the same place replace each
-  // other. Most reads want the newest value, and then this saves the search.
-  std::vector<const Node*> newest_;
+  absl::flat_hash_set<Newest, ByKey, ByKey> newest_;  // one for each key
+  mutable std::vector<Unlinked> unlinked_;
   OrderedRanges ranges_;
   std::uint64_t range_bytes_ = 0;
   std::uint64_t entries_ = 0;
   std::uint64_t deletions_ = 0;  // of single keys
   std::uint64_t draws_ = 0;
-  int height_ = 1;
+  mutable int height_ = 1;
   Node* const head_;
   std::size_t empty_bytes_;
 };
@@ -128,6 +129,7 @@ class MemTableSource : public Source {
  public:
   MemTableSource(std::shared_ptr<const MemTable> table, Ordinal at)
       : table_(std::move(table)), at_(at) {
+    table_->Link();
     has_ranges_ = !table_->ranges().empty();
   }
   void Seek(Slice target) override;

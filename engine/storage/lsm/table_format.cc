@@ -227,7 +227,10 @@ std::size_t BlockIndex::Find(Slice key) const {
   }
   // Equal heads do not tell which separators are above the key.
   std::size_t high = low;
-  while (high < heads_.size() && heads_[high] == head) ++high;
+  if (low < size() && heads_[low] == head) {
+    high = std::size_t(std::upper_bound(heads_.begin(), heads_.end(), head) -
+                       heads_.begin());
+  }
   while (low < high) {
     const std::size_t middle = low + (high - low) / 2;
     if (CompareKeys(separator(middle), key) <= 0) {

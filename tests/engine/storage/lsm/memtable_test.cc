@@ -81,6 +81,39 @@ TEST(MemTable, EveryPointInTimeStaysReadable) {
   }
 }
 
+// Keys with long common prefixes and with zero bytes at their ends, which the
+// sort cannot tell apart by eight bytes. Readers come after few writes and
+// after many.
+TEST(MemTable, ReadersBetweenWritesSeeAllKeysInOrder) {
+  const auto table = std::make_shared<MemTable>(1000);
+  RandomStream random(3, Purpose("test.memtable"));
+  Model model;
+  Ordinal last;
+  for (const int writes : {1, 3000, 1, 20, 70'000, 5, 500}) {
+    const Model before = model;
+    const Ordinal then = last;
+    WriteBatch batch;
+    for (int i = 0; i < writes; ++i) {
+      std::string key;
+      for (std::uint64_t parts = 1 + random.Below(7); parts > 0; --parts) {
+        key += std::string(9, static_cast<char>('a' + random.Below(3)));
+      }
+      key.append(random.Below(3), '\0');
+      batch.Put(key, model[key] = std::to_string(last.value()) + "." +
+                                  std::to_string(i));
+    }
+    table->Apply(batch.writes(), &last);
+    const std::string& key = batch.writes().front().key;
+    Slice value;
+    ASSERT_EQ(table->Get(key, Hash64(key), last, &value), Found::kValue);
+    EXPECT_EQ(value, model[key]);
+    EXPECT_EQ(table->Get(key, Hash64(key), then, &value) == Found::kValue,
+              before.contains(key));
+    ASSERT_EQ(Walk(table, then), before);
+    ASSERT_EQ(Walk(table, last), model);
+  }
+}
+
 TEST(MemTable, SeekStopsAtTheFirstKeyNotBelow) {
   const auto table = std::make_shared<MemTable>(1000);
   WriteBatch batch;
