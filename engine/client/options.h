@@ -2,6 +2,7 @@
 #ifndef WR_ENGINE_CLIENT_OPTIONS_H_
 #define WR_ENGINE_CLIENT_OPTIONS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -65,6 +66,16 @@ struct ClientOptions {
   // client.
   std::size_t max_outstanding = 256;
 };
+
+// The pause before the next read of the shard table, after so many attempts of
+// an operation met a range that is being moved. A move usually takes
+// milliseconds. One that waits for a failed group takes seconds, and then the
+// retries of all clients must not overload the other groups.
+constexpr Nanos PauseForMove(std::uint32_t attempts) {
+  constexpr std::uint32_t kPrompt = 12;
+  const Nanos late = attempts > kPrompt ? attempts - kPrompt : 0;
+  return 5 * kMillisecond * std::min<Nanos>(1 + late, 20);
+}
 
 // Returns kInvalidArgument, naming the first invalid field.
 absl::Status Validate(const ClientOptions& options);

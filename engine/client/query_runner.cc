@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/random.h"
+#include "engine/client/options.h"
 #include "engine/query/page.h"
 
 namespace wringer::client {
@@ -13,10 +14,6 @@ namespace {
 
 using wire::Outcome;
 using wire::ReadLevelKind;
-
-// Pause between a refusal and the next read of the shard table. Moving a range
-// takes milliseconds.
-constexpr Nanos kRoundPause = 5 * kMillisecond;
 
 std::uint64_t CookieOf(std::uint32_t round, GroupId group) {
   return std::uint64_t{round} << 32 | group.value();
@@ -102,14 +99,15 @@ void QueryRunner::OnStep(const Completion& completion) {
 }
 
 void QueryRunner::BeginAnew() {
-  if (Left() <= kRoundPause) return Finish(TooLate());
+  const Nanos pause = PauseForMove(round_);
+  if (Left() <= pause) return Finish(TooLate());
   if (pin_) {
     pin_->Release();
     SendSteps();
     pin_.reset();
   }
   run_.reset();
-  pause_ = env_->fibers->ArmTimer(kRoundPause, this, kPause);
+  pause_ = env_->fibers->ArmTimer(pause, this, kPause);
 }
 
 void QueryRunner::GoOn() {

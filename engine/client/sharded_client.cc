@@ -9,8 +9,6 @@
 namespace wringer::client {
 namespace {
 
-// Pause between a refusal and the next read of the shard table.
-constexpr Nanos kPause = 5 * kMillisecond;
 // Cookies of the timers.
 constexpr std::uint64_t kRefused = 0;
 constexpr std::uint64_t kMembers = 1;
@@ -127,7 +125,8 @@ void ShardedClient::OnCompleted(Completion& completion) {
 void ShardedClient::LookAgain() {
   if (looking_ || refused_.empty()) return;
   looking_ = true;
-  env_->fibers->ArmTimer(kPause, this, kRefused);
+  env_->fibers->ArmTimer(PauseForMove(refused_.front().attempts), this,
+                         kRefused);
 }
 
 void ShardedClient::OnTimer(std::uint64_t cookie) {
@@ -141,7 +140,8 @@ void ShardedClient::OnTimer(std::uint64_t cookie) {
 void ShardedClient::SendRefused() {
   const Nanos now = env_->clock->Monotonic();
   for (Completion& refused : std::exchange(refused_, {})) {
-    if (now + kPause >= refused.called + options_.client.deadline) {
+    if (now + PauseForMove(refused.attempts) >=
+        refused.called + options_.client.deadline) {
       refused.returned = now;
       Return(refused);
       continue;

@@ -95,6 +95,26 @@ TEST(Shards, ANewLeaderOfTheDirectoryContinuesAMove) {
   }
 }
 
+// The new group has no majority for two seconds, so the keys stay frozen.
+TEST(Shards, ClientsAskLessOftenWhileAMoveWaits) {
+  Scenario scenario = Moving();
+  scenario.run.length = 3 * kSecond;
+  FaultSpec crash =
+      At("crash", FaultKind::kCrash, 0,
+         {Target::Node(NodeId{3}), Target::Node(NodeId{4})}, 2 * kSecond);
+  crash.trigger.kind = FaultTrigger::Kind::kEvent;
+  crash.trigger.event = FaultEvent::kShardFrozen;
+  scenario.faults.timeline.push_back(crash);
+  const RunResult result = MustRun(scenario);
+  ExpectHealthy(result);
+  int most = 0;
+  for (const reports::Operation& op : result.history.ops()) {
+    most = std::max<int>(most, op.attempts);
+  }
+  EXPECT_GT(most, 12);
+  EXPECT_LT(most, 60);  // 130 with a pause of 5 ms
+}
+
 TEST(Shards, OrdersAreCarriedOutOneAfterTheOther) {
   Scenario scenario = Moving();
   const auto order = [&](std::string id, FaultKind kind, std::string key,
