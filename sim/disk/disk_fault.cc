@@ -93,7 +93,7 @@ void SimDisk::EvictRange(Inode& file, std::uint64_t low, std::uint64_t high) {
 
 absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
                                  std::uint64_t high, bool from_device) {
-  for (const MediaDamage& damage : file.damages) {
+  for (MediaDamage& damage : file.damages) {
     if (damage.offset >= high || damage.offset + damage.length <= low) continue;
     const bool reported = damage.kind == MediaDamage::Kind::kUnreadable ||
                           options_.profile.checksummed;
@@ -105,6 +105,7 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
     CountDamagedRead(damage.fault);
     if (on_damaged_read_) on_damaged_read_(file.path);
     if (!reported) continue;
+    damage.seen |= damage.kind == MediaDamage::Kind::kUnreadable;
     return absl::DataLossError(
         absl::StrCat("unreadable sector at ", damage.offset, " of ", file.path,
                      " (fault ", damage.fault.value(), ")"));
@@ -141,6 +142,19 @@ MediaReport SimDisk::BreakSector(Slice path, std::uint64_t offset,
   if (file == nullptr) return {};
   return Damage(*file, offset, offset + 1, MediaDamage::Kind::kUnreadable,
                 fault);
+}
+
+std::vector<SeenLoss> SimDisk::FailedSectors() const {
+  std::vector<SeenLoss> sectors;
+  for (const auto& file : tree_.inodes()) {
+    if (!file || file->names == 0) continue;
+    for (const MediaDamage& damage : file->damages) {
+      if (damage.kind == MediaDamage::Kind::kUnreadable && damage.seen) {
+        sectors.push_back({damage.fault, file->path, damage.offset});
+      }
+    }
+  }
+  return sectors;
 }
 
 MediaReport SimDisk::FlipBits(Slice path, std::uint64_t offset,

@@ -372,8 +372,7 @@ std::string RunOracles::MissingAfterPowerLoss(
   log_store::LogStoreOptions options = ReplicaOn(id)->options().log;
   options.bootstrap = false;
   const absl::StatusOr<log_store::Recovery> found =
-      RecoverShadow(id, node->disk().SyncedImage(), node->disk().options(),
-                    options, world_->stacks());
+      RecoverShadow(id, node->disk(), options, world_->stacks());
   if (!found.ok()) return std::string(found.status().message());
   const replication::RecoveredLog& held = found->log;
   if (log.index > held.base.index) {

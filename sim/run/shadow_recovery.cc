@@ -30,12 +30,12 @@ class NoBus final : public env::MessageBus {
 }  // namespace
 
 absl::StatusOr<log_store::Recovery> RecoverShadow(
-    NodeId node, const DurableImage& image, const DiskOptions& disk_options,
-    const log_store::LogStoreOptions& options, fiber::StackReserve* stacks) {
+    NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
+    fiber::StackReserve* stacks) {
   constexpr Nanos kLimit = 3600 * kSecond;
-  DiskOptions patient = disk_options;
+  DiskOptions patient = original.options();
   WR_ASSIGN_OR_RETURN(patient.device, FindDevicePreset("perfect"));
-  patient.device.logical_sector = disk_options.device.logical_sector;
+  patient.device.logical_sector = original.options().device.logical_sector;
 
   WorldOptions little;
   little.flight_recorder_events = 16;
@@ -44,7 +44,10 @@ absl::StatusOr<log_store::Recovery> RecoverShadow(
   TraceHub silence(&world);
   NodeRuntime runtime(&world, node);
   const std::unique_ptr<SimDisk> disk = MakeDisk(&world, patient);
-  disk->Restore(image);
+  disk->Restore(original.SyncedImage());
+  for (const SeenLoss& sector : original.FailedSectors()) {
+    disk->BreakSector(sector.path, sector.offset, sector.fault);
+  }
   runtime.Boot();
   std::unique_ptr<env::FileSystem> files = MakeFileSystem(disk.get(), &runtime);
   NoBus bus;

@@ -14,11 +14,13 @@
 
 namespace wringer::sim {
 
-// Opens the log store of `node` in `image`. Returns the result or the error of
-// recovery. `stacks` may be null.
+// Opens the log store of `node` in a copy of what is durable on `original`.
+// Sectors that the node failed to read are broken in the copy, too: the node
+// may have written a new log in place of the one in these sectors. Returns the
+// result or the error of recovery. `stacks` may be null.
 absl::StatusOr<log_store::Recovery> RecoverShadow(
-    NodeId node, const DurableImage& image, const DiskOptions& disk,
-    const log_store::LogStoreOptions& options, fiber::StackReserve* stacks);
+    NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
+    fiber::StackReserve* stacks);
 
 }  // namespace wringer::sim
 
