@@ -55,7 +55,6 @@ class Fiber {
   void Unwind();
 
   bool done() const { return done_; }
-  bool unwinding() const { return unwinding_; }
   // False while destructors run, because they cannot be interrupted.
   bool may_leave() const {
     return !body_left_ && !leaving_ && !exception_in_flight();

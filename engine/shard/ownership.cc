@@ -12,22 +12,6 @@ namespace wringer::shard {
 
 using Status = ChangeResult::Status;
 
-const char* HoldingName(Holding holding) {
-  switch (holding) {
-    case Holding::kNone:
-      return "none";
-    case Holding::kImporting:
-      return "importing";
-    case Holding::kOwned:
-      return "owned";
-    case Holding::kFrozen:
-      return "frozen";
-    case Holding::kClosing:
-      return "closing";
-  }
-  return "?";
-}
-
 namespace {
 
 bool IsOwned(const Interval& interval) {

@@ -50,7 +50,6 @@ enum class Holding : std::uint8_t {
   kFrozen = 3,
   kClosing = 4,  // owned, but closed to new transactions
 };
-const char* HoldingName(Holding holding);
 
 struct Interval {
   std::string end;  // excluded; empty: all keys that follow

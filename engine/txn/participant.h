@@ -108,7 +108,6 @@ class Participant {
       Changes* changes) const;
   // True if it ended a prepared part.
   bool Decide(const Step& step, Changes* changes) const;
-  bool MayLock(const Batch& part) const;
   void Set(OpId txn, TxnRecord record);
   void Unlock(const TxnRecord& record);
 

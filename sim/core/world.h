@@ -126,8 +126,6 @@ class World : public RunContext {
 
   // Nodes register themselves; null for a node this world does not have.
   NodeRuntime* node(NodeId id) const { return nodes_.Find(id); }
-  // The node whose code runs now; kNoNode if the world's own code does.
-  NodeId current_node() const { return current_node_; }
 
   fiber::FiberPool& fibers() { return fibers_; }
   // A reserve of stacks to share with other worlds of this thread; may be null.
@@ -186,7 +184,7 @@ class World : public RunContext {
   Nanos scenario_start_ = 0;
   Nanos now_ = 0;
   std::uint64_t events_run_ = 0;
-  NodeId current_node_;
+  NodeId current_node_;  // whose code runs now; kNoNode: that of the world
   bool in_loop_ = false;
   bool stop_requested_ = false;
   EventQueue queue_;

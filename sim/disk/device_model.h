@@ -122,7 +122,6 @@ class DeviceModel {
 
   // A slow disk: multiplies all service times by `percent` / 100.
   void SetSlow(std::uint32_t percent) { slow_percent_ = percent; }
-  std::uint32_t slow_percent() const { return slow_percent_; }
   // No request starts before `until`.
   void StallUntil(Nanos until) { stalled_until_ = until; }
   Nanos stalled_until() const { return stalled_until_; }

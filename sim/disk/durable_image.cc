@@ -259,44 +259,6 @@ DurableImage SimDisk::TakeImage(bool synced) {
 DurableImage SimDisk::SyncedImage() { return TakeImage(true); }
 DurableImage SimDisk::VisibleImage() { return TakeImage(false); }
 
-bool SimDisk::IsSynced(Slice path, std::uint64_t offset, std::uint64_t n) {
-  Settle();
-  const absl::StatusOr<Inode*> found = tree_.Resolve(path);
-  if (!found.ok() || (*found)->is_directory) return false;
-  const Inode& file = **found;
-  if (offset + n > file.durable_size) return false;
-  for (const FileUnit& unit : file.units) {
-    if (unit.is_write() && unit.offset < offset + n && unit.end() > offset) {
-      return false;
-    }
-    if (unit.kind == FileUnit::Kind::kTruncate && unit.offset < offset + n) {
-      return false;
-    }
-  }
-  return DurablePathIs(path, file);
-}
-
-// True if the durable tree also leads from `path` to this file, and no pending
-// change of a name on the way can undo that.
-bool SimDisk::DurablePathIs(Slice path, const Inode& file) const {
-  const Inode* at = &tree_.root();
-  while (!path.empty()) {
-    while (!path.empty() && path.front() == '/') path.remove_prefix(1);
-    if (path.empty()) break;
-    const std::size_t n = std::min(path.find('/'), path.size());
-    const std::string name(path.substr(0, n));
-    path.remove_prefix(n);
-    for (const NameUnit& unit : tree_.pending()) {
-      if (unit.directory == at->id && unit.name == name) return false;
-      if (unit.from_directory == at->id && unit.from_name == name) return false;
-    }
-    const auto found = at->durable_entries.find(name);
-    if (found == at->durable_entries.end()) return false;
-    at = tree_.Find(found->second);
-  }
-  return at == &file;
-}
-
 void SimDisk::Restore(const DurableImage& image) {
   tree_.set_on_free(nullptr, nullptr);
   tree_.pending().clear();

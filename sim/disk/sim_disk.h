@@ -169,9 +169,6 @@ class SimDisk {
   // sees now.
   DurableImage SyncedImage();
   DurableImage VisibleImage();
-  // True if bytes [offset, offset + n) of `path` would survive any power loss
-  // now, name included. Cheap enough for oracles to call on every promise.
-  bool IsSynced(Slice path, std::uint64_t offset, std::uint64_t n);
   // PendingUnits: the units that a crash now would choose from, in order.
   // PowerLossKeeping is that crash, but the caller chooses with `kept`; more
   // units are dropped until the choice is legal.
@@ -402,7 +399,6 @@ class SimDisk {
   static PageTable BytesKeeping(const Inode& file,
                                 const std::vector<CrashUnit>& units);
   DurableImage TakeImage(bool synced);  // durable_image.cc
-  bool DurablePathIs(Slice path, const Inode& file) const;
 
   // ---- disk_fault.cc: media ----
   // Checks pages that are read for damage; kDataLoss, or ok.

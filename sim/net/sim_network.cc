@@ -119,11 +119,6 @@ void SimNetwork::SetTrace(NodeId party, env::Trace* trace) {
   parties_[index].trace = trace;
 }
 
-std::uint64_t SimNetwork::sent_on(NodeId from, NodeId to) const {
-  const std::uint32_t index = FindLink(from, to);
-  return index == kNoIndex ? 0 : links_[index].sent;
-}
-
 std::uint64_t SimNetwork::WaitingFor(NodeId party) const {
   const std::uint32_t to = PartyIndex(party);
   std::uint64_t count = 0;

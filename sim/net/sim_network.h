@@ -111,7 +111,6 @@ class SimNetwork {
   // ---- introspection ----
   const NetworkStats& stats() const { return stats_; }
   std::uint64_t in_flight() const { return pool_.live(); }
-  std::uint64_t sent_on(NodeId from, NodeId to) const;
   // Messages that reached the gate of `party` and wait there (paused, busy).
   std::uint64_t WaitingFor(NodeId party) const;
   bool Connected(NodeId from, NodeId to) const;  // no cut in force

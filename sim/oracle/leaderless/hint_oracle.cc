@@ -68,7 +68,6 @@ std::size_t HintOracle::Need(const replica::WriteAnswered& answer) const {
 }
 
 void HintOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  ++checked_;
   const bool any = answer.given.kind == WriteLevelKind::kAny;
   if (any && answer.asked.kind != WriteLevelKind::kAny &&
       !promises_.hints_count) {

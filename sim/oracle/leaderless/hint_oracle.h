@@ -50,8 +50,6 @@ class HintOracle final : public Oracle {
   void OnSilentLoss(NodeId node) override { LifeOf(node).damaged = true; }
   void OnServing(const replica::ReplicaView& view) override;
 
-  std::uint64_t answers_checked() const { return checked_; }
-
  private:
   using Place = std::pair<NodeId, std::string>;  // node, key
   struct Life {
@@ -81,7 +79,6 @@ class HintOracle final : public Oracle {
   // The hints that each node keeps, by owner and key.
   absl::btree_map<std::pair<NodeId, Place>, Hint> hints_;
   std::vector<Life> lives_;  // by node number
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

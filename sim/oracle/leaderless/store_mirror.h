@@ -62,7 +62,6 @@ class StoreMirror final : public Oracle {
   // Null if the node holds no version of the key.
   const Held* Find(NodeId node, Slice key) const;
   const Items& ItemsOf(NodeId node) { return At(node).items; }
-  const Hints& HintsOf(NodeId node) { return At(node).hints; }
 
  private:
   struct KeyState {

@@ -59,22 +59,6 @@ TEST(Image, AWipedDiskIsEmpty) {
   EXPECT_EQ(d.disk().free_bytes(), d.disk().options().capacity_bytes);
 }
 
-TEST(Image, IsSyncedAsksAboutBytesAndTheirName) {
-  TestDisk d("posix-strict", 1);
-  auto file = d.Open("/f");
-  ASSERT_TRUE(file->WriteAt(0, "0123456789").ok());
-  EXPECT_FALSE(d.disk().IsSynced("/f", 0, 10));
-  ASSERT_TRUE(file->DataSync().ok());
-  EXPECT_FALSE(d.disk().IsSynced("/f", 0, 10)) << "its name is not durable";
-  ASSERT_TRUE(d.fs().SyncDirectory("/").ok());
-  EXPECT_TRUE(d.disk().IsSynced("/f", 0, 10));
-  EXPECT_FALSE(d.disk().IsSynced("/f", 5, 6));
-  ASSERT_TRUE(file->WriteAt(4, "x").ok());
-  EXPECT_TRUE(d.disk().IsSynced("/f", 0, 4));
-  EXPECT_FALSE(d.disk().IsSynced("/f", 0, 5));
-  EXPECT_FALSE(d.disk().IsSynced("/absent", 0, 0));
-}
-
 TEST(Image, AnOracleRecoversACopyWithoutTouchingTheDisk) {
   TestDisk d;
   d.Install("/f", "synced");
