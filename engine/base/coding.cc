@@ -12,7 +12,9 @@ void Writer::Grow(std::size_t bytes) {
       at_ == nullptr ? out_->size() : std::size_t(at_ - out_->data());
   const std::size_t ahead = std::max(bytes, kAtOnce);
   const bool fits = used + bytes <= out_->capacity();
-  out_->resize(fits ? std::min(used + ahead, out_->capacity()) : used + ahead);
+  const std::size_t size =
+      fits ? std::min(used + ahead, out_->capacity()) : used + ahead;
+  out_->append(size - out_->size(), '\0');
   at_ = out_->data() + used;
   end_ = out_->data() + out_->size();
 }
@@ -28,6 +30,12 @@ std::uint64_t Reader::LongVarint() {
   if (rest_.size() >= 2 && bytes[1] < 0x80 && bytes[1] != 0) {
     rest_.remove_prefix(2);
     return (bytes[0] & 0x7fu) | (std::uint64_t{bytes[1]} << 7);
+  }
+  if (rest_.size() >= 3 && bytes[1] >= 0x80 && bytes[2] < 0x80 &&
+      bytes[2] != 0) {
+    rest_.remove_prefix(3);
+    return (bytes[0] & 0x7fu) | (bytes[1] & 0x7fu) << 7 |
+           unsigned{bytes[2]} << 14;
   }
   if (rest_.size() >= 8) return WordVarint();
   return AnyVarint();
@@ -71,22 +79,6 @@ std::uint64_t Reader::AnyVarint() {
   }
   Fail();
   return 0;
-}
-
-bool Reader::Bool() {
-  const std::uint8_t v = U8();
-  if (v > 1) Fail();
-  return v == 1;
-}
-
-Slice Reader::Raw(std::uint64_t n) {
-  if (n > rest_.size()) {
-    Fail();
-    return Slice();
-  }
-  const Slice out = rest_.substr(0, n);
-  rest_.remove_prefix(n);
-  return out;
 }
 
 std::size_t Reader::Count(std::size_t min_bytes) {

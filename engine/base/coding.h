@@ -70,7 +70,7 @@ class Writer {
 
   void Flush() {
     if (at_ == nullptr) return;
-    out_->resize(std::size_t(at_ - out_->data()));
+    out_->erase(std::size_t(at_ - out_->data()));
     at_ = end_ = nullptr;
   }
 
@@ -124,10 +124,22 @@ class Reader {
            -static_cast<std::int64_t>(v & 1);
   }
   // Fails on any value but 0 and 1.
-  bool Bool();
+  bool Bool() {
+    const std::uint8_t v = U8();
+    if (v > 1) Fail();
+    return v == 1;
+  }
   // Returns a view into the bytes given at construction.
   Slice Bytes() { return Raw(Varint()); }
-  Slice Raw(std::uint64_t n);
+  Slice Raw(std::uint64_t n) {
+    if (n > rest_.size()) [[unlikely]] {
+      Fail();
+      return Slice();
+    }
+    const Slice out(rest_.data(), n);
+    rest_.remove_prefix(n);
+    return out;
+  }
   template <typename Id>
   Id As() {
     const std::uint64_t v = Varint();

@@ -72,11 +72,18 @@ Result DecodeResult(Reader& in) {
   return result;
 }
 
-SessionTable::Kept::Kept(RequestSeq request, Result answer)
-    : seq(request), result(std::move(answer)) {
-  Writer writer(&bytes);
-  writer.Id(seq);
-  EncodeResult(result, writer);
+// Most requests are about the last results, so this counts from the end.
+std::size_t SessionTable::OffsetOf(const Session& session, Place place) {
+  std::size_t offset = session.bytes.size();
+  for (; place != session.results.end(); ++place) offset -= place->size;
+  return offset;
+}
+
+SessionTable::Lookup SessionTable::AnswerAt(const Session& session,
+                                            Place place) {
+  Reader in(Slice(session.bytes).substr(OffsetOf(session, place)));
+  WR_CHECK(in.As<RequestSeq>() == place->seq);
+  return {Verdict::kAnswered, DecodeResult(in)};
 }
 
 absl::Status SessionTable::Load(storage::StorageEngine* engine) {
@@ -107,18 +114,18 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
 SessionTable::Lookup SessionTable::Find(ClientId client, RequestSeq seq) const {
   const auto session = sessions_.find(client);
   if (session == sessions_.end() || session->second.evicted) {
-    return {Verdict::kUnknownSession, nullptr};
+    return {Verdict::kUnknownSession};
   }
-  if (seq <= session->second.floor) return {Verdict::kForgotten, nullptr};
+  if (seq <= session->second.floor) return {Verdict::kForgotten};
   const auto& results = session->second.results;
   const auto next = FirstAfter(results, seq);
   if (next != results.end() && WR_PLANTED(kSessionKeepsNewest)) {
-    return {Verdict::kAnswered, &results.back().result};
+    return AnswerAt(session->second, std::prev(results.end()));
   }
   if (next == results.begin() || std::prev(next)->seq != seq) {
-    return {Verdict::kNew, nullptr};
+    return {Verdict::kNew};
   }
-  return {Verdict::kAnswered, &std::prev(next)->result};
+  return AnswerAt(session->second, std::prev(next));
 }
 
 bool SessionTable::EvictedAfter(ClientId client, LogIndex at) const {
@@ -141,7 +148,7 @@ bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
 }
 
 void SessionTable::Remember(ClientId client, RequestSeq seq,
-                            RequestSeq acknowledged, Result result,
+                            RequestSeq acknowledged, const Result& result,
                             storage::WriteBatch* batch) {
   const auto it = sessions_.find(client);
   WR_CHECK(it != sessions_.end());
@@ -155,7 +162,13 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   RaiseFloor(session, std::min(acknowledged, seq.prev()));
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);
-  session.results.emplace(place, seq, std::move(result));
+  encoded_.clear();
+  Writer writer(&encoded_);
+  writer.Id(seq);
+  EncodeResult(result, writer);
+  writer.Flush();
+  session.bytes.insert(OffsetOf(session, place), encoded_);
+  session.results.insert(place, {seq, encoded_.size()});
   while (session.results.size() > options_.max_results) {
     RaiseFloor(session, session.results.front().seq);
   }
@@ -170,8 +183,13 @@ void SessionTable::Touch(Session& session, LogIndex at) {
 void SessionTable::RaiseFloor(Session& session, RequestSeq floor) const {
   if (floor <= session.floor) return;
   session.floor = floor;
-  session.results.erase(session.results.begin(),
-                        FirstAfter(session.results, floor));
+  auto kept = session.results.begin();
+  std::size_t dropped = 0;
+  for (; kept != session.results.end() && kept->seq <= floor; ++kept) {
+    dropped += kept->size;
+  }
+  session.bytes.erase(0, dropped);
+  session.results.erase(session.results.begin(), kept);
 }
 
 void SessionTable::EvictOldest(storage::WriteBatch* batch) {
@@ -180,7 +198,8 @@ void SessionTable::EvictOldest(storage::WriteBatch* batch) {
   Session& session = sessions_.at(client);
   evicted_.insert({session.last_used, client});
   session.evicted = true;
-  session.results.clear();
+  session.results = {};
+  session.bytes = {};
   Write(session, batch);
   WR_MARK(kSessionEvicted);
   if (evicted_.size() <= options_.max_evicted) return;
@@ -200,7 +219,7 @@ void SessionTable::Encode(const Session& session, std::string* out) {
   writer.Id(session.last_used);
   writer.Id(session.floor);
   writer.Varint(session.results.size());
-  for (const Kept& kept : session.results) writer.Raw(kept.bytes);
+  writer.Raw(session.bytes);
 }
 
 bool SessionTable::Decode(Slice bytes, Session* session) {
@@ -211,13 +230,17 @@ bool SessionTable::Decode(Slice bytes, Session* session) {
   session->last_used = in.As<LogIndex>();
   session->floor = in.As<RequestSeq>();
   constexpr std::size_t kMinResultBytes = 8;
-  for (std::size_t n = in.Count(kMinResultBytes); n > 0 && in.ok(); --n) {
+  std::size_t n = in.Count(kMinResultBytes);
+  session->bytes = std::string(bytes.substr(bytes.size() - in.remaining()));
+  for (; n > 0 && in.ok(); --n) {
+    const std::size_t before = in.remaining();
     const RequestSeq seq = in.As<RequestSeq>();
     const bool ascends =
         seq > session->floor &&
         (session->results.empty() || seq > session->results.back().seq);
     if (!ascends) in.Fail();
-    session->results.emplace_back(seq, DecodeResult(in));
+    DecodeResult(in);
+    session->results.push_back({seq, before - in.remaining()});
   }
   return in.done();
 }

@@ -27,6 +27,8 @@
 #define WR_ENGINE_SESSION_SESSION_TABLE_H_
 
 #include <cstddef>
+#include <list>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -63,8 +65,7 @@ class SessionTable {
   };
   struct Lookup {
     Verdict verdict = Verdict::kUnknownSession;
-    // Set for kAnswered. Valid until the next change of the table.
-    const Result* result = nullptr;
+    std::optional<Result> result{};  // set for kAnswered
   };
 
   explicit SessionTable(const SessionOptions& options) : options_(options) {}
@@ -89,17 +90,14 @@ class SessionTable {
   // Stores `result` for (client, seq), executed at result.position, and drops
   // the results up to `acknowledged`. REQUIRES: Find(client, seq) returns kNew.
   void Remember(ClientId client, RequestSeq seq, RequestSeq acknowledged,
-                Result result, storage::WriteBatch* batch);
+                const Result& result, storage::WriteBatch* batch);
 
   std::size_t size() const { return by_use_.size(); }
 
  private:
   struct Kept {
-    Kept(RequestSeq request, Result answer);
     RequestSeq seq;
-    Result result;
-    // As in the record of the session, which is written after each request.
-    std::string bytes;
+    std::size_t size = 0;  // of its part of Session::bytes
   };
   struct Session {
     std::string key;  // key of its record in the storage engine
@@ -109,9 +107,14 @@ class SessionTable {
     // Results of requests above the floor, ascending. Usually one or two, but a
     // thousand if the client still waits for an old request.
     std::vector<Kept> results;
+    // These results as in the record, which is written after each request.
+    std::string bytes;
     std::list<ClientId>::iterator place;  // in by_use_, if not evicted
   };
 
+  using Place = std::vector<Kept>::const_iterator;
+  static std::size_t OffsetOf(const Session& session, Place place);
+  static Lookup AnswerAt(const Session& session, Place place);
   void Touch(Session& session, LogIndex at);
   void RaiseFloor(Session& session, RequestSeq floor) const;
   void EvictOldest(storage::WriteBatch* batch);
@@ -120,6 +123,7 @@ class SessionTable {
   static bool Decode(Slice bytes, Session* session);
 
   const SessionOptions options_;
+  std::string encoded_;  // a member to reuse its memory
   // Never iterated, because the order differs between runs.
   absl::flat_hash_map<ClientId, Session> sessions_;
   // Open sessions, least recently used first. Entries are executed in log

@@ -4,6 +4,24 @@
 
 namespace wringer::sim {
 
+void GroupWatch::AddObserver(Oracle* observer) {
+  observers_.push_back(observer);
+  for (Interested& interested : interested_) {
+    interested.observers.push_back(observer);
+    interested.untried = true;
+  }
+}
+
+template <typename Tell>
+void GroupWatch::TellInterested(Oracle::Frequent report, Tell tell) {
+  Interested& interested = interested_[report];
+  for (Oracle* oracle : interested.observers) tell(oracle);
+  if (!interested.untried) return;
+  interested.untried = false;
+  std::erase_if(interested.observers,
+                [report](Oracle* oracle) { return oracle->Ignores(report); });
+}
+
 void GroupWatch::OnDeath(DeathNotice death) {
   death.disk_wiped |= reset_.erase(death.node) > 0;
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
@@ -15,15 +33,18 @@ void GroupWatch::OnServing(const replica::ReplicaView& view) {
 }
 
 void GroupWatch::OnPromise(const replica::PromisingMessageSent& promise) {
-  for (Oracle* oracle : observers_) oracle->OnPromise(promise);
+  TellInterested(Oracle::kPromise,
+                 [&](Oracle* oracle) { oracle->OnPromise(promise); });
 }
 
 void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
-  for (Oracle* oracle : observers_) oracle->OnAppended(appended);
+  TellInterested(Oracle::kAppended,
+                 [&](Oracle* oracle) { oracle->OnAppended(appended); });
 }
 
 void GroupWatch::OnApplied(const replica::EntryApplied& applied) {
-  for (Oracle* oracle : observers_) oracle->OnApplied(applied);
+  TellInterested(Oracle::kApplied,
+                 [&](Oracle* oracle) { oracle->OnApplied(applied); });
 }
 
 void GroupWatch::OnStoreChanged(const replica::StoreChanged& change) {
@@ -52,7 +73,8 @@ void GroupWatch::OnScrubbed(NodeId node) {
 }
 
 void GroupWatch::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  for (Oracle* oracle : observers_) oracle->OnWriteAnswered(answer);
+  TellInterested(Oracle::kAnswered,
+                 [&](Oracle* oracle) { oracle->OnWriteAnswered(answer); });
 }
 
 void GroupWatch::OnInstalling(const replica::SnapshotInstalling& installing) {

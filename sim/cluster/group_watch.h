@@ -5,6 +5,7 @@
 #ifndef WR_SIM_CLUSTER_GROUP_WATCH_H_
 #define WR_SIM_CLUSTER_GROUP_WATCH_H_
 
+#include <array>
 #include <set>
 #include <vector>
 
@@ -40,7 +41,7 @@ class GroupWatch final : public replica::ReplicaObserver {
 
   // `observer` gets all reports from now on. Observers are called in order of
   // addition.
-  void AddObserver(Oracle* observer) { observers_.push_back(observer); }
+  void AddObserver(Oracle* observer);
   // `observer` gets only the views that a config service installs.
   void AddViewObserver(Oracle* observer) { viewers_.push_back(observer); }
   const std::vector<Oracle*>& observers() const { return observers_; }
@@ -75,9 +76,18 @@ class GroupWatch final : public replica::ReplicaObserver {
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
 
  private:
+  // Gives a frequent report to the observers that have not ignored it yet.
+  template <typename Tell>
+  void TellInterested(Oracle::Frequent report, Tell tell);
+
   const GroupWatchOptions options_;
   GroupListener* const listener_;
   std::vector<Oracle*> observers_;
+  struct Interested {
+    std::vector<Oracle*> observers;
+    bool untried = false;  // one of them has not got this report yet
+  };
+  std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
   std::set<NodeId> reset_;  // nodes that set log and data aside in this life
   NodeId leader_;

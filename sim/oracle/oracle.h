@@ -6,6 +6,7 @@
 #ifndef WR_SIM_ORACLE_ORACLE_H_
 #define WR_SIM_ORACLE_ORACLE_H_
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -69,6 +70,24 @@ struct DeathNotice {
 
 class Oracle : public replica::ReplicaObserver {
  public:
+  // The reports that come with every log entry. Most oracles need only some of
+  // them. One that is not overridden says so when it is first called, and need
+  // not be called again.
+  enum Frequent : std::uint8_t { kPromise, kAppended, kApplied, kAnswered };
+  bool Ignores(Frequent report) const { return ignored_[report]; }
+  void OnPromise(const replica::PromisingMessageSent&) override {
+    ignored_[kPromise] = true;
+  }
+  void OnAppended(const replica::EntriesAppended&) override {
+    ignored_[kAppended] = true;
+  }
+  void OnApplied(const replica::EntryApplied&) override {
+    ignored_[kApplied] = true;
+  }
+  void OnWriteAnswered(const replica::WriteAnswered&) override {
+    ignored_[kAnswered] = true;
+  }
+
   virtual void OnBoot(NodeId, Incarnation) {}
   virtual void OnDeath(const DeathNotice&) {}
   // A fault damaged stored bytes of the node.
@@ -82,6 +101,9 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnDiskErrors(NodeId) {}
   // Only in clusters with shards.
   virtual void OnServed(const KeysServed&) {}
+
+ private:
+  std::array<bool, kAnswered + 1> ignored_{};
 };
 
 // Is called after each event of a node, to inspect its status.

@@ -8,7 +8,9 @@
 
 namespace wringer::sim {
 PromiseOracle::Ledger& PromiseOracle::LedgerOf(NodeId node) {
-  if (node.value() >= ledgers_.size()) ledgers_.resize(node.value() + 1);
+  if (node.value() >= ledgers_.size()) [[unlikely]] {
+    ledgers_.resize(node.value() + 1);
+  }
   return ledgers_[node.value()];
 }
 

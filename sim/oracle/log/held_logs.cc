@@ -16,12 +16,23 @@ void HeldLogs::Appended(const replica::EntriesAppended& appended) {
 void HeldLogs::Held(NodeId node, LogPosition upto) {
   Copy* const copy = Find(node);
   if (copy == nullptr || upto.index == LogIndex()) return;
-  const auto [it, first] = copy->durable.emplace(upto.term, upto.index);
-  it->second = std::max(it->second, upto.index);
-  // What lies before the first entry of a term never changes.
-  if (!first) return;
+  LogPosition& newest = copy->newest;
+  if (newest.index != LogIndex() && upto.term == newest.term) {
+    newest.index = std::max(newest.index, upto.index);
+    return;
+  }
+  if (upto > newest) {
+    if (newest.index != LogIndex()) copy->durable[newest.term] = newest.index;
+    newest = upto;
+  } else {
+    const auto [it, first] = copy->durable.emplace(upto.term, upto.index);
+    it->second = std::max(it->second, upto.index);
+    // What lies before the first entry of a term never changes.
+    if (!first) return;
+  }
   copy->log.ForEachBefore(upto, [&](LogPosition last) {
-    LogIndex& held = copy->durable[last.term];
+    LogIndex& held =
+        last.term == newest.term ? newest.index : copy->durable[last.term];
     held = std::max(held, last.index);
   });
 }
@@ -45,6 +56,9 @@ bool HeldLogs::Holds(NodeId node, LogPosition entry) const {
   if (node.value() >= copies_.size()) return false;
   const Copy& copy = copies_[node.value()];
   if (entry.index <= copy.covered) return true;
+  if (entry.term == copy.newest.term || entry.term == Term()) {
+    if (copy.newest.index >= entry.index) return true;
+  }
   if (entry.term != Term()) {
     const auto held = copy.durable.find(entry.term);
     return held != copy.durable.end() && held->second >= entry.index;

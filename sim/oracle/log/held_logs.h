@@ -54,7 +54,8 @@ class HeldLogs {
  private:
   struct Copy {
     TermRuns log;                             // durable or not
-    absl::btree_map<Term, LogIndex> durable;  // last entry of each term
+    absl::btree_map<Term, LogIndex> durable;  // last entry of older terms
+    LogPosition newest;                       // durable, of the greatest term
     LogIndex covered;                         // by the last snapshot installed
   };
   // Null for a node that is none of the replicas.

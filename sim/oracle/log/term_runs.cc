@@ -41,6 +41,7 @@ Term TermRuns::TermAt(LogIndex index) const {
 }
 
 const TermRuns::Run* TermRuns::Find(LogIndex index) const {
+  if (!runs_.empty() && index >= runs_.back().first) return &runs_.back();
   const auto after = std::upper_bound(
       runs_.begin(), runs_.end(), index,
       [](LogIndex i, const Run& run) { return i < run.first; });
