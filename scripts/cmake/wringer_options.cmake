@@ -6,9 +6,12 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # Without these two, ccache does nothing for sources with a precompiled header.
+  # Without the sloppiness, ccache does nothing for sources with a precompiled
+  # header. Without the depend mode, it preprocesses each source before it is
+  # compiled, which takes a tenth of a first build.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
+      CCACHE_DEPEND=1
       ${CCACHE_PROGRAM})
 endif()
 
@@ -47,6 +50,11 @@ target_compile_options(
     # In WebAssembly a size has 32 bits. A simulated cluster stays below 4 GiB.
     $<$<BOOL:${WASI}>:-Wno-shorten-64-to-32 -Wno-c++11-narrowing>
     $<$<BOOL:${WR_WERROR}>:-Werror>)
+# g++ copies and clears up to some kilobytes with `rep movs` and `rep stos`,
+# which take longer to start than memcpy and memset take in all.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  target_compile_options(wringer_options INTERFACE -mstringop-strategy=libcall)
+endif()
 # Only headers of the standard library and of Abseil: a header of ours would
 # make every change to it a full build.
 if(WR_PCH)
@@ -54,7 +62,9 @@ if(WR_PCH)
       <algorithm> <array> <deque> <functional> <map> <memory> <optional> <set>
       <string> <string_view> <utility> <variant> <vector>
       <absl/container/btree_map.h> <absl/container/btree_set.h>
-      <absl/container/flat_hash_map.h> <absl/functional/function_ref.h>
+      <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
+      <absl/container/inlined_vector.h> <absl/functional/any_invocable.h>
+      <absl/functional/function_ref.h>
       <absl/status/statusor.h> <absl/strings/match.h> <absl/strings/numbers.h>
       <absl/strings/str_cat.h> <absl/strings/str_format.h>
       <absl/strings/str_join.h> <absl/strings/str_split.h>)

@@ -1,3 +1,5 @@
+add_compile_options(${WR_RARE_FLAGS})
+
 wringer_library(
   sim_crashcheck
   SOURCES crash_story.cc engine_life.cc storage_check.cc storage_workload.cc

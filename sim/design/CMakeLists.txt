@@ -1,3 +1,5 @@
+add_compile_options(${WR_RARE_FLAGS})
+
 wringer_library(
   sim_design
   SOURCES common.cc design.cc expectation.cc primary_backup.cc quorum.cc raft.cc

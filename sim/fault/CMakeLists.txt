@@ -1,3 +1,5 @@
+add_compile_options(${WR_RARE_FLAGS})
+
 wringer_library(
   sim_fault
   SOURCES clock.cc config.cc cpu.cc disk.cc fault_driver.cc fault_plan.cc injector.cc
