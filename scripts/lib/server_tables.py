@@ -22,7 +22,7 @@ import urllib.request
 
 import real_cluster
 
-ROUNDS = 3
+ROUNDS = 15  # a round of one test takes 0.2 s, and rounds differ by a third
 VALUE = 100  # bytes, of the comparison with redis-server
 # etcdctl check perf writes keys of 256 bytes and values of 1 KiB.
 ETCD_KEY, ETCD_VALUE, ETCD_CLIENTS = 256, 1024, 500
