@@ -95,8 +95,9 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
                                  std::uint64_t high, bool from_device) {
   for (MediaDamage& damage : file.damages) {
     if (damage.offset >= high || damage.offset + damage.length <= low) continue;
-    const bool reported = damage.kind == MediaDamage::Kind::kUnreadable ||
-                          options_.profile.checksummed;
+    const bool unreadable = damage.kind == MediaDamage::Kind::kUnreadable;
+    const bool reported = unreadable || options_.profile.checksummed;
+    if (unreadable && !from_device) damage.seen = false;  // the cache had it
     // Unreadable sectors are reported when the device is read. Wrong bytes are
     // also returned by later reads from the cache.
     if (reported != from_device) continue;
@@ -105,7 +106,7 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
     CountDamagedRead(damage.fault);
     if (on_damaged_read_) on_damaged_read_(file.path);
     if (!reported) continue;
-    damage.seen |= damage.kind == MediaDamage::Kind::kUnreadable;
+    damage.seen |= unreadable;
     return absl::DataLossError(
         absl::StrCat("unreadable sector at ", damage.offset, " of ", file.path,
                      " (fault ", damage.fault.value(), ")"));

@@ -112,7 +112,7 @@ struct MediaDamage {
   std::uint64_t length = 0;
   Kind kind = Kind::kWrong;
   // kStale: reads return the old bytes, because the page cache lost the new
-  // ones. kUnreadable: a read has failed.
+  // ones. kUnreadable: the latest read has failed.
   bool seen = false;
 };
 

@@ -224,7 +224,7 @@ class SimDisk {
   // ---- media; they stay until rewritten ----
   // The sector at `offset` cannot be read.
   MediaReport BreakSector(Slice path, std::uint64_t offset, IoFaultId fault);
-  // The broken sectors for which a read has failed.
+  // The broken sectors whose latest read has failed.
   std::vector<SeenLoss> FailedSectors() const;
   // Flips `bits` bits near `offset`.
   MediaReport FlipBits(Slice path, std::uint64_t offset, std::uint64_t bits,

@@ -25,6 +25,21 @@ TEST(Media, AnUnreadableSectorFailsReadsUntilRewritten) {
   EXPECT_EQ(d.Read("/f"), Fill('a', 4096) + Fill('b', 4096));
 }
 
+TEST(Media, ASectorCountsAsFailedUntilAReadOfItSucceeds) {
+  TestDisk d;
+  d.Install("/f", Fill('a', 6000));
+  d.disk().BreakSector("/f", 4200, IoFaultId(1));
+  EXPECT_TRUE(d.disk().FailedSectors().empty());
+  EXPECT_EQ(d.Read("/f"), "<error>");
+  EXPECT_EQ(d.disk().FailedSectors().size(), 1u);
+  // An append brings the last page into the cache (swarm seed 0x7c26).
+  auto file = d.Open("/f");
+  ASSERT_TRUE(file->WriteAt(6000, "b").ok());
+  ASSERT_TRUE(file->DataSync().ok());
+  EXPECT_EQ(d.Read("/f"), Fill('a', 6000) + "b");
+  EXPECT_TRUE(d.disk().FailedSectors().empty());
+}
+
 TEST(Media, ItStaysBrokenAcrossAPowerLoss) {
   TestDisk d;
   d.Install("/f", Fill('a', 512));
