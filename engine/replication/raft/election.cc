@@ -63,6 +63,9 @@ void Raft::ArmElection(Ready& ready) {
 
 void Raft::OnElectionTimeout(Ready& ready) {
   ArmElection(ready);
+  // A node that cannot campaign must not go on to name a silent leader. One
+  // that installs a snapshot keeps it, because it has to report the end to it.
+  if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
   // A node that is being removed, or has an old copy, always uses PreVote, so
   // that it does not disturb the group.
