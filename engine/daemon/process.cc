@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
@@ -28,6 +29,7 @@ constexpr Nanos kDrainStep = 5 * kMillisecond;
 constexpr Nanos kStuckAfter = 5 * kSecond;
 // Number of keys to count before other fibers run.
 constexpr std::uint64_t kCountSlice = 1024;
+constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation number. Random, because no counter in the folder is safe:
 // the folder may be restored from a backup. Two starts take numbers of one
@@ -529,7 +531,15 @@ std::string Process::WhyNotServing() const {
     return absl::StrCat("reaches only ", reached, " of ", members_.size(),
                         " nodes");
   }
-  return replica_->status()->forgot ? "copies lost data from the others" : "";
+  return replica_->status()->forgot ? kRecovers : "";
+}
+
+bool Process::Recovers() const {
+  return absl::c_any_of(node_->replicas(), [this](const auto& replica) {
+    const replication::Status* const status = replica->status();
+    return status != nullptr &&
+           (status->forgot || absl::c_linear_search(status->demoted, self_));
+  });
 }
 
 std::string Process::WhyNoLeader(const replication::Status& status) const {
@@ -603,7 +613,8 @@ Page Process::PageOf(Slice path) const {
     return {.status = 404,
             .text = "not found; this server has /metrics and /health\n"};
   }
-  const std::string problem = WhyNotServing();
+  std::string problem = WhyNotServing();
+  if (problem.empty() && Recovers()) problem = kRecovers;
   if (problem.empty()) return {.status = 200, .text = "ok\n"};
   return {.status = 503, .text = problem + "\n"};
 }

@@ -126,6 +126,9 @@ class Process final : private replica::ReplicaObserver,
   bool HasLeader() const { return replica_->capabilities().has_leader; }
   // Why clients cannot read and write now; empty if they can.
   std::string WhyNotServing() const;
+  // True while the node has lost data or an old copy, and has no vote again
+  // yet. Clients can use it, but the cluster has one copy less.
+  bool Recovers() const;
   std::string WhyNoLeader(const replication::Status& status) const;
   // Why the replica does not execute what the others have; empty if it does.
   std::string WhyBehind(const replica::Replica& replica) const;

@@ -67,6 +67,8 @@ void Process::AddReplica(MetricsText& text) const {
   };
   text.Gauge("serving", "1 if clients can read and write here")
       .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
+  text.Gauge("recovering", "1 while this node copies lost data from the others")
+      .Add(kGroup, Recovers() ? 1 : 0);
   if (HasLeader()) {
     gauge("role", "1 if this node leads the group",
           [&](const replica::Replica& replica, Slice group) {

@@ -181,7 +181,7 @@ Service ServiceOf(const std::vector<DeployedNode>& nodes,
                            : role == "voter" || role == "next_voter";
     if (!votes) continue;
     ++service.voters;
-    if (states[i].serves()) ++service.serving;
+    if (states[i].serves() && !states[i].recovers()) ++service.serving;
   }
   service.needed = service.voters - spare(service.voters);
   service.works = service.serving >= service.needed;

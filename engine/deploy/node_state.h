@@ -62,6 +62,8 @@ struct NodeState {
     const auto serving = metrics.find("serving{group=\"2\"}");
     return serving == metrics.end() ? leader() != 0 : serving->second == 1;
   }
+  // It copies lost data from the others, and does not vote yet.
+  bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
   // It has started with a copy of its folder.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
   // The node is connected to all nodes but `except`. Leaderless nodes need each

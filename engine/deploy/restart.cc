@@ -28,6 +28,7 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
   if (!state.serves()) return "does not serve yet";
+  if (state.recovers()) return "copies lost data from the others";
   if (state.leader() == 0 && !state.ReachesAllBut(stops)) {
     return "is not connected to all others";
   }

@@ -35,6 +35,19 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
   return absl::OkStatus();
 }
 
+// Waits until nodes that had lost data vote again: only then may the next node
+// fail. With much data that takes longer than this command waits.
+void AwaitRecovery(const Order& order,
+                   const std::vector<std::size_t>& started) {
+  for (const std::size_t i : started) {
+    const auto recovered = [&] { return !order.deployment.Look(i).recovers(); };
+    if (WaitUntil(kServeSeconds, recovered)) continue;
+    order.say(absl::StrCat("  ! ", order.deployment.nodes[i].name,
+                           " still copies lost data; to see when it is done: ",
+                           order.CommandFor("status"), "\n"));
+  }
+}
+
 // Waits until the nodes serve, or one of them has ended.
 Outcome AwaitService(const Order& order,
                      const std::vector<std::size_t>& started) {
@@ -72,6 +85,7 @@ Outcome AwaitService(const Order& order,
       absl::FormatDuration(absl::FromChrono(
           std::chrono::round<std::chrono::milliseconds>(took))),
       "\n"));
+  AwaitRecovery(order, started);
   return Outcome::kDone;
 }
 

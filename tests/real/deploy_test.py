@@ -139,6 +139,12 @@ class DeployTest(RealTest):
         self.assertIn("has lost its data", cluster.deploy("plan")[1])
         cluster.deploy("up")
         self.assertEqual(self.ask(leader, "GET", "k"), "v")
+        # After `up` it votes again, so the next disk may be lost at once.
+        for name in others:
+            cluster.kill(name)
+            shutil.rmtree(f"{cluster.folder}/{name}")
+            cluster.deploy("up")
+            self.assertEqual(self.ask(name, "GET", "k"), "v")
         cluster.deploy("down")
         self.assertEqual([n["state"] for n in cluster.status().values()],
                          ["down"] * 3)

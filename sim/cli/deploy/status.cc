@@ -20,7 +20,7 @@ Slice WordOf(const NodeState& state) {
   if (state.pid == 0) return "down";
   if (state.hangs) return "hangs";
   if (state.metrics.empty()) return "starting";
-  if (state.serves()) return "serving";
+  if (state.serves()) return state.recovers() ? "recovering" : "serving";
   return state.options.model() == "raft" ? "no leader" : "not ready";
 }
 
