@@ -6,8 +6,9 @@ namespace wringer::resp {
 
 std::optional<std::int64_t> ParseInteger(Slice text) {
   // Most numbers are the sizes of arguments.
-  if (text.size() == 1 && text[0] >= '0' && text[0] <= '9')
+  if (text.size() == 1 && text[0] >= '0' && text[0] <= '9') {
     return text[0] - '0';
+  }
   const Slice digits = text.substr(!text.empty() && text[0] == '-' ? 1 : 0);
   const bool zero = !digits.empty() && digits[0] == '0';
   if (zero && text.size() > 1) return std::nullopt;  // "007", "-0"

@@ -72,7 +72,7 @@ class Oracle : public replica::ReplicaObserver {
  public:
   // The reports that come with every log entry. Most oracles need only some of
   // them. One that is not overridden says so when it is first called, and need
-  // not be called again.
+  // not be called again. So an override must not call the function here.
   enum Frequent : std::uint8_t { kPromise, kAppended, kApplied, kAnswered };
   bool Ignores(Frequent report) const { return ignored_[report]; }
   void OnPromise(const replica::PromisingMessageSent&) override {

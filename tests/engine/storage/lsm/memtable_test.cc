@@ -114,6 +114,18 @@ TEST(MemTable, ReadersBetweenWritesSeeAllKeysInOrder) {
   }
 }
 
+TEST(MemTable, AnOldVersionIsFoundBeforeAnyScan) {
+  MemTable table(1000);
+  WriteBatch batch;
+  batch.Put("k", "old");
+  batch.Put("k", "new");
+  Ordinal last;
+  table.Apply(batch.writes(), &last);
+  Slice value;
+  ASSERT_EQ(table.Get("k", Hash64("k"), Ordinal{1}, &value), Found::kValue);
+  EXPECT_EQ(value, "old");
+}
+
 TEST(MemTable, SeekStopsAtTheFirstKeyNotBelow) {
   const auto table = std::make_shared<MemTable>(1000);
   WriteBatch batch;
