@@ -102,7 +102,9 @@ struct FileStat {
 struct DeviceInfo {
   std::uint32_t logical_sector = 512;
   std::uint32_t physical_sector = 4096;  // written atomically
-  // Whether a torn write never damages the bytes next to it.
+  // Whether a power loss during a write leaves each byte old or new. If not, it
+  // may destroy every physical sector that the write touches, so no sector with
+  // data that is needed may be written.
   bool power_safe_overwrite = true;
   // Largest write in bytes that File::WriteAtomically accepts; 0: none.
   std::uint32_t atomic_write_max = 0;

@@ -101,7 +101,9 @@ absl::StatusOr<std::unique_ptr<MetaCell>> MetaCell::Open(env::FileSystem* files,
   WR_RETURN_IF_ERROR(cell->Load());
   // What was read may exist only in the page cache, for example after a failed
   // sync. The next put overwrites the other bank, so write this bank again now.
-  WR_RETURN_IF_ERROR(cell->WriteBank());
+  WR_RETURN_IF_ERROR(files->Device().power_safe_overwrite
+                         ? cell->WriteBank()
+                         : cell->WriteCopiesInTurn());
   return cell;
 }
 
@@ -156,10 +158,19 @@ std::string MetaCell::EncodeBank(std::uint64_t generation) const {
          EncodeMetaCopy({path_, first + 1}, generation, contents_);
 }
 
-absl::Status MetaCell::WriteBank() {
-  const std::uint64_t offset =
-      generation_ % 2 * kCopiesPerBank * kMetaCopyBytes;
-  absl::Status done = file_->WriteAt(offset, EncodeBank(generation_));
+absl::Status MetaCell::WriteBank() { return Write(0, EncodeBank(generation_)); }
+
+// No other bank has these contents, and a power loss may destroy what is being
+// written.
+absl::Status MetaCell::WriteCopiesInTurn() {
+  const std::string bank = EncodeBank(generation_);
+  WR_RETURN_IF_ERROR(Write(0, Slice(bank).substr(0, kMetaCopyBytes)));
+  return Write(kMetaCopyBytes, Slice(bank).substr(kMetaCopyBytes));
+}
+
+absl::Status MetaCell::Write(std::uint64_t in_bank, Slice bytes) {
+  const std::uint64_t bank = generation_ % 2 * kCopiesPerBank * kMetaCopyBytes;
+  absl::Status done = file_->WriteAt(bank + in_bank, bytes);
   if (done.ok()) done = file_->DataSync();
   latched_ = !done.ok();
   return done;

@@ -103,7 +103,10 @@ class MetaCell {
   MetaCell() = default;
   absl::Status Create(env::FileSystem* files) const;
   absl::Status Load();
+  // These write to the bank of `generation_`, and sync it.
   absl::Status WriteBank();
+  absl::Status WriteCopiesInTurn();
+  absl::Status Write(std::uint64_t in_bank, Slice bytes);
 
   std::string EncodeBank(std::uint64_t generation) const;
 

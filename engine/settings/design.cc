@@ -32,7 +32,9 @@ using wal::WalOptions;
 const Table& MemoryTable() {
   using S = MemoryStorageSpec;
   static const Table kTable{
-      .about = "Options of the memory engine.",
+      .about =
+          "Options of the memory engine. The other engines use "
+          "`checkpoint_every`, too.",
       .style = TableStyle::kInline,
       .fields =
           {

@@ -387,7 +387,8 @@ absl::Status RepairWal(env::FileSystem* files, Slice directory,
     for (const SegmentBytes& part : recovered.tail) {
       if (!ours(part)) continue;
       WR_CHECK(part.offset >= kSegmentHeaderBytes);
-      WR_RETURN_IF_ERROR(file->WriteAt(part.offset, part.bytes));
+      WR_RETURN_IF_ERROR(
+          WriteAgain(file.get(), part.offset, part.bytes, files->Device()));
     }
     WR_RETURN_IF_ERROR(file->DataSync());
   }

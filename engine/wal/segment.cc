@@ -138,4 +138,18 @@ absl::StatusOr<std::string> ReadSalvaging(env::File* file, std::uint64_t begin,
   return all;
 }
 
+absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
+                        const env::DeviceInfo& device) {
+  if (device.power_safe_overwrite) return file->WriteAt(offset, bytes);
+  WR_RETURN_IF_ERROR(file->DataSync());
+  file->Advise(env::Advice::kDontNeed);
+  WR_ASSIGN_OR_RETURN(const std::string stored,
+                      ReadSalvaging(file, offset, offset + bytes.size()));
+  const auto equal = static_cast<std::size_t>(
+      std::mismatch(stored.begin(), stored.end(), bytes.begin()).first -
+      stored.begin());
+  if (equal == bytes.size()) return absl::OkStatus();
+  return file->WriteAt(offset + equal, bytes.substr(equal));
+}
+
 }  // namespace wringer::wal

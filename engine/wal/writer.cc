@@ -108,6 +108,11 @@ absl::Status WalWriter::SealLast(const Recovered& found, SegmentNumber next) {
   // It is sealed already or its end is missing. Either way recovery knows that
   // another segment follows.
   if (file->Size() != end) return absl::OkStatus();
+  // A torn group has lost its pad, so the seal would share a sector with it.
+  const env::DeviceInfo device = env_->files->Device();
+  if (!device.power_safe_overwrite && end % device.physical_sector != 0) {
+    return absl::OkStatus();
+  }
   return SealSegment(file.get(), SegmentIdentity(id_, last.number), end, next);
 }
 

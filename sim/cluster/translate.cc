@@ -424,7 +424,8 @@ absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
   options.tear_bytes = static_cast<std::uint32_t>(spec.torn_writes);
   options.torn_garbage_ppm = spec.torn_garbage;
   options.neighbour_damage = spec.neighbour_damage;
-  if (spec.neighbour_damage) options.device.power_safe_overwrite = false;
+  options.device.power_safe_overwrite &=
+      spec.torn_garbage == 0 && !spec.neighbour_damage;
   return options;
 }
 

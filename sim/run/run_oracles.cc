@@ -43,8 +43,7 @@ Nanos KeepsTombstones(const Scenario& s) {
 }
 
 bool SurvivesPowerLosses(const Scenario& scenario) {
-  return SyncsBeforeAck(scenario.wal) && SyncsItsStore(scenario.storage) &&
-         !scenario.disk.neighbour_damage;
+  return SyncsBeforeAck(scenario.wal) && SyncsItsStore(scenario.storage);
 }
 
 }  // namespace

@@ -259,7 +259,11 @@ absl::Status Manifest::Rewrite(const Edit& state) {
   state_bytes_ = end_ = bytes.size();
   space_->bytes_written += bytes.size();
   space_->syncs += 2;
-  Seal();
+  if (space_->files->Device().power_safe_overwrite) {
+    Seal();
+  } else {
+    file_.reset();  // a torn seal or edit could destroy the record before it
+  }
   return absl::OkStatus();
 }
 

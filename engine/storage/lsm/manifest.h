@@ -16,7 +16,8 @@
 // record is a torn end only if no seal follows it; otherwise it is damage. A
 // new file replaces the old one by write, sync, rename, and sync of the
 // directory: at the first edit of a boot, when the log has grown long, and
-// after an error.
+// after an error. Without DeviceInfo::power_safe_overwrite every edit and
+// every boot does so, and there are no seals.
 #ifndef WR_ENGINE_STORAGE_LSM_MANIFEST_H_
 #define WR_ENGINE_STORAGE_LSM_MANIFEST_H_
 

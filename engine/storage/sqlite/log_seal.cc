@@ -7,6 +7,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/sqlite/log_frame.h"
+#include "engine/wal/segment.h"
 
 namespace wringer::storage::sqlite {
 namespace {
@@ -117,7 +118,8 @@ absl::Status LogSeal::Check() {
   if (rest.bytes.empty()) return absl::OkStatus();
   // After a failed sync these pages may be clean in the page cache but not on
   // the disk, and then SQLite's own syncs skip them. So write them again.
-  WR_RETURN_IF_ERROR((*log)->WriteAt(rest.offset, rest.bytes));
+  WR_RETURN_IF_ERROR(
+      wal::WriteAgain(log->get(), rest.offset, rest.bytes, files_->Device()));
   return (*log)->DataSync();
 }
 
@@ -167,7 +169,10 @@ absl::Status LogSeal::SyncIfDue() {
 }
 
 absl::Status LogSeal::Sync(absl::FunctionRef<absl::Status()> sync) {
-  const std::uint64_t end = end_;
+  std::uint64_t end = end_;
+  // The next write may destroy the sector in which this one ended.
+  const env::DeviceInfo device = files_->Device();
+  if (!device.power_safe_overwrite) end -= end % device.physical_sector;
   const absl::Status synced = sync();
   sync_failed_ |= !synced.ok();
   if (sync_failed_ || end <= sealed_) return synced;

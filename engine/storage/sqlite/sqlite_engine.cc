@@ -34,6 +34,16 @@ const std::shared_ptr<Snapshot>& SnapshotOf(const ReadView* view) {
   return static_cast<const SnapshotView*>(view)->snapshot();
 }
 
+// If a torn write can destroy a whole sector, SQLite reads all pages of the
+// sector into its journal. That includes free pages, which have no checksum.
+EngineOptions ForDevice(EngineOptions options, const env::DeviceInfo& device) {
+  auto& page = options.sqlite.page_bytes;
+  if (!device.power_safe_overwrite && page < device.physical_sector) {
+    page = device.physical_sector;
+  }
+  return options;
+}
+
 }  // namespace
 
 // Reads some rows at a time, each time with a new query.
@@ -109,7 +119,7 @@ class NewContents : public Replacement {
 
 SqliteEngine::SqliteEngine(const EngineOptions& options, env::Env* env,
                            LogBarrier barrier)
-    : options_(options),
+    : options_(ForDevice(options, env->files->Device())),
       env_(env),
       barrier_(std::move(barrier)),
       vfs_(env),

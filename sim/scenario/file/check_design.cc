@@ -98,6 +98,8 @@ void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
     if (part != chosen && !exchanged) idle.push_back(path);
   }
   if (idle.size() + 1 >= parts.size() || Varies(s, key)) return;
+  // Its one option also says when the other engines make a checkpoint.
+  std::erase(idle, "storage.memory");
   for (const std::string& path : idle) {
     diagnostics->Warning(path,
                          absl::StrCat("these options have no effect: ", key,
