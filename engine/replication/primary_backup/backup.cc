@@ -116,11 +116,13 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
   const LogIndex settled = std::min({primary_safe_, agreed_, durable_});
   SetSafe(settled, ready);
   ReleaseBounded(ready);
-  if (forgot_ && settled >= primary_safe_ && settled.value() > 0 &&
-      view_.primary != kNoNode && view_.primary != options_.self) {
-    WR_MARK(kPrimaryBackupRebuilt);
-    SetForgot(false, ready);
-  }
+  const bool caught_up = settled >= primary_safe_ && settled.value() > 0 &&
+                         view_.primary != kNoNode &&
+                         view_.primary != options_.self;
+  if (!caught_up) return;
+  may_lack_acked_ = false;
+  if (forgot_) WR_MARK(kPrimaryBackupRebuilt);
+  SetForgot(false, ready);
 }
 
 void PrimaryBackup::Acknowledge(NodeId to, LogIndex written, LogIndex durable,

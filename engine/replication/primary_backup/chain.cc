@@ -15,7 +15,7 @@
 // Reconfiguration: a replica that left the chain would return old values. So
 // the config service grants each replica in sync a lease, and removes none from
 // the set before its lease has expired. Without a lease a replica asks the
-// primary.
+// primary. So does one that was restarted and may have lost unsynced entries.
 //
 // A replica that is out of step gets its entries from the primary directly, as
 // in a star, and acknowledges them itself.
@@ -92,7 +92,8 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     ready.reads.push_back({ticket, std::max(safe_, epoch_start_), level, true});
     return;
   }
-  if (!LeaseHolds() && !WR_MUTANT(kPbChainReadsWithoutLease)) {
+  if (may_lack_acked_ ||
+      (!LeaseHolds() && !WR_MUTANT(kPbChainReadsWithoutLease))) {
     SubmitBounded(ticket, level, ready);
     return;
   }

@@ -191,6 +191,10 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   }
   const bool blank = start.log.blank && !options_.bootstrap;
   if (blank || start.log.end_lost) SetForgot(true, ready);
+  const bool acks_unsynced =
+      pb_.acked_by == AckedBy::kRemoteWrite ||
+      options_.durable_means != wire::WriteLevelKind::kLocal;
+  may_lack_acked_ = acks_unsynced && start.incarnation != Incarnation{1};
   // The first entry of an epoch is on disk, but the epoch is not yet. Adopt
   // the epoch, so that no leader of an older one is followed.
   if (log_.last().term.value() > view_.epoch.value()) {
@@ -273,7 +277,7 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
   } else if (const auto* ask = std::get_if<FreshAsk>(&message.body)) {
     if (leads()) {
       OnFreshAsk(from, *ask, ready);
-    } else if (chained()) {
+    } else if (chained() && !may_lack_acked_) {
       Send(from, {epoch(), ChainAnswer{ask->id, AcknowledgedMost(), safe_}},
            {{}, meta_version_, {}}, ready);
     }

@@ -282,6 +282,9 @@ class PrimaryBackup : public Replicator {
   // The disk was lost or damaged. This node may not lead until it has been
   // brought up to date.
   bool forgot_ = false;
+  // A power loss may have taken entries that this node had acknowledged without
+  // a sync, and it has not compared its log with the primary's since.
+  bool may_lack_acked_ = false;
   bool latched_ = false;  // the log store failed
   // Heartbeats since the log or the view became durable, or since an entry was
   // executed, if some work of that kind was left at each of them. Counted by a
