@@ -31,7 +31,8 @@ NodeWork WorkOf(const SimNode& node) {
     work += {.stalled = stats.stalled,
              .flushes = stats.checkpoints,
              .merged = stats.merged_bytes,
-             .received = replica->Inspect().snapshot_progress};
+             .received = replica->Inspect().snapshot_progress,
+             .executed = replica->counters().entries_applied};
   }
   return work;
 }
@@ -55,7 +56,8 @@ NodeWork Added(const NodeWork& before, const NodeWork& now) {
   return {.stalled = added(before.stalled, now.stalled),
           .flushes = added(before.flushes, now.flushes),
           .merged = added(before.merged, now.merged),
-          .received = added(before.received, now.received)};
+          .received = added(before.received, now.received),
+          .executed = added(before.executed, now.executed)};
 }
 
 }  // namespace
@@ -110,6 +112,8 @@ void CurveRecorder::LookAtLogs(Group* group) {
     copy.executed = replica->applied();
     newest = std::max(newest, copy.executed);
     if (status->role != replication::Role::kLeader) continue;
+    nodes_[copy.node].backlog +=
+        status->last.index - std::min(status->last.index, copy.executed.index);
     if (leads != nullptr && leads->term > status->term) continue;
     leads = status;
     leader = node.id();
@@ -138,7 +142,7 @@ void CurveRecorder::Record(Nanos now) {
   if (cluster_->stores() != nullptr) {
     LookAtStores();
   } else {
-    for (Node& node : nodes_) node.lag = 0;
+    for (Node& node : nodes_) node.lag = node.backlog = 0;
     for (Group& group : groups_) LookAtLogs(&group);
   }
   // The bucket in which the time since the last look ends.
@@ -157,6 +161,7 @@ void CurveRecorder::Record(Nanos now) {
     const Nanos total = node.node->disk().device().queue_time().Until(now);
     point.queue_time += total - node.queue_time;
     point.lag = std::max(point.lag, node.lag);
+    point.backlog = std::max(point.backlog, node.backlog);
     point.waiting = std::max(point.waiting, node.waiting);
     point.disk_used = std::max(point.disk_used, node.node->disk().used_bytes());
     point.log = std::max(point.log, LogBytesOf(*node.node));
@@ -196,6 +201,7 @@ void CurveRecorder::MergeBuckets() {
       Point both = points[2 * i];
       const Point& next = points[2 * i + 1];
       both.lag = std::max(both.lag, next.lag);
+      both.backlog = std::max(both.backlog, next.backlog);
       both.queue_time += next.queue_time;
       both.waiting = std::max(both.waiting, next.waiting);
       both.disk_used = std::max(both.disk_used, next.disk_used);
@@ -217,6 +223,7 @@ NodeCurves CurveRecorder::Curves() const {
       const Point& point = node.points[i];
       const Nanos time = std::max<Nanos>(1, observed_[i]);
       curve.lag.push_back(point.lag);
+      curve.backlog.push_back(point.backlog);
       curve.waiting.push_back(point.waiting);
       curve.disk_used.push_back(point.disk_used);
       curve.log.push_back(point.log);

@@ -47,6 +47,7 @@ class CurveRecorder {
   };
   struct Point {
     std::uint64_t lag = 0;
+    std::uint64_t backlog = 0;
     Nanos queue_time = 0;
     std::uint64_t waiting = 0;
     std::uint64_t disk_used = 0;
@@ -56,6 +57,7 @@ class CurveRecorder {
   struct Node {
     const SimNode* node = nullptr;
     std::uint64_t lag = 0;      // now
+    std::uint64_t backlog = 0;  // now
     std::uint64_t waiting = 0;  // messages, when they were last counted
     Nanos queue_time = 0;       // of its disk, until the last look
     NodeWork work;              // since it started, until the last look

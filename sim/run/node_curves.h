@@ -10,18 +10,20 @@
 
 namespace wringer::sim {
 
-// What a node did beside the requests of clients.
+// What a node did in a part of the run.
 struct NodeWork {
   Nanos stalled = 0;           // writes waited for the storage engine
   std::uint64_t flushes = 0;   // memory tables and checkpoints written
   std::uint64_t merged = 0;    // bytes that merges wrote
   std::uint64_t received = 0;  // bytes of replica snapshots
+  std::uint64_t executed = 0;  // log entries
 
   NodeWork& operator+=(const NodeWork& other) {
     stalled += other.stalled;
     flushes += other.flushes;
     merged += other.merged;
     received += other.received;
+    executed += other.executed;
     return *this;
   }
 };
@@ -33,6 +35,9 @@ struct NodeCurve {
   // of which another owner held a newer version. The greatest number of each
   // bucket.
   std::vector<std::uint64_t> lag;
+  // Entries that it had appended as a leader, and not executed yet. The
+  // greatest number of each bucket.
+  std::vector<std::uint64_t> backlog;
   // How many requests waited for the disk or were served by it: the mean of
   // each bucket, in thousandths.
   std::vector<std::uint64_t> disk_queue;

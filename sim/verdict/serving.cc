@@ -128,6 +128,8 @@ class Serving {
   bool ServedBefore() const {
     if (!quiet_.faults) return false;
     const Interval before{0, quiet_.faults->from_ns};
+    // A cluster that is too slow for its load answers until its queue is full.
+    if (HadBacklog(result_, before)) return false;
     return std::any_of(unserved_.begin(), unserved_.end(),
                        [&](const ServedStream* stream) {
                          const Tally tally = stream->service.Open(before);

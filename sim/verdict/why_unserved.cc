@@ -21,8 +21,8 @@ using reports::Interval;
 using reports::NodeEventKind;
 using reports::ServedStream;
 
-// Messages that wait for a node, and requests that wait for a disk (in
-// thousandths). Healthy nodes have a few.
+// Messages or log entries that wait for a node, and requests that wait for a
+// disk (in thousandths). Healthy nodes have a few.
 constexpr std::uint64_t kLongQueue = 100;
 constexpr std::uint64_t kLongDiskQueue = 8'000;
 
@@ -254,6 +254,16 @@ std::string SnapshotText(const NodeCurves& curves, const Interval& time) {
   return absl::StrCat(busy.node, " ", WorkText(busy.work));
 }
 
+// Empty unless writes came faster than a leader could commit them. A leader
+// that commits nothing is not overloaded, but blocked.
+std::string BacklogText(const NodeCurves& curves, const Interval& time) {
+  const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
+  if (log.mean <= kLongQueue) return "";
+  if (MostOf(curves, &NodeWork::executed, time).node.empty()) return "";
+  return absl::StrCat(log.node, " got more writes than it could commit: up to ",
+                      CountText(log.greatest), " waited in its log");
+}
+
 std::string RefusedText(const std::string& error) {
   return absl::StrCat("the cluster answered \"", error, "\"");
 }
@@ -271,6 +281,10 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 }
 
 }  // namespace
+
+bool HadBacklog(const RunResult& result, const Interval& time) {
+  return time.length() > 0 && !BacklogText(result.curves, time).empty();
+}
 
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
                    const Streams& streams, const ServedStream& stream,
@@ -314,6 +328,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
     std::string busy = text(result.curves, time);
     if (!busy.empty()) return {Reason::Kind::kBusyDisk, std::move(busy)};
   }
+  std::string backlog = BacklogText(result.curves, time);
+  if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
   if (!error.empty() && error != "no answer") {
     return {Reason::Kind::kRefused, RefusedText(error)};
   }

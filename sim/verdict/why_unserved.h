@@ -19,7 +19,7 @@ struct Reason {
     kSessions,  // the cluster has forgotten the sessions of its clients
     kNoLeader,
     kNodesAway,  // down, paused or cut off, and the operations need them
-    kOverload,   // messages wait for a busy node
+    kOverload,   // messages or writes wait for a busy node
     kBusyDisk,
     kRefused,  // for another reason, which the answers name
     kNoAnswer,
@@ -28,6 +28,9 @@ struct Reason {
   // The middle of a sentence: "no node leads group 2".
   std::string text;
 };
+
+// Whether a leader got more writes in this time than it could commit.
+bool HadBacklog(const RunResult& result, const reports::Interval& time);
 
 // REQUIRES: `stream` is one of `streams`.
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,

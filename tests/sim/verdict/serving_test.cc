@@ -132,6 +132,28 @@ TEST_F(ServingTest, ALoadThatIsTooMuchFromTheBeginningProvesNothing) {
       << LineOf(verdict);
 }
 
+TEST_F(ServingTest, ALogThatGrewBeforeTheFaultProvesNothing) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  NodeCurve& leader = result_.curves.nodes[0];
+  leader.work.assign(40, {.executed = 10});
+  leader.backlog.assign(40, 500);
+  EXPECT_TRUE(Judged().undecided());
+  EXPECT_NE(LineOf(Judged()).find("n1 got more writes than it could commit"),
+            std::string::npos);
+  std::fill_n(leader.backlog.begin(), 10, 0);
+  ASSERT_NE(Judged().failing(), nullptr);
+  EXPECT_EQ(Judged().failing()->id, "liveness/metastable");
+}
+
+TEST_F(ServingTest, ALeaderThatCommitsNothingIsNotOverloaded) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  result_.curves.nodes[0].backlog.assign(40, 500);
+  EXPECT_NE(Judged().failing(), nullptr);
+  EXPECT_EQ(LineOf(Judged()).find("more writes"), std::string::npos);
+}
+
 TEST_F(ServingTest, RefusalsWithoutAFaultAreAFailure) {
   WriteUntil(1000);
   const reports::NameId full = s_.history.InternName("no space");
