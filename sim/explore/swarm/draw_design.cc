@@ -12,6 +12,7 @@ namespace {
 // one of them changes no draw of another.
 constexpr std::uint64_t kDetectorStream = 4;
 constexpr std::uint64_t kExpiryStream = 100;
+constexpr std::uint64_t kKeptLogStream = 101;
 
 std::uint64_t StreamOf(ReplicationModel model) {
   const auto number = static_cast<std::uint64_t>(model);
@@ -29,6 +30,12 @@ void DrawExpiry(std::uint64_t seed, QuorumOptions* quorum) {
   if (!on) return;
   quorum->hint_ttl = ttl;
   quorum->gc_grace = grace;
+}
+
+void DrawKeptLog(std::uint64_t seed, ReplicationSpec* replication) {
+  Draw draw(seed, SwarmGroup::kReplication, kKeptLogStream);
+  const std::uint64_t bytes = draw.Doubling(1 * kKiB, 256 * kKiB);
+  if (draw.Percent(15)) replication->keep_log = bytes;
 }
 
 void DrawDetector(std::uint64_t seed, DetectorOptions* detector) {
@@ -102,7 +109,7 @@ void DrawSqlite(std::uint64_t seed, storage::sqlite::Options* sqlite) {
 // Fast enough to read all files several times in a short run.
 void DrawScrub(std::uint64_t seed, StorageSpec* storage) {
   Draw draw(seed, SwarmGroup::kStorage, 5);
-  const std::uint64_t rate = draw.Doubling(1 * kMiB, 32 * kMiB);
+  const std::uint64_t rate = draw.Doubling(1 * kMiB, 8 * kMiB);
   if (draw.Percent(33)) storage->scrub = rate;
 }
 
@@ -151,6 +158,7 @@ void DrawReplication(std::uint64_t seed, ReplicationSpec* replication) {
     DesignOf(model).DrawOptions(&draw, replication);
   }
   DrawExpiry(seed, &replication->quorum);
+  DrawKeptLog(seed, replication);
   DrawDetector(seed, &replication->detector);
 }
 

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
+#include "sim/design/design.h"
 #include "sim/explore/swarm/draws.h"
 #include "sim/scenario/random_kinds.h"
 
@@ -365,6 +366,34 @@ void DrawGrants(std::uint64_t seed, Scenario* s) {
   }
 }
 
+void ClearFaults(Scenario* s) {
+  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
+    fault->weight = 0;
+  }
+  s->faults.timeline.clear();
+}
+
+// Some designs survive a lost or damaged disk only if nothing else fails. Other
+// faults are drawn for almost every run, so this case needs its own draw.
+void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
+  Draw draw(seed, SwarmGroup::kDamage, 105);
+  const Design& design = DesignOf(*s);
+  Scenario fitted = *s;
+  design.Fit(&fitted);
+  if (!draw.Percent(50) || !SyncsBeforeAck(s->wal) ||
+      !design.MayRestOnOneDisk(fitted, /*others=*/true) ||
+      design.MayRestOnOneDisk(fitted, /*others=*/false)) {
+    return;
+  }
+  std::vector<FaultSpec> damage = s->faults.timeline;
+  std::erase_if(damage, [](const FaultSpec& fault) {
+    return GroupOf(fault) != SwarmGroup::kDamage;
+  });
+  if (damage.empty()) return;
+  ClearFaults(s);
+  s->faults.timeline = std::move(damage);
+}
+
 // Old data rot that hardly any request touches, and nothing else fails. Only a
 // scrub reads them.
 void DrawRotUnderScrub(std::uint64_t seed, Scenario* s) {
@@ -381,10 +410,7 @@ void DrawRotUnderScrub(std::uint64_t seed, Scenario* s) {
   s->workload.keys.count = keys;
   s->workload.mix = {.get = 50, .put = 1};
   s->workload.pace = {.think = {50 * kMillisecond, 300 * kMillisecond}};
-  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
-    fault->weight = 0;
-  }
-  s->faults.timeline.clear();
+  ClearFaults(s);
   for (std::uint32_t i = 1; i <= places; ++i) {
     FaultSpec fault = At(absl::StrCat("swarm-old-rot-", i), FaultKind::kBitRot,
                          node, draw.Moment(s->run.length / 2));
@@ -415,6 +441,7 @@ void DrawFaults(std::uint64_t seed, const SwarmOptions& options,
   DrawGrants(seed, scenario);
   DrawMoments(seed, scenario);
   DrawShards(seed, scenario);
+  DrawDamageAlone(seed, scenario);
   DrawRotUnderScrub(seed, scenario);
 }
 

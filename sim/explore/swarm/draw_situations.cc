@@ -28,6 +28,10 @@
 //             leases allow for, while a leader is cut off from all but clients
 //   segments  much data in a journal of many small files, each write synced
 //   rollback  SQLite with a rollback journal, with each replication model
+//   hot       a node computes so slowly that its answers come too late, but it
+//             never stops
+//   suspect   a node stands still until a failure detector suspects it, and
+//             restarts when it has proved that it lives
 //   left-out  a replica of a chain is cut off from all but the clients, until
 //             the others go on without it
 #include <string>
@@ -60,6 +64,8 @@ constexpr std::uint64_t kRollbackStream = 2015;
 constexpr std::uint64_t kDeafMoveStream = 2016;
 constexpr std::uint64_t kCopiesStream = 2017;
 constexpr std::uint64_t kPartsStream = 2018;
+constexpr std::uint64_t kSlowCpuStream = 2019;
+constexpr std::uint64_t kSuspectStream = 2020;
 
 FaultSpec Fault(std::string name, FaultKind kind, Nanos length) {
   FaultSpec fault;
@@ -205,6 +211,42 @@ void DrawSlowWork(std::uint64_t seed, Scenario* s) {
     s->faults.timeline.push_back(std::move(slow));
     s->faults.timeline.push_back(std::move(dies));
   }
+}
+
+void DrawSlowCpu(std::uint64_t seed, Scenario* s) {
+  Draw draw(seed, SwarmGroup::kMoments, kSlowCpuStream);
+  const bool on = draw.Percent(10);
+  FaultSpec hot =
+      Fault("hot", FaultKind::kSlowCpu, draw.Between(200, 2000) * kMillisecond);
+  const NodeId node(draw.Count(1, s->cluster.nodes));
+  const bool leader = draw.Percent(50) && DesignOf(*s).facts().has_leader;
+  hot.nodes = {leader ? Target::Of(Role::kLeader) : Target::Node(node)};
+  hot.factor = draw.Count(20, 1000);
+  StrikesAt(draw.Moment(s->run.length * 3 / 4), &hot);
+  if (on) s->faults.timeline.push_back(std::move(hot));
+}
+
+void DrawSuspect(std::uint64_t seed, Scenario* s) {
+  Draw draw(seed, SwarmGroup::kMoments, kSuspectStream);
+  const bool on = draw.Percent(50);
+  const DetectorOptions& detector = s->replication.detector;
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec still = Fault("suspect", FaultKind::kPause,
+                          detector.timeout * draw.Between(2, 6) / 4);
+  still.nodes = {node};
+  still.trigger.kind = FaultTrigger::Kind::kEvent;
+  still.trigger.event = FaultEvent::kWriteAcked;
+  still.trigger.count = draw.Count(1, 20);
+  FaultSpec restart = Fault("suspect-restart", FaultKind::kCrash,
+                            detector.timeout * draw.Between(2, 6) / 4);
+  restart.nodes = {node};
+  Follows(still, FaultTrigger::Kind::kEnd, draw.Between(50, 500) * kMillisecond,
+          &restart);
+  const bool detects =
+      detector.kind != DetectorKind::kNone && !DesignOf(*s).facts().votes;
+  if (!on || !detects || s->cluster.nodes < 2) return;
+  s->faults.timeline.push_back(std::move(still));
+  s->faults.timeline.push_back(std::move(restart));
 }
 
 void DrawReturn(std::uint64_t seed, Scenario* s) {
@@ -450,7 +492,7 @@ void DrawSmallSegments(std::uint64_t seed, Scenario* s) {
   if (!on) return;
   s->wal.sync = SyncPolicy::kEvery;
   s->wal.segment = 16 * kKiB;
-  s->workload.values = {512, largest};
+  if (!HasLargeState(s->workload)) s->workload.values = {512, largest};
   s->workload.mix.put = 80;
 }
 
@@ -477,6 +519,8 @@ void DrawSituations(std::uint64_t seed, Scenario* scenario) {
   DrawUpgrade(seed, scenario);
   DrawRollingFailures(seed, scenario);
   DrawSlowWork(seed, scenario);
+  DrawSlowCpu(seed, scenario);
+  DrawSuspect(seed, scenario);
   DrawReturn(seed, scenario);
   DrawOutrun(seed, scenario);
   DrawAmnesia(seed, scenario);

@@ -104,9 +104,11 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload) {
   Draw draw(seed, SwarmGroup::kWorkload, 1);
   const bool on = draw.Percent(10);
-  constexpr std::uint64_t kKeys[] = {200, 400, 600};
+  // A run takes the longer the more data it has, so large sizes are rare.
+  constexpr std::uint64_t kKeys[] = {200, 200, 200, 200, 400, 600};
+  constexpr std::uint64_t kLargestKiB[] = {2, 2, 2, 2, 4, 8};
   const std::uint64_t keys = draw.Of(kKeys);
-  const std::uint64_t largest = draw.Doubling(2 * kKiB, 8 * kKiB);
+  const std::uint64_t largest = draw.Of(kLargestKiB) * kKiB;
   if (!on) return;
   workload->keys.count = keys;
   workload->values = {1 * kKiB, largest};
@@ -173,6 +175,10 @@ void DrawDisk(std::uint64_t seed, DiskSpec* disk) {
   constexpr std::uint64_t kTorn[] = {512, 512, 4096, 0};
   disk->torn_writes = draw.Of(kTorn);
   disk->page_cache = draw.Doubling(1 * kMiB, 64 * kMiB);
+  const Ppm garbage = draw.Count(1, 10) * 100'000;
+  const bool tears = disk->torn_writes != 0;
+  if (draw.Percent(20) && tears) disk->torn_garbage = garbage;
+  disk->neighbour_damage = draw.Percent(10) && tears;
 }
 
 void DrawClocks(std::uint64_t seed, ClockSpec* clocks) {

@@ -1,5 +1,6 @@
 // Makes the separately drawn parts of a scenario fit together. Draws nothing.
 #include <algorithm>
+#include <bit>
 
 #include "sim/design/design.h"
 #include "sim/explore/swarm/draws.h"
@@ -57,6 +58,10 @@ void FitClients(Scenario* s) {
 // and also to move shards. With fewer sessions than clients, each would end the
 // session of another one before that has done anything.
 void FitSessions(Scenario* s) {
+  // The same holds for clients that do not wait for their answers.
+  if (s->workload.pace.kind == PaceSpec::Kind::kOpen) {
+    s->cluster.sessions = std::max(s->cluster.sessions, s->workload.clients);
+  }
   const MixSpec& mix = s->workload.mix;
   const bool transactions = mix.transfer + mix.multi + mix.pair + mix.lock > 0;
   if (!transactions || s->cluster.groups < 2) return;
@@ -72,7 +77,18 @@ void FitLargeState(Scenario* s) {
     if (*option != 0) *option = std::max<std::uint64_t>(*option, least);
   };
   raise(&s->storage.memory.checkpoint_every, 128 * kKiB);
-  raise(&s->storage.lsm.memtable_bytes, 8 * kKiB);
+  // Some dozen tables fill several levels. A thousand show nothing new, and
+  // every scan, scrub and merge has to open them.
+  constexpr std::uint64_t kTablesMost = 48;
+  const WorkloadSpec& load = s->workload;
+  const std::uint64_t bytes =
+      load.keys.count * (load.values.low + load.values.high) / 2;
+  const std::uint64_t table = std::bit_ceil(bytes / kTablesMost);
+  raise(&s->storage.lsm.memtable_bytes, std::max(table, 8 * kKiB));
+  raise(&s->storage.lsm.table_bytes, table);
+  raise(&s->storage.lsm.level_bytes, 2 * table);
+  // zstd would take most of the time of the run.
+  if (load.values.low >= kKiB) s->storage.lsm.compression = Compression::kNone;
   raise(&s->replication.raft.snapshot_every, 200);
   raise(&s->replication.raft.snapshot_chunk, 64 * kKiB);
   if (s->disk.device == DiskDevice::kHdd7200) {

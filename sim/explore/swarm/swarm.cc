@@ -17,11 +17,16 @@ class Restorer {
   Restorer(const Scenario& base, const SwarmOptions& options)
       : base_(base), options_(options) {}
 
-  // Keeps `part` of the base if it differs from the defaults or its group is
-  // not drawn.
+  // Keeps a part of the base if its group is not drawn, or if it differs from
+  // `unset`, which is what a scenario has that does not state it.
   template <typename Part>
-  void Keep(SwarmGroup group, const Part& base, Part* drawn) const {
-    if (Without(group) || !(base == Part{})) *drawn = base;
+  void Keep(SwarmGroup group, const Part& base, Part* drawn,
+            const Part& unset = Part{}) const {
+    if (Without(group) || !(base == unset)) *drawn = base;
+  }
+
+  void KeepWal(WalOptions* drawn) const {
+    Keep(SwarmGroup::kWal, base_.wal, drawn, settings::DefaultWal());
   }
 
   // A balancer is drawn also for groups that the base states.
@@ -61,6 +66,7 @@ class Restorer {
     Keep(group, base.raft, &drawn->raft);
     Keep(group, base.quorum, &drawn->quorum);
     Keep(group, base.detector, &drawn->detector);
+    Keep(group, base.keep_log, &drawn->keep_log);
     const bool stated = !(base == ReplicationSpec{});
     if (stated || Without(SwarmGroup::kModel)) drawn->model = base.model;
     if (options_.model) drawn->model = *options_.model;
@@ -142,7 +148,7 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   swarm::DrawStorage(seed, &s.storage);
   restorer.KeepStorage(&s.storage);
   swarm::DrawWal(seed, &s.wal);
-  restorer.Keep(SwarmGroup::kWal, base.wal, &s.wal);
+  restorer.KeepWal(&s.wal);
   swarm::DrawWorkload(seed, &s.workload);
   swarm::DrawLevels(seed, &s.workload.levels);
   restorer.KeepWorkload(&s.workload);
@@ -170,7 +176,7 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
     // Situations choose options, too.
     restorer.KeepReplication(&s.replication);
     restorer.KeepStorage(&s.storage);
-    restorer.Keep(SwarmGroup::kWal, base.wal, &s.wal);
+    restorer.KeepWal(&s.wal);
     restorer.Keep(SwarmGroup::kNetwork, base.network, &s.network);
     restorer.KeepWorkload(&s.workload);
     DropFamilies(restorer, &s.faults);

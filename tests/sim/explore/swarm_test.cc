@@ -1,5 +1,12 @@
 #include "sim/explore/swarm/swarm.h"
 
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
@@ -122,6 +129,70 @@ TEST(Swarm, LeavingOutMomentsChangesNoOtherDraw) {
     ASSERT_EQ(all, rest) << seed;
   }
   EXPECT_GT(moments, kDraws);
+}
+
+// "table.key" with all its values in `kDraws` scenarios, for the tables that
+// describe the design and its world.
+std::map<std::string, std::set<std::string>> DrawnValues() {
+  const std::set<Slice> kDrawn = {"cluster", "storage", "wal",    "replication",
+                                  "network", "disk",    "clocks", "workload"};
+  std::map<std::string, std::set<std::string>> values;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const std::string text = DumpScenario(Drawn(seed));
+    Slice table;
+    for (const Slice line : absl::StrSplit(text, '\n')) {
+      if (absl::StartsWith(line, "[")) table = line.substr(1, line.size() - 2);
+      const std::size_t equals = line.find(" = ");
+      if (equals == Slice::npos) continue;
+      if (!kDrawn.contains(table.substr(0, table.find('.')))) continue;
+      values[absl::StrCat(table, ".", line.substr(0, line.find(' ')))].emplace(
+          line.substr(equals));
+    }
+  }
+  return values;
+}
+
+// A draw that is overwritten later fails no other test: for six days every run
+// had the default WAL. A new key must be drawn, or be listed here.
+TEST(Swarm, EveryKeyIsDrawnOrListed) {
+  std::set<std::string> constant;
+  for (const auto& [key, values] : DrawnValues()) {
+    if (values.size() == 1) constant.insert(key);
+  }
+  const std::set<std::string> kNotDrawn = {
+      // Names and scripts.
+      "cluster.zones", "network.links", "replication.primary_backup.primary",
+      "workload.script", "workload.script_of",
+      // Bursts may overload a correct cluster for good.
+      "workload.changes", "workload.day",
+      // The checks need these values.
+      "cluster.restart_halted", "workload.fencing", "workload.final_reads",
+      // Faults fill disks and delay messages.
+      "disk.capacity", "replication.quorum.request_timeout",
+      "workload.backoff"};
+  EXPECT_EQ(constant, kNotDrawn);
+}
+
+TEST(Swarm, AStatedWalStays) {
+  Scenario base;
+  base.wal = WalOptions{};
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(DrawSwarm(base, seed).wal, base.wal) << seed;
+  }
+}
+
+TEST(Swarm, EveryModelWithReplicasLosesDisks) {
+  std::set<ReplicationModel> models;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    for (const FaultSpec& fault : drawn.faults.timeline) {
+      if (fault.kind != FaultKind::kWipe) continue;
+      models.insert(drawn.replication.model);
+    }
+  }
+  EXPECT_EQ(models,
+            (std::set{ReplicationModel::kPrimaryBackup, ReplicationModel::kRaft,
+                      ReplicationModel::kQuorum}));
 }
 
 TEST(Swarm, EveryKindOfTriggerIsDrawn) {
