@@ -2,20 +2,18 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <utility>
 
 #include "engine/base/check.h"
 
 namespace wringer {
 namespace {
 
-RunContext& DefaultContext() {
-  static RunContext context;
-  return context;
-}
-
-RunContext* current = nullptr;
+constinit RunContext default_context;
 
 }  // namespace
+
+constinit RunContext* current_run = &default_context;
 
 void RunContext::OnCheckFailed(const char* file, int line,
                                const char* condition,
@@ -24,10 +22,6 @@ void RunContext::OnCheckFailed(const char* file, int line,
                message.empty() ? "" : ": ", message.c_str());
   std::fflush(stderr);
   std::abort();
-}
-
-RunContext& CurrentRun() {
-  return current != nullptr ? *current : DefaultContext();
 }
 
 void FailCheck(const char* file, int line, const char* condition) {
@@ -41,9 +35,8 @@ void FailCheck(const char* file, int line, const char* condition,
 }
 
 RunContext* SetCurrentRun(RunContext* context) {
-  RunContext* former = current;
-  current = context;
-  return former;
+  return std::exchange(current_run,
+                       context != nullptr ? context : &default_context);
 }
 
 }  // namespace wringer

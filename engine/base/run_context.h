@@ -47,8 +47,10 @@ class RunContext {
   std::array<MutantState, kMaxMutants> mutants{};
 };
 
-// The context of the current run. Never null.
-RunContext& CurrentRun();
+// Never null. Only for CurrentRun, which every mark and mutant calls.
+extern RunContext* current_run;
+
+inline RunContext& CurrentRun() { return *current_run; }
 
 // Sets the current context and returns the former one. Null restores the
 // default.

@@ -39,4 +39,4 @@ target_compile_definitions(engine_daemon PUBLIC WR_VERSION="${PROJECT_VERSION}")
 
 add_executable(wringerd main.cc)
 target_link_libraries(wringerd PRIVATE wringer_options engine_daemon
-                                       engine_large_pages CLI11::CLI11)
+                                       CLI11::CLI11)

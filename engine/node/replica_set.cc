@@ -45,13 +45,6 @@ ReplicaSet::Place* ReplicaSet::PlaceOf(GroupId group) {
   return place == places_.end() ? nullptr : place->second.get();
 }
 
-Replica* ReplicaSet::Find(GroupId group) const {
-  for (const auto& replica : all_) {
-    if (replica->group() == group) return replica.get();
-  }
-  return nullptr;
-}
-
 absl::Status ReplicaSet::Create() {
   for (const ReplicaOptions& one : options_.replicas) {
     WR_RETURN_IF_ERROR(Add(one));

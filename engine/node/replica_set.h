@@ -46,7 +46,12 @@ class ReplicaSet {
   void Boot();
 
   // Null if the node has no replica of `group`.
-  replica::Replica* Find(GroupId group) const;
+  replica::Replica* Find(GroupId group) const {
+    for (const auto& replica : all_) {
+      if (replica->group() == group) return replica.get();
+    }
+    return nullptr;
+  }
   const Replicas& all() const { return all_; }
   // Replicas that are being closed. Their files are still whole.
   const Replicas& closing() const { return closing_; }

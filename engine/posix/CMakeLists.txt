@@ -1,8 +1,4 @@
 find_package(Threads REQUIRED)
-# Without the other parts, for the simulator.
-wringer_library(
-  engine_large_pages
-  SOURCES large_pages.cc)
 
 wringer_library(
   engine_posix
@@ -10,6 +6,7 @@ wringer_library(
     disk_pool.cc
     errors.cc
     files.cc
+    large_pages.cc
     log_trace.cc
     loop.cc
     network.cc

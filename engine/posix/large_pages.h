@@ -5,9 +5,8 @@
 namespace wringer::posix {
 
 // Places all memory that is allocated from now on in pages of 2 MiB, if the
-// system has them. A simulated run touches tens of megabytes for the first
-// time; with pages of 4 KiB that takes a seventh of its CPU time. A memtable of
-// a server takes half the time with large pages. Call it first in main.
+// system has them. A memtable of a server takes half the time with large pages.
+// Call it first in main.
 void UseLargePages();
 
 }  // namespace wringer::posix

@@ -87,8 +87,8 @@ wringer_library(
     campaign/sweep_plan.cc
     campaign/sweep_report.cc
     campaign/sweep_screen.cc
-    check_command.cc
-    check_txns.cc
+    check/check_command.cc
+    check/check_txns.cc
     run/crashcheck_command.cc
     run/crashcheck_scenario.cc
     divergence_report.cc
@@ -151,9 +151,12 @@ add_executable(wringer campaign_flags.cc campaign_flags.h help_texts.cc
                        help_texts.h main.cc)
 target_link_libraries(wringer PRIVATE wringer_options sim_cli sim_cli_compare
                                       sim_cli_deploy
-                                      sim_cli_program
-                                      engine_large_pages CLI11::CLI11)
+                                      sim_cli_program CLI11::CLI11)
+# Sanitizers bring their own allocator.
 if(NOT WR_SANITIZE)
+  find_package(mimalloc REQUIRED)
+  target_sources(wringer PRIVATE allocator.cc)
+  target_link_libraries(wringer PRIVATE mimalloc)
   # A small run takes less time than binding the symbols of the C++ runtime.
   target_link_options(wringer PRIVATE -static-libstdc++ -static-libgcc)
 endif()

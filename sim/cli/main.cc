@@ -9,7 +9,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
-#include "engine/posix/large_pages.h"
 #include "engine/settings/units.h"
 #include "sim/cli/campaign_flags.h"
 #include "sim/cli/commands.h"
@@ -535,7 +534,4 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace wringer::cli
 
-int main(int argc, char** argv) {
-  wringer::posix::UseLargePages();
-  return wringer::cli::Main(argc, argv);
-}
+int main(int argc, char** argv) { return wringer::cli::Main(argc, argv); }

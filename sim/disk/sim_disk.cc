@@ -61,6 +61,11 @@ void SimDisk::NoteDirty(Inode& file) {
   }
   if (!file.listed_dirty) {
     file.listed_dirty = true;
+    // Each commit visits the list, and the flusher shortens it only every few
+    // seconds. An engine may delete thousands of files in that time.
+    if (dirty_.size() % 32 == 31) {
+      std::erase_if(dirty_, [this](InodeId id) { return !tree_.Find(id); });
+    }
     dirty_.push_back(file.id);
   }
   NoteChange();

@@ -35,13 +35,15 @@ struct Finding {
 class FindingLog {
  public:
   explicit FindingLog(const World* world) : world_(world) {}
-  // Keeps the first findings of a run and counts the rest.
-  void Add(NodeId node, Slice rule, std::string text, LogIndex entry = {}) {
+  // Keeps the first findings of a run and counts the rest. `cold` moves the
+  // code that builds their texts out of the checks that run at every event.
+  [[gnu::cold]] void Add(NodeId node, Slice rule, std::string text,
+                         LogIndex entry = {}) {
     AddAt(world_->scenario_now(), node, rule, std::move(text), entry);
   }
   // For what is found out later than it happened.
-  void AddAt(Nanos at, NodeId node, Slice rule, std::string text,
-             LogIndex entry = {});
+  [[gnu::cold]] void AddAt(Nanos at, NodeId node, Slice rule, std::string text,
+                           LogIndex entry = {});
   const std::vector<Finding>& findings() const { return findings_; }
   std::uint64_t total() const { return total_; }
 

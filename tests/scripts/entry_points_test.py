@@ -19,7 +19,7 @@ REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
               "grep rm cat sleep").split()
 BUILD = ("g++ cmake ninja-build pkgconf ccache libabsl-dev libcli11-dev "
          "libtomlplusplus-dev libboost-context1.81-dev libxxhash-dev "
-         "libisal-dev libzstd-dev libsqlite3-dev libssl-dev "
+         "libisal-dev libmimalloc-dev libzstd-dev libsqlite3-dev libssl-dev "
          "libprotozero-dev zlib1g-dev libgtest-dev").split()
 
 SHIMS = {

@@ -1,7 +1,9 @@
 #include "engine/replication/quorum/ring.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
@@ -14,38 +16,38 @@ namespace {
 constexpr std::uint64_t kPointsPerNode = 16;
 }  // namespace
 
-Ring::Ring(const std::vector<NodeId>& members, std::size_t owners)
-    : owners_(owners), all_(owners == members.size()), members_(members) {
+Ring::Ring(const std::vector<NodeId>& members, std::size_t owners) {
   WR_CHECK(owners > 0);
   WR_CHECK(owners <= members.size());
-  if (all_) return;
+  if (owners == members.size()) {
+    owners_.push_back(members);
+    return;
+  }
+  std::vector<std::pair<std::uint64_t, NodeId>> ring;
   for (NodeId node : members) {
     for (std::uint64_t i = 0; i < kPointsPerNode; ++i) {
-      points_.emplace_back(Mix64(node.value() * kPointsPerNode + i), node);
+      ring.emplace_back(Mix64(node.value() * kPointsPerNode + i), node);
     }
   }
-  std::sort(points_.begin(), points_.end());
+  std::sort(ring.begin(), ring.end());
+  for (std::size_t first = 0; first < ring.size(); ++first) {
+    points_.push_back(ring[first].first);
+    std::vector<NodeId>& next = owners_.emplace_back();
+    for (std::size_t i = first; next.size() < owners; ++i) {
+      const NodeId node = ring[i % ring.size()].second;
+      if (!absl::c_linear_search(next, node)) next.push_back(node);
+    }
+  }
 }
 
-std::vector<NodeId> Ring::Owners(Slice key) const {
-  if (all_) return members_;
-  const std::uint64_t hash = Hash64(key);
-  auto at = std::lower_bound(points_.begin(), points_.end(),
-                             std::make_pair(hash, kNoNode));
-  std::vector<NodeId> out;
-  while (out.size() < owners_) {
-    if (at == points_.end()) at = points_.begin();
-    if (std::find(out.begin(), out.end(), at->second) == out.end()) {
-      out.push_back(at->second);
-    }
-    ++at;
-  }
-  return out;
+const std::vector<NodeId>& Ring::Owners(Slice key) const {
+  if (points_.empty()) return owners_.front();
+  const auto at = std::lower_bound(points_.begin(), points_.end(), Hash64(key));
+  return owners_[at == points_.end() ? 0 : std::size_t(at - points_.begin())];
 }
 
 bool Ring::Owns(NodeId node, Slice key) const {
-  const std::vector<NodeId> owners = Owners(key);
-  return std::find(owners.begin(), owners.end(), node) != owners.end();
+  return absl::c_linear_search(Owners(key), node);
 }
 
 }  // namespace wringer::replication::quorum

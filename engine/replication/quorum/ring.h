@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "engine/base/slice.h"
@@ -19,14 +18,14 @@ class Ring {
   Ring(const std::vector<NodeId>& members, std::size_t owners);
 
   // The owners of `key`, in ring order.
-  std::vector<NodeId> Owners(Slice key) const;
+  const std::vector<NodeId>& Owners(Slice key) const;
   bool Owns(NodeId node, Slice key) const;
 
  private:
-  std::size_t owners_;
-  bool all_;  // every member owns every key
-  std::vector<NodeId> members_;
-  std::vector<std::pair<std::uint64_t, NodeId>> points_;  // by hash
+  std::vector<std::uint64_t> points_;  // ascending; empty if all own every key
+  // For each point, the owners of the keys up to it. Without points, all
+  // members.
+  std::vector<std::vector<NodeId>> owners_;
 };
 
 }  // namespace wringer::replication::quorum

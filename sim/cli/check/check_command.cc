@@ -21,7 +21,7 @@
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
 #include "reports/transactions/transactions.h"
-#include "sim/cli/check_txns.h"
+#include "sim/cli/check/check_txns.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"

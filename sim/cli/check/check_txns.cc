@@ -1,4 +1,4 @@
-#include "sim/cli/check_txns.h"
+#include "sim/cli/check/check_txns.h"
 
 #include <vector>
 

@@ -1,6 +1,6 @@
 // wringer check, for transactions that another tool recorded.
-#ifndef WR_SIM_CLI_CHECK_TXNS_H_
-#define WR_SIM_CLI_CHECK_TXNS_H_
+#ifndef WR_SIM_CLI_CHECK_CHECK_TXNS_H_
+#define WR_SIM_CLI_CHECK_CHECK_TXNS_H_
 
 #include <string>
 
@@ -27,4 +27,4 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_CHECK_TXNS_H_
+#endif  // WR_SIM_CLI_CHECK_CHECK_TXNS_H_
