@@ -180,7 +180,7 @@ DeathReport SimNode::Kill(Death death, const PowerLossChoice& choice) {
       node_disk_.NoteCrash(crash);
       report.units_lost = crash.units_lost;
       report.bytes_lost = crash.bytes_lost;
-      report.sectors_torn = crash.sectors_torn;
+      report.sectors_torn = crash.sectors_torn + crash.sectors_ruined;
       TraceCrash(power ? "disk.power_loss" : "disk.os_crash", crash);
       break;
     }

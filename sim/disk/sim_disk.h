@@ -94,7 +94,7 @@ struct CrashReport {
   std::uint64_t units_lost = 0;
   std::uint64_t bytes_lost = 0;      // of D units
   std::uint64_t writes_torn = 0;     // kept in part
-  std::uint64_t sectors_torn = 0;    // lost or ruined, of writes kept in part
+  std::uint64_t sectors_torn = 0;    // lost, of writes kept in part
   std::uint64_t sectors_ruined = 0;  // garbage or neighbour damage
   std::uint64_t names_lost = 0;      // E, R and renames undone
   std::uint64_t promised_lost = 0;   // units that an ignored sync had covered
@@ -194,6 +194,10 @@ class SimDisk {
   std::uint64_t trace_hash() const { return trace_hash_; }
   const DiskOptions& options() const { return options_; }
   const DeviceModel& device() const { return device_; }
+  // How long the device still needs for the requests that it has.
+  Nanos busy_for() const {
+    return std::max<Nanos>(0, device_.done_at() - now());
+  }
   std::uint64_t cached_pages() const { return cache_.resident(); }
   std::uint64_t dirty_pages() const { return dirty_pages_; }
   // Number of the current mount. It changes whenever views become invalid.

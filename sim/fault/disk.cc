@@ -109,12 +109,16 @@ class SlowDisk : public DiskFault {
     slowed_.Stop();
     delay_.Stop();
     disk_->Lift(&condition_);
+    // The device may also be busy with work that the fault did not slow.
+    lasted_longer_ = std::min(disk_->disk().busy_for(), Nanos(delay_.value()));
   }
   FaultEffect effect() const override {
     const std::uint64_t slowed = slowed_.value();
-    return EffectOf(slowed,
-                    absl::StrCat(Counted(slowed, "request"), " slowed by ",
-                                 delay_.value() / kMicrosecond, " us in all"));
+    FaultEffect effect = EffectOf(
+        slowed, absl::StrCat(Counted(slowed, "request"), " slowed by ",
+                             delay_.value() / kMicrosecond, " us in all"));
+    effect.lasted_longer = lasted_longer_;
+    return effect;
   }
 
  private:
@@ -122,6 +126,7 @@ class SlowDisk : public DiskFault {
   DiskCondition condition_;
   Growth slowed_;
   Growth delay_;
+  Nanos lasted_longer_ = 0;
 };
 
 class IgnoredSync : public DiskFault {
@@ -388,6 +393,7 @@ class DiskInjector : public Injector {
       const FaultEffect one = fault->effect();
       all.count += one.count;
       all.silent_losses += one.silent_losses;
+      all.lasted_longer = std::max(all.lasted_longer, one.lasted_longer);
       if (one.count == 0) {
         if (all.masked.empty()) all.masked = one.masked;
         continue;

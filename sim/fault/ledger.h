@@ -28,6 +28,8 @@ struct FaultEffect {
   // Lost writes that look like writes which a crash interrupted. Nothing on the
   // disk shows that they had been synced.
   std::uint64_t silent_losses = 0;
+  // Requests that the fault had slowed went on for so long after its end.
+  Nanos lasted_longer = 0;
   // Only for a power loss whose fault chooses the state of the disk by its
   // number: how many states there were.
   std::uint64_t crash_states = 0;

@@ -48,9 +48,10 @@ std::optional<Quiet> QuietTime(const Scenario& scenario,
     if (entry.ended_at < 0 || DamagesTheOnlyCopy(scenario, entry.fault.kind)) {
       return std::nullopt;
     }
-    if (!quiet.faults) quiet.faults = {entry.fired_at, entry.ended_at};
+    const Nanos end = entry.ended_at + entry.effect.lasted_longer;
+    if (!quiet.faults) quiet.faults = {entry.fired_at, end};
     quiet.faults->from_ns = std::min(quiet.faults->from_ns, entry.fired_at);
-    quiet.faults->to_ns = std::max(quiet.faults->to_ns, entry.ended_at);
+    quiet.faults->to_ns = std::max(quiet.faults->to_ns, end);
   }
   if (!quiet.faults) return quiet;
   quiet.time.from_ns =

@@ -120,7 +120,14 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   json.Field("simulated_ns_p95", effort.simulated_ns_p95).End();
   json.Field("clean_runs", board.clean_runs());
   json.Field("clean_inconclusive", board.clean_inconclusive());
-  json.Field("false_alarms", std::uint64_t{board.FalseAlarms().size()}).End();
+  json.Field("false_alarms", std::uint64_t{board.FalseAlarms().size()});
+  json.Key("false_alarm_runs").Array();
+  for (const sim::RunRecord& alarm : board.FalseAlarms()) {
+    json.Object().Field("model", Slice(Shown(alarm.scenario)));
+    json.Field("seed", Slice(SeedText(alarm.seed)));
+    json.Field("check", Slice(alarm.violation)).End();
+  }
+  json.End().End();
   return out;
 }
 

@@ -112,6 +112,13 @@ TEST_F(ServingTest, AFaultUntilTheEndExcusesTheCluster) {
   EXPECT_EQ(LineOf(verdict), "");
 }
 
+TEST_F(ServingTest, SoDoesASlowRequestThatOutlastsItsFault) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  result_.ledger.entries().back().effect.lasted_longer = 29 * kSecond;
+  WriteUntil(kFaultAt);
+  EXPECT_EQ(Judged().failing(), nullptr);
+}
+
 TEST_F(ServingTest, DamageToTheOnlyCopyExcusesTheNode) {
   AddFault(kFaultAt, kFaultAt);
   result_.ledger.entries().back().fault.kind = FaultKind::kBitRot;
