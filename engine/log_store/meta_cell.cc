@@ -8,6 +8,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/wal/segment.h"
 
 namespace wringer::log_store {
 namespace {
@@ -103,7 +104,7 @@ absl::StatusOr<std::unique_ptr<MetaCell>> MetaCell::Open(env::FileSystem* files,
   // sync. The next put overwrites the other bank, so write this bank again now.
   WR_RETURN_IF_ERROR(files->Device().power_safe_overwrite
                          ? cell->WriteBank()
-                         : cell->WriteCopiesInTurn());
+                         : cell->WriteMissingCopies(files->Device()));
   return cell;
 }
 
@@ -158,22 +159,27 @@ std::string MetaCell::EncodeBank(std::uint64_t generation) const {
          EncodeMetaCopy({path_, first + 1}, generation, contents_);
 }
 
-absl::Status MetaCell::WriteBank() { return Write(0, EncodeBank(generation_)); }
-
-// No other bank has these contents, and a power loss may destroy what is being
-// written.
-absl::Status MetaCell::WriteCopiesInTurn() {
-  const std::string bank = EncodeBank(generation_);
-  WR_RETURN_IF_ERROR(Write(0, Slice(bank).substr(0, kMetaCopyBytes)));
-  return Write(kMetaCopyBytes, Slice(bank).substr(kMetaCopyBytes));
+std::uint64_t MetaCell::BankOffset() const {
+  return generation_ % 2 * kCopiesPerBank * kMetaCopyBytes;
 }
 
-absl::Status MetaCell::Write(std::uint64_t in_bank, Slice bytes) {
-  const std::uint64_t bank = generation_ % 2 * kCopiesPerBank * kMetaCopyBytes;
-  absl::Status done = file_->WriteAt(bank + in_bank, bytes);
+absl::Status MetaCell::WriteBank() {
+  absl::Status done = file_->WriteAt(BankOffset(), EncodeBank(generation_));
   if (done.ok()) done = file_->DataSync();
   latched_ = !done.ok();
   return done;
+}
+
+// No other bank has these contents, and a power loss may destroy what is being
+// written. So a copy that the device has is left as it is.
+absl::Status MetaCell::WriteMissingCopies(const env::DeviceInfo& device) {
+  const std::string bank = EncodeBank(generation_);
+  for (std::size_t at = 0; at < bank.size(); at += kMetaCopyBytes) {
+    WR_RETURN_IF_ERROR(wal::WriteAgain(file_.get(), BankOffset() + at,
+                                       Slice(bank).substr(at, kMetaCopyBytes),
+                                       device));
+  }
+  return file_->DataSync();
 }
 
 }  // namespace wringer::log_store

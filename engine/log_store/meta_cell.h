@@ -105,8 +105,8 @@ class MetaCell {
   absl::Status Load();
   // These write to the bank of `generation_`, and sync it.
   absl::Status WriteBank();
-  absl::Status WriteCopiesInTurn();
-  absl::Status Write(std::uint64_t in_bank, Slice bytes);
+  absl::Status WriteMissingCopies(const env::DeviceInfo& device);
+  std::uint64_t BankOffset() const;
 
   std::string EncodeBank(std::uint64_t generation) const;
 

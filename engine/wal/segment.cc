@@ -149,7 +149,11 @@ absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
       std::mismatch(stored.begin(), stored.end(), bytes.begin()).first -
       stored.begin());
   if (equal == bytes.size()) return absl::OkStatus();
-  return file->WriteAt(offset + equal, bytes.substr(equal));
+  // Direct I/O writes whole sectors.
+  const std::size_t skip =
+      equal -
+      std::min<std::size_t>(equal, (offset + equal) % device.logical_sector);
+  return file->WriteAt(offset + skip, bytes.substr(skip));
 }
 
 }  // namespace wringer::wal

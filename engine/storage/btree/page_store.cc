@@ -119,13 +119,16 @@ absl::Status PageStore::RepairHead(const std::string& slot,
                                    bool one_is_damaged) {
   const std::uint64_t home = transaction_ % kSlots * kSlotBytes;
   const std::uint64_t other = (transaction_ + 1) % kSlots * kSlotBytes;
-  if (one_is_damaged) {
-    // The only readable head must not be torn by a crash.
-    WR_RETURN_IF_ERROR(Write(other, slot));
-    WR_RETURN_IF_ERROR(Sync());
-  }
-  WR_RETURN_IF_ERROR(Write(home, slot));
-  WR_RETURN_IF_ERROR(Sync());
+  const env::DeviceInfo device = env_->files->Device();
+  const auto restore = [&](std::uint64_t at) {
+    WR_RETURN_IF_ERROR(device.power_safe_overwrite
+                           ? Write(at, slot)
+                           : wal::WriteAgain(file_.get(), at, slot, device));
+    return Sync();
+  };
+  // The only readable head must not be torn by a crash.
+  if (one_is_damaged) WR_RETURN_IF_ERROR(restore(other));
+  WR_RETURN_IF_ERROR(restore(home));
   return one_is_damaged ? absl::OkStatus() : Write(other, slot);
 }
 
