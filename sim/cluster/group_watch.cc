@@ -24,6 +24,7 @@ void GroupWatch::TellInterested(Oracle::Frequent report, Tell tell) {
 
 void GroupWatch::OnDeath(DeathNotice death) {
   death.disk_wiped |= reset_.erase(death.node) > 0;
+  death.disk_failed = failed_.erase(death.node) > 0;
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
 }
 
@@ -106,6 +107,11 @@ void GroupWatch::OnOwnership(const replica::OwnershipChanged& change) {
 }
 
 void GroupWatch::OnHalted(const replica::ReplicaHalted& halted) {
+  // After a failed sync the page cache may drop what the disk lacks. For a log,
+  // PromiseOracle::OnHalted allows for that.
+  if (!options_.has_log && !absl::IsResourceExhausted(halted.why)) {
+    failed_.insert(halted.node);
+  }
   for (Oracle* oracle : observers_) oracle->OnHalted(halted);
   listener_->OnHalted(halted);
 }

@@ -89,7 +89,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   };
   std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
-  std::set<NodeId> reset_;  // nodes that set log and data aside in this life
+  std::set<NodeId> reset_;   // nodes that set log and data aside in this life
+  std::set<NodeId> failed_;  // nodes whose disk failed in this life
   NodeId leader_;
   NodeId former_leader_;
   Term leader_term_;

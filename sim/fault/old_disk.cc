@@ -2,6 +2,7 @@
 // begins. When it ends, the node gets this disk, and starts again.
 // foreign-disk: the operator confuses two disks, and corrects it when the fault
 // ends.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,10 +50,12 @@ class OldDiskInjector : public Injector {
         Mask(node, " was down when the copy was restored");
         continue;
       }
-      cluster.Kill(node, Death::kPowerLoss, {});
+      const DeathReport death = cluster.Kill(node, Death::kPowerLoss, {});
       NodeDisk* const disk = cluster.Disk(node);
-      const std::uint64_t changed =
-          FilesThatDiffer(disk->disk().SyncedImage(), copy);
+      // A node that never syncs may have had all its changes in the page cache.
+      const std::uint64_t changed = std::max<std::uint64_t>(
+          FilesThatDiffer(disk->disk().SyncedImage(), copy),
+          death.units_lost > 0);
       const bool noticed =
           changed > 0 && !context_.fault->pinned.snapshot && disk->mark_copy;
       DurableImage restored = copy;

@@ -68,6 +68,9 @@ struct DeathNotice {
   Incarnation incarnation;
   bool power_lost = false;  // unsynced bytes were lost as well
   bool disk_wiped = false;
+  bool disk_failed = false;  // a leaderless node had halted on an I/O error
+
+  bool MayLackUnsynced() const { return power_lost || disk_failed; }
 };
 
 class Oracle : public replica::ReplicaObserver {

@@ -93,7 +93,8 @@ void HintOracle::OnDeath(const DeathNotice& death) {
   Life& life = LifeOf(death.node);
   life.before = mirror_->ItemsOf(death.node);
   life.died = true;
-  life.damaged |= death.disk_wiped || (death.power_lost && !promises_.synced);
+  life.damaged |=
+      death.disk_wiped || (death.MayLackUnsynced() && !promises_.synced);
   // A wiped disk loses its hints. After other damage the boot reports again
   // which hints are left.
   if (!life.damaged) return;

@@ -60,7 +60,7 @@ class OverlapOracle final : public Oracle {
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void OnDeath(const DeathNotice& death) override {
     const bool lost =
-        death.disk_wiped || (death.power_lost && !promises_.synced);
+        death.disk_wiped || (death.MayLackUnsynced() && !promises_.synced);
     if (lost) Forget(death.node);
   }
   void OnDiskDamaged(NodeId node) override {

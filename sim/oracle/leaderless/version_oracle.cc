@@ -33,7 +33,7 @@ void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
 void VersionOracle::OnDeath(const DeathNotice& death) {
   Clock& clock = Of(death.node);
   clock.numbered = 0;
-  if (death.disk_wiped || (death.power_lost && !promises_.synced)) {
+  if (death.disk_wiped || (death.MayLackUnsynced() && !promises_.synced)) {
     clock = Clock();
   }
 }
