@@ -42,14 +42,11 @@ FOUND = (
 # closed. They are scored anyway, so that the output shows how far each of them
 # came.
 GAPS = (
-    # Found after 646 runs from seed 1 on, 7 of which reached the line. If the
-    # WAL is synced, the records after the garbage show how much was durable
-    # before them. A later recovery therefore treats it as damage and loses
-    # nothing.
+    # Found after 1,282 runs from seed 1 on. If the WAL is synced, the records
+    # after the garbage show how much was durable before them. A later recovery
+    # therefore treats it as damage and loses nothing.
     ("cqlite#1390", "wal_append_after_torn_tail"),
-    # Found after 520 runs from seed 1 on, but not within 700 runs from four
-    # other seeds. A primary loses its disk in 1 of 300 runs only, because
-    # damage is not combined with other faults there.
+    # Found after 638 runs from seed 1 on. Few runs take the disk of a primary.
     ("Redis replication docs", "pb_blank_primary_leads"),
     # Found after 3, 53, 74, 100 and 177 runs. Two readers must see a write
     # that one of them repairs.
