@@ -56,7 +56,7 @@ absl::StatusOr<std::string> ReadSalvaging(
 // Writes `bytes`, which were read from `file` at `offset`, so that the next
 // sync makes them durable: after a failed sync they may be clean in the page
 // cache, but not on the device. If a power loss may destroy what is being
-// written, leaves out the first bytes that the device has, because they may
+// written, leaves out the first sectors that the device has, because they may
 // have been acknowledged. May yield.
 absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
                         const env::DeviceInfo& device);
