@@ -188,6 +188,9 @@ void WalWriter::WaitForMore() {
     if (options_.delay > 0) env_->fibers->Sleep(options_.delay);
     return;
   }
+  // An action shares its sync with nothing. It does not update `sync_time_`
+  // either, so after one slow sync every vote of an election would wait.
+  if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;
     return;

@@ -175,6 +175,24 @@ TEST(Wal, GatherDoesNotDelayASingleWriter) {
   }
 }
 
+TEST(Wal, GatherDoesNotDelayAnAction) {
+  FakeDisk disk;
+  WalBoot boot(&disk, {.gather = true, .marker_delay = 0});
+  MakeSyncsSlow(&disk, boot.node().env()->fibers);
+  boot.node().Run([&] {
+    boot.Submit("one");
+    boot.Submit("two");
+  });
+  boot.Wait(kSecond);
+  bool done = false;
+  const auto action = [&done] {
+    done = true;
+    return absl::OkStatus();
+  };
+  boot.node().Run([&] { boot.wal().SubmitAction(action); }, kMicrosecond);
+  EXPECT_TRUE(done);
+}
+
 TEST(Wal, SmallGroupsOverwriteZerosAndLargeOnesExtendTheFile) {
   FakeDisk disk;
   const auto size = [&disk] {
