@@ -22,9 +22,12 @@ namespace wringer::replication {
 class SnapshotIntake {
  public:
   // Passes the part to the replica if it is the next one. Otherwise returns
-  // false; then tell the sender how much is Stored().
-  bool Take(SnapshotWrite part, Ready& ready) {
-    if (part.offset == 0) {  // a new snapshot, or the same one from the start
+  // false; then tell the sender how much is Stored(). `term` is the sender's.
+  bool Take(Term term, SnapshotWrite part, Ready& ready) {
+    // A repeated first part begins nothing. Otherwise a disk that is slower
+    // than the sender's retransmissions would never get beyond that part.
+    if (part.offset == 0 && (part.at != at_ || term != term_)) {
+      term_ = term;
       at_ = part.at;
       taken_ = 0;
       stored_ = 0;
@@ -55,6 +58,7 @@ class SnapshotIntake {
   void Reset() { *this = SnapshotIntake(); }
 
  private:
+  Term term_;
   LogPosition at_;
   std::uint64_t taken_ = 0;
   std::uint64_t stored_ = 0;

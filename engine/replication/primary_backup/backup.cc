@@ -119,8 +119,8 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
   const bool caught_up = settled >= primary_safe_ && settled.value() > 0 &&
                          view_.primary != kNoNode &&
                          view_.primary != options_.self;
+  if (chained() && may_lack_acked_) CompareAfterRestart(caught_up, ready);
   if (!caught_up) return;
-  may_lack_acked_ = false;
   if (forgot_) WR_MARK(kPrimaryBackupRebuilt);
   SetForgot(false, ready);
 }
@@ -182,6 +182,7 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   }
   install_epoch_ = view_.epoch;
   const bool next = intake_.Take(
+      Term(epoch().value()),
       {chunk.at, chunk.offset, chunk.bytes, chunk.last, wants_snapshot_},
       ready);
   if (!next) TellStored(from, chunk.at, ready);

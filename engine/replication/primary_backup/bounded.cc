@@ -40,6 +40,10 @@ void PrimaryBackup::SubmitBounded(Ticket ticket, wire::ReadLevel level,
 
 void PrimaryBackup::AskFor(Ticket ticket, wire::ReadLevel level, NodeId node,
                            Ready& ready) {
+  Ask(node, ready).reads.emplace_back(ticket, level);
+}
+
+PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
   const bool to_chain_end = node != view_.primary;
   // Reads that arrive at the same time share a question.
   const bool shared = !questions_.empty() &&
@@ -54,7 +58,7 @@ void PrimaryBackup::AskFor(Ticket ticket, wire::ReadLevel level, NodeId node,
       Arm(kQuestion, kHeartbeatsToAnswer * pb_.heartbeat, ready);
     }
   }
-  questions_.back().reads.emplace_back(ticket, level);
+  return questions_.back();
 }
 
 void PrimaryBackup::OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready) {
@@ -80,6 +84,7 @@ void PrimaryBackup::OnFreshAnswer(const FreshAnswer& answer, Ready& ready) {
     question.index = answer.index;
   }
   ReleaseBounded(ready);
+  if (chained() && may_lack_acked_) AdvanceBackup(ready);
 }
 
 void PrimaryBackup::ReleaseBounded(Ready& ready) {

@@ -111,6 +111,18 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
   AskFor(ticket, level, end, ready);
 }
 
+// The commit index in the primary's messages is not enough: the end of the
+// chain commits first, and reads may have shown such entries already. The
+// answer to a question includes them (CommittedMost).
+void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
+  WR_CHECK(!leads());
+  if (fresh_at_ >= 0) {
+    may_lack_acked_ = AcknowledgedMost() < fresh_index_;
+  } else if (caught_up && questions_.empty()) {
+    Ask(view_.primary, ready);
+  }
+}
+
 LogIndex PrimaryBackup::AcknowledgedMost() const {
   // The others may hold entries that this primary has not synced yet.
   const bool all = leads() || pb_.acked_by == AckedBy::kRemoteWrite;

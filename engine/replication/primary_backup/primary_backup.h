@@ -206,6 +206,9 @@ class PrimaryBackup : public Replicator {
   // An entry that may be acknowledged, but is not known to be committed,
   // changes what `command` reads.
   bool IsDirty(const wire::Command& command) const;
+  // Clears `may_lack_acked_` when this log has all that the primary had at some
+  // time after the restart.
+  void CompareAfterRestart(bool caught_up, Ready& ready);
   void OnChainAnswer(const ChainAnswer& answer, Ready& ready);
 
   // reads.cc.
@@ -225,6 +228,7 @@ class PrimaryBackup : public Replicator {
   void SubmitBounded(Ticket ticket, wire::ReadLevel level, Ready& ready);
   // Asks `node` up to which entry the read must wait.
   void AskFor(Ticket ticket, wire::ReadLevel level, NodeId node, Ready& ready);
+  Question& Ask(NodeId node, Ready& ready);
   void OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready);
   void AnswerFresh(NodeId to, std::uint64_t id, LogIndex index, Ready& ready);
   void OnFreshAnswer(const FreshAnswer& answer, Ready& ready);
@@ -283,7 +287,8 @@ class PrimaryBackup : public Replicator {
   // brought up to date.
   bool forgot_ = false;
   // A power loss may have taken entries that this node had acknowledged without
-  // a sync, and it has not compared its log with the primary's since.
+  // a sync, and it has not compared its log with the primary's since. Only
+  // chains use this.
   bool may_lack_acked_ = false;
   bool latched_ = false;  // the log store failed
   // Heartbeats since the log or the view became durable, or since an entry was

@@ -69,6 +69,11 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   }
   if (progress.spare) limits.last = *spare_end_;
   const bool has_all = progress.next > std::min(log_.last().index, limits.last);
+  if (progress.snapshotting && probe) {
+    // A part may take longer than an election timeout. Every log agrees with
+    // position 0, so this heartbeat is always answered.
+    Send(to, {term_, Append{{}, commit_, round_, {}}}, MetaPromise(), ready);
+  }
   if (progress.snapshotting || (has_all && !probe)) return;
   if (progress.next <= log_.base().index) {
     StartSnapshot(to, ready);

@@ -90,6 +90,7 @@ void Raft::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
     return;
   }
   const bool next = intake_.Take(
+      term_,
       {chunk.at, chunk.offset, chunk.bytes, chunk.last, /*diverged=*/false},
       ready);
   if (!next) return TellStored(from, chunk.at, ready);

@@ -109,12 +109,11 @@ TEST_P(PlantedBug, IsFound) {
   }
   if (GetParam() == Mutant::kRaftVoteNotPersisted) {
     // Contested elections, and power losses between a vote and its sync.
-    options.nodes = 5;
     options.crash_ppm = 12'000;
     options.power_loss_ppm = 900'000;
     options.replication.raft.pre_vote = false;
     options.replication.raft.check_quorum = false;
-    options.replication.raft.election.high = 170 * kMillisecond;
+    options.replication.raft.election.high = 151 * kMillisecond;
   }
   bool found = false;
   for (std::uint64_t seed = 1; seed <= 4000 && !found; ++seed) {
@@ -129,6 +128,7 @@ TEST_P(PlantedBug, IsFound) {
     SetCurrentRun(former);
   }
   EXPECT_TRUE(found);
+  EXPECT_EQ(ModelWorld(options).Run(), "") << "also without the planted bug";
 }
 
 INSTANTIATE_TEST_SUITE_P(Raft, PlantedBug,
