@@ -109,9 +109,9 @@ void GroupWatch::OnOwnership(const replica::OwnershipChanged& change) {
 void GroupWatch::OnHalted(const replica::ReplicaHalted& halted) {
   // After a failed sync the page cache may drop what the disk lacks. For a log,
   // PromiseOracle::OnHalted allows for that.
-  if (!options_.has_log && !absl::IsResourceExhausted(halted.why)) {
-    failed_.insert(halted.node);
-  }
+  const bool disk_failed =
+      absl::IsUnavailable(halted.why) || absl::IsFailedPrecondition(halted.why);
+  if (!options_.has_log && disk_failed) failed_.insert(halted.node);
   for (Oracle* oracle : observers_) oracle->OnHalted(halted);
   listener_->OnHalted(halted);
 }

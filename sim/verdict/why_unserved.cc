@@ -25,6 +25,9 @@ using reports::ServedStream;
 // disk (in thousandths). Healthy nodes have a few.
 constexpr std::uint64_t kLongQueue = 100;
 constexpr std::uint64_t kLongDiskQueue = 8'000;
+// A part of the engine that makes one request after the other keeps the disk
+// busy without a queue there.
+constexpr std::uint64_t kDiskNeverIdle = 950;
 
 // The part of `time` in which something was so, added up.
 class Covered {
@@ -339,8 +342,13 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
             absl::StrCat(away.text, ", and clients waited for it")};
   }
   std::string snapshot = SnapshotText(result.curves, time);
-  return {Reason::Kind::kNoAnswer,
-          snapshot.empty() ? "no answer came in time" : std::move(snapshot)};
+  if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
+  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
+  if (disk.mean >= kDiskNeverIdle) {
+    return {Reason::Kind::kBusyDisk,
+            absl::StrCat("the disk of ", disk.node, " was busy")};
+  }
+  return {Reason::Kind::kNoAnswer, "no answer came in time"};
 }
 
 }  // namespace wringer::sim

@@ -130,6 +130,16 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
             "the disk of n1 was busy: up to 50 requests waited for it");
 }
 
+TEST_F(ServiceLevelTest, AnOutageIsExplainedByADiskWithOneBusyUser) {
+  Leads("n1", 0, 1);
+  result_.curves.nodes[0].disk_queue.assign(20, 1'000);
+  Seal();
+  const std::vector<SlowSpell> spells =
+      SlowSpells(scenario_, result_, Streams(result_));
+  ASSERT_EQ(spells.size(), 1u);
+  EXPECT_EQ(spells[0].why, "the disk of n1 was busy");
+}
+
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheWorkOfAStorageEngine) {
   Leads("n1", 0, 1);
   NodeCurve& curve = result_.curves.nodes[0];
