@@ -20,6 +20,7 @@
 #define WR_ENGINE_REPLICATION_REPLICATOR_H_
 
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -167,6 +168,8 @@ struct Merged {  // durable under the node's sync policy
 struct StoreReadDone {
   StoreOp op;
   std::optional<Versioned> held;
+  // False if nothing was read: the deadline had passed, or the disk failed.
+  bool ok = true;
 };
 struct StoreScanDone {
   StoreOp op;
@@ -316,6 +319,8 @@ struct Merge {
 struct StoreRead {
   StoreOp op;
   std::string key;
+  // Monotonic time after which nobody waits for the answer.
+  Nanos deadline = std::numeric_limits<Nanos>::max();
 };
 struct StoreScan {
   StoreOp op;

@@ -3,6 +3,7 @@
 #ifndef WR_TESTS_ENGINE_FAKE_ENGINE_H_
 #define WR_TESTS_ENGINE_FAKE_ENGINE_H_
 
+#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -35,6 +36,7 @@ class FakeEngine : public storage::StorageEngine {
 
   absl::Status Apply(const storage::WriteBatch& batch, SequenceNumber seq,
                      storage::Durability) override {
+    if (while_applying) while_applying();
     if (!apply_status.ok()) return apply_status;
     WR_CHECK(seq > last_);
     for (const storage::Write& w : batch.writes()) {
@@ -103,6 +105,7 @@ class FakeEngine : public storage::StorageEngine {
   }
 
   const Map& map() const { return map_; }
+  std::function<void()> while_applying;  // may yield, as a disk would
   absl::Status apply_status;
   absl::Status verify_status;
   std::uint64_t verified = 0;

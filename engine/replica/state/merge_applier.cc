@@ -91,10 +91,7 @@ void MergeApplier::RunWriter() {
     group.clear();
     group.swap(waiting_);
     const absl::Status status = WriteGroup(group);
-    writing_.clear();
-    for (replication::StoreRead& read : after_group_)
-      questions_.Push(std::move(read));
-    after_group_.clear();
+    EndGroup(status.ok());
     // On a full disk nothing was applied, and messages that promise the merges
     // are dropped, so no coordinator counts this replica. After other errors
     // the outcome is unknown.
@@ -123,6 +120,24 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
     host_->OnMerged(group[i].op, winners[i]);
   }
   return absl::OkStatus();
+}
+
+// Reads that waited get the values of the group. If they went back into the
+// queue, the next group could stop them again, and so on for ever.
+void MergeApplier::EndGroup(bool stored) {
+  std::string key;
+  // By index, because the reader may add to the list during a reply.
+  for (std::size_t i = 0; i < after_group_.size(); ++i) {
+    replication::StoreRead read = std::move(after_group_[i]);
+    if (!stored) {
+      questions_.Push(std::move(read));
+      continue;
+    }
+    MakeDataKey(read.key, &key);
+    Reply(read, writing_.at(key).value);
+  }
+  after_group_.clear();
+  writing_.clear();
 }
 
 // The value under the key, with the merges of this group so far.
@@ -246,11 +261,18 @@ void MergeApplier::ReportChanges() {
 void MergeApplier::RunReader() {
   while (!stopped_) {
     const Question question = questions_.Pop();
+    const auto* read = std::get_if<replication::StoreRead>(&question);
+    if (read != nullptr && env_->clock->Monotonic() > read->deadline) {
+      WR_MARK(kQuorumReadDropped);
+      Drop(*read);
+      continue;
+    }
     env_->cpu->Charge(options_.cpu.per_read);
     const absl::Status status =
         std::visit([this](const auto& q) { return Answer(q); }, question);
     // Damaged data is never served: the coordinator gets no answer.
     if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
+    if (read != nullptr && !status.ok()) Drop(*read);
   }
 }
 
@@ -267,14 +289,24 @@ absl::Status MergeApplier::Answer(const replication::StoreRead& read) {
     after_group_.push_back(read);
     return absl::OkStatus();
   }
-  replication::StoreReadDone done{.op = read.op, .held = std::nullopt};
-  if (bytes.has_value()) {
-    done.held.emplace();
-    if (!DecodeVersioned(*bytes, &*done.held)) return Unreadable();
+  std::optional<Versioned> held;
+  if (bytes.has_value() && !DecodeVersioned(*bytes, &held.emplace())) {
+    return Unreadable();
   }
-  host_->OnStoreRead(read.key, done.held ? &*done.held : nullptr);
-  host_->Step(std::move(done));
+  Reply(read, std::move(held));
   return absl::OkStatus();
+}
+
+void MergeApplier::Reply(const replication::StoreRead& read,
+                         std::optional<Versioned> held) {
+  host_->OnStoreRead(read.key, held ? &*held : nullptr);
+  host_->Step(
+      replication::StoreReadDone{.op = read.op, .held = std::move(held)});
+}
+
+void MergeApplier::Drop(const replication::StoreRead& read) {
+  host_->Step(
+      replication::StoreReadDone{.op = read.op, .held = {}, .ok = false});
 }
 
 absl::Status MergeApplier::Answer(const StoreScan& scan) {

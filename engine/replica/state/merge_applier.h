@@ -7,6 +7,10 @@
 // merge of a key is being written, a read of the key waits for it. So a read
 // never shows a value that a power loss could still remove.
 //
+// A read that has waited beyond its deadline is dropped. Otherwise a slow disk
+// would collect reads whose coordinators have given up, and new reads would
+// wait behind them until they are too late as well.
+//
 //   merge(held, incoming) = the greater of the two versions
 #ifndef WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
@@ -61,6 +65,7 @@ class MergeApplier {
   void RunWriter();
   void RunReader();
   absl::Status WriteGroup(const std::vector<replication::Merge>& group);
+  void EndGroup(bool stored);
   absl::StatusOr<Pending*> Lookup(const std::string& stored_key);
   // Returns the version that the replica holds afterwards.
   replication::Version MergeInto(Pending& pending,
@@ -72,6 +77,9 @@ class MergeApplier {
   void ReportChanges();
   absl::Status Answer(const replication::StoreRead& read);
   absl::Status Answer(const replication::StoreScan& scan);
+  void Reply(const replication::StoreRead& read,
+             std::optional<replication::Versioned> held);
+  void Drop(const replication::StoreRead& read);
   static std::string StoredKey(const replication::Merge& merge);
 
   const ReplicaOptions& options_;

@@ -117,9 +117,8 @@ void QuorumReplicator::StartCollect(std::uint64_t id, std::size_t need,
       Send(owner, ReadRequest{id, op.command.key}, {}, ready);
     } else if (!rebuilding()) {
       op.reads_own = true;
-      const StoreOp read{++next_store_op_};
-      work_[read] = {StoreWork::Kind::kOwnRead, options_.self, id};
-      ready.store_reads.push_back({read, op.command.key});
+      ReadStore({StoreWork::Kind::kOwnRead, options_.self, id}, op.command.key,
+                ready);
     }
   }
 }

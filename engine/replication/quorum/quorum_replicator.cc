@@ -242,6 +242,7 @@ void QuorumReplicator::OnStoreRead(const StoreReadDone& done, Ready& ready) {
   if (it == work_.end()) return;
   const StoreWork work = it->second;
   work_.erase(it);
+  if (!done.ok) return;
   const ReadReply reply{work.id, done.held};
   if (work.kind == StoreWork::Kind::kOwnRead) {
     OnReadReply(options_.self, reply, ready);

@@ -161,6 +161,7 @@ class QuorumReplicator : public Replicator {
   void OnReceive(const Receive& receive, Ready& ready);
   void OnTimer(const Timer& timer, Ready& ready);
   void OnMerged(const Merged& merged, Ready& ready);
+  void ReadStore(const StoreWork& work, const std::string& key, Ready& ready);
   void OnStoreRead(const StoreReadDone& done, Ready& ready);
   void OnStoreScan(const StoreScanDone& done, Ready& ready);
 

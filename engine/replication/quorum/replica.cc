@@ -25,9 +25,14 @@ void QuorumReplicator::OnReadRequest(NodeId from, const ReadRequest& request,
                                      Ready& ready) {
   // Rule 7: this node has lost data, so the answer "no value" would be wrong.
   if (rebuilding() && !WR_MUTANT(kQuorumBlankOwnerAnswers)) return;
+  ReadStore({StoreWork::Kind::kPeerRead, from, request.id}, request.key, ready);
+}
+
+void QuorumReplicator::ReadStore(const StoreWork& work, const std::string& key,
+                                 Ready& ready) {
   const StoreOp read{++next_store_op_};
-  work_[read] = {StoreWork::Kind::kPeerRead, from, request.id};
-  ready.store_reads.push_back({read, request.key});
+  work_[read] = work;
+  ready.store_reads.push_back({read, key, now_.monotonic + q_.request_timeout});
 }
 
 void QuorumReplicator::ReplayHints(Ready& ready) {

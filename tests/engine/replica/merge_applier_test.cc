@@ -94,6 +94,31 @@ TEST_F(MergeApplierTest, TheGreaterVersionWinsInAnyOrder) {
   EXPECT_EQ(Read("k")->value, "newer");
 }
 
+TEST_F(MergeApplierTest, AReadIsDroppedAfterItsDeadline) {
+  Put("k", V(1), "v");
+  Settle();
+  applier_.Submit(
+      replication::StoreRead{.op = StoreOp{9}, .key = "k", .deadline = 0});
+  Settle();
+  ASSERT_EQ(host_.Steps<StoreReadDone>().size(), 1u);
+  EXPECT_FALSE(host_.Steps<StoreReadDone>().back().ok);
+  EXPECT_EQ(Read("k")->value, "v");
+}
+
+TEST_F(MergeApplierTest, AKeyThatIsWrittenWithoutPauseCanBeRead) {
+  std::uint64_t time = 1;
+  engine_.while_applying = [&] {
+    node_.env()->fibers->Sleep(10 * kMillisecond);
+    Put("k", V(++time), "v");
+  };
+  Put("k", V(time), "v");
+  node_.Wait(5 * kMillisecond);
+  applier_.Submit(replication::StoreRead{.op = StoreOp{99}, .key = "k"});
+  Settle();
+  ASSERT_EQ(host_.Steps<StoreReadDone>().size(), 1u);
+  EXPECT_EQ(host_.Steps<StoreReadDone>().back().held->version, V(1));
+}
+
 TEST_F(MergeApplierTest, ReportsWhichVersionWon) {
   const StoreOp first = Put("k", V(5), "a");
   const StoreOp second = Put("k", V(3), "b");
