@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
 #include "engine/base/crc32c.h"
@@ -25,6 +26,17 @@ std::string ChecksumOf(FileSeed file, std::uint64_t offset, Slice page) {
   writer.U32(static_cast<std::uint32_t>(offset / page.size()));
   writer.Flush();
   return checksum;
+}
+
+constexpr Slice kJournalMark("jrnl", 4);
+
+std::string JournalChecksumOf(Slice number, Slice page) {
+  std::string checksum;
+  Writer writer(&checksum);
+  writer.U32(
+      Crc32c(page.substr(0, page.size() - kPageChecksumBytes), Crc32c(number)));
+  writer.Flush();
+  return absl::StrCat(checksum, kJournalMark);
 }
 
 }  // namespace
@@ -67,6 +79,26 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes) {
   }
   return absl::DataLossError(
       absl::StrCat("the page at ", offset, " has a wrong checksum"));
+}
+
+// Headers begin at sectors, and a record is 8 bytes longer than a page.
+bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes) {
+  return offset % 8 == 4 && bytes >= kSmallestPage &&
+         std::has_single_bit(bytes);
+}
+
+void SealJournalPage(Slice number, std::string* page) {
+  page->replace(page->size() - kPageChecksumBytes, kPageChecksumBytes,
+                JournalChecksumOf(number, *page));
+}
+
+absl::Status CheckJournalPage(Slice number, Slice page) {
+  if (!absl::EndsWith(page, kJournalMark) ||
+      absl::EndsWith(page, JournalChecksumOf(number, page))) {
+    return absl::OkStatus();
+  }
+  return absl::DataLossError(
+      "a page in the rollback journal has a wrong checksum");
 }
 
 absl::Status CheckPages(FileSeed file, std::uint64_t offset, Slice pages,

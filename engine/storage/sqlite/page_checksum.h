@@ -37,6 +37,18 @@ void SealPage(FileSeed file, std::uint64_t offset, std::string* page);
 // kDataLoss if `bytes` are a page whose checksum or number is wrong.
 absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes);
 
+// A rollback journal holds records: the number of a page (4 bytes), the page,
+// and a checksum of every 200th byte of it (4 bytes). So SQLite would copy most
+// damage into the database, where it would get a valid checksum. Therefore
+// pages in a journal end with a checksum of their own:
+//   CRC-32C of (`number`, the bytes before the checksum) (u32), "jrnl"
+// Damage to the header of a journal, or to SQLite's checksum in a record, is
+// not detected: SQLite takes it for the end of the journal.
+bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes);
+void SealJournalPage(Slice number, std::string* page);
+// kDataLoss if the checksum is wrong. Earlier versions wrote none.
+absl::Status CheckJournalPage(Slice number, Slice page);
+
 // The page size of the database whose file begins with `bytes`; 0: none.
 std::size_t PageBytesOf(Slice bytes);
 // Checks whole pages of a file, as they lie at `offset`, except those at the

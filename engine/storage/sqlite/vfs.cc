@@ -50,6 +50,7 @@ class VfsFile {
       locks_ = std::make_unique<LockHolder>(vfs->LocksOf(path));
     }
     if ((flags & SQLITE_OPEN_WAL) != 0) seal_ = vfs->SealOf(path);
+    seals_journal_ = vfs->checksums_ && (flags & SQLITE_OPEN_MAIN_JOURNAL) != 0;
   }
 
   int Read(void* to, int n, sqlite3_int64 offset);
@@ -59,7 +60,7 @@ class VfsFile {
   absl::Status SyncAll();
   // Reads into buffer_. kDataLoss if a checksum is wrong.
   absl::Status ReadChecked(std::uint64_t offset, std::size_t n);
-  // Of every page. SQLite's journals have checksums of their own.
+  // Of every page of a database.
   bool HasChecksums() const { return vfs_->checksums_ && locks_ != nullptr; }
   sqlite3_int64 Size() const {
     return static_cast<sqlite3_int64>(file_->Size());
@@ -78,6 +79,10 @@ class VfsFile {
   std::unique_ptr<LockHolder> locks_;  // of a database
   LogSeal* seal_ = nullptr;            // of a write-ahead log
   bool name_matters_;
+  bool seals_journal_ = false;
+  // The last 4 bytes that were read or written alone. In a journal, they are
+  // the number of the page that follows.
+  std::string number_;
   std::string buffer_;
 };
 
@@ -102,6 +107,10 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
     return ReadPageOfLog(file_.get(), seal_->salt(), offset, n, &buffer_);
   }
   WR_RETURN_IF_ERROR(file_->ReadAt(offset, n, &buffer_));
+  if (seals_journal_ && n == 4) number_ = buffer_;
+  if (seals_journal_ && IsPageOfJournal(offset, n) && buffer_.size() == n) {
+    return CheckJournalPage(number_, buffer_);
+  }
   if (HasChecksums() && offset == 0 && !BeginsLikeADatabase(buffer_)) {
     // This is no error: a crash can leave such a file, and SQLite repairs it
     // from its journal. But a disk may also return wrong bytes once.
@@ -117,6 +126,12 @@ int VfsFile::Write(const void* from, int n, sqlite3_int64 offset) {
   if (HasChecksums() && IsPage(at, bytes)) {
     buffer_.assign(bytes.data(), bytes.size());
     SealPage(seed_, at, &buffer_);
+    bytes = buffer_;
+  }
+  if (seals_journal_ && n == 4) number_.assign(bytes.data(), bytes.size());
+  if (seals_journal_ && IsPageOfJournal(at, bytes.size())) {
+    buffer_.assign(bytes.data(), bytes.size());
+    SealJournalPage(number_, &buffer_);
     bytes = buffer_;
   }
   const absl::Status written = vfs_->Outside([&] {

@@ -13,10 +13,10 @@
 // write-ahead log, so a database must not be opened through two of them.
 //
 // Damage: SQLite detects damage to the structure of a page, but not a changed
-// value. So every page of a database ends with a checksum (page_checksum.h).
-// The frames of the write-ahead log have checksums, which are also checked when
-// a page is read from the log (log_frame.h). A seal distinguishes damage in the
-// log from its torn end (log_seal.h).
+// value. So every page of a database ends with a checksum, also in a rollback
+// journal (page_checksum.h). The frames of the write-ahead log have checksums,
+// which are also checked when a page is read from the log (log_frame.h). A seal
+// distinguishes damage in the log from its torn end (log_seal.h).
 //
 // Random numbers: SQLite has one generator for the whole process. It is seeded
 // anew, from the node's entropy and a counter, whenever control returns to
