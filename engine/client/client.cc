@@ -171,7 +171,7 @@ void Client::Launch(Queued&& queued, Nanos pause) {
       request.operation.node != kNoNode
           ? request.operation.node
           : router_.First(request.operation, env_->clock->Monotonic());
-  request.asked = request.target;
+  request.search.asked = request.target;
   if (pause == 0) return SendAttempt(seq, request);
   request.waiting = true;
   Rearm(seq, request, pause);
@@ -255,7 +255,7 @@ void Client::OnTimer(std::uint64_t cookie) {
   router_.OnSilence(request.target);
   boots_.erase(request.target);  // it may be restarting
   const NodeId next = router_.Next(request.operation, request.target, kNoNode,
-                                   env_->clock->Monotonic(), &request.asked);
+                                   env_->clock->Monotonic(), &request.search);
   Retry(it, next, /*prompt=*/true);
 }
 
@@ -330,7 +330,7 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   if (outcome == Outcome::kLocked) return AwaitUnlock(it);
   if (outcome == Outcome::kOtherBoot) return SendToOtherBoot(it);
   const NodeId next = router_.Next(request.operation, from, reply.hint,
-                                   env_->clock->Monotonic(), &request.asked);
+                                   env_->clock->Monotonic(), &request.search);
   // All attempts were answered, and the request must not be sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
   const bool prompt =

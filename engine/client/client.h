@@ -75,7 +75,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t boot = 0;    // what the latest attempt said, see boots_
     std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
     NodeId target;                 // node of the latest attempt
-    NodeId asked;  // position in the ring of nodes, see Router::Next
+    Router::Search search;
     // Attempts that may have been executed or may still be.
     absl::InlinedVector<std::uint32_t, 4> open;
     bool waiting = false;  // pausing before the next attempt

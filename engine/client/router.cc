@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 
 namespace wringer::client {
@@ -91,7 +92,7 @@ NodeId Router::Open(NodeId node, Nanos now) const {
 }
 
 NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
-                    Nanos now, NodeId* asked) {
+                    Nanos now, Search* search) {
   if (options_.leaderless) Shun(failed, now);
   NodeId& believed = Believed(operation);
   // Another operation may have found a better node in the meantime: use it.
@@ -101,10 +102,16 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
   }
   // The hint may name a new member of the group, which the client does not know
   // yet.
-  const bool believable =
-      hint != kNoNode && hint != failed && !silent_.contains(hint);
-  if (!believable) *asked = Open(After(*asked), now);
-  const NodeId next = believable ? hint : *asked;
+  const bool believable = hint != kNoNode && hint != failed &&
+                          !silent_.contains(hint) &&
+                          !absl::c_linear_search(search->followed, hint);
+  if (believable) {
+    search->followed.push_back(hint);
+  } else {
+    search->asked = Open(After(search->asked), now);
+    search->followed.clear();
+  }
+  const NodeId next = believable ? hint : search->asked;
   // Keep home_: an operation leaves its home node only for a while.
   if (&believed != &home_) believed = next;
   return next;

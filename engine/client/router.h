@@ -8,6 +8,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/inlined_vector.h"
 #include "engine/base/random.h"
 #include "engine/base/types.h"
 #include "engine/client/operation.h"
@@ -21,6 +22,14 @@ class Router {
   // valid options.
   Router(const ClientOptions& options, NodeId self, RandomStream draws);
 
+  // How far one operation has looked for a node. Following a hint does not move
+  // it in the ring of all nodes, and no hint is followed twice from one place
+  // there. So it reaches every node, also if two name each other as leader.
+  struct Search {
+    NodeId asked;  // the place in the ring; at first the result of First()
+    absl::InlinedVector<NodeId, 4> followed;  // hints, since `asked` changed
+  };
+
   // True if `operation` need not go to the leader.
   bool AnyNodeAnswers(const Operation& operation) const;
   // Returns the node for the first attempt of `operation`. Here and below,
@@ -28,11 +37,8 @@ class Router {
   NodeId First(const Operation& operation, Nanos now);
   // Returns the node for the next attempt, after `failed` refused or did not
   // answer. `hint` is the node that `failed` named as leader; 0 if none.
-  // `asked` is the operation's position in the ring of all nodes, at first the
-  // result of First(). Following a hint does not change it. So if two nodes
-  // name each other as leader, the operation still reaches the other nodes.
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
-              NodeId* asked);
+              Search* search);
   // An attempt at `node` timed out. Ignore hints to `node` until it answers
   // again: a node that is cut off may still name a dead leader.
   void OnSilence(NodeId node) { silent_.insert(node); }

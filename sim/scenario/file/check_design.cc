@@ -100,6 +100,10 @@ void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
   if (idle.size() + 1 >= parts.size() || Varies(s, key)) return;
   // Its one option also says when the other engines make a checkpoint.
   std::erase(idle, "storage.memory");
+  // A replicated config service is a Raft group with these options.
+  if (s.cluster.config_service == ConfigServiceKind::kRaft) {
+    std::erase(idle, "replication.raft");
+  }
   for (const std::string& path : idle) {
     diagnostics->Warning(path,
                          absl::StrCat("these options have no effect: ", key,

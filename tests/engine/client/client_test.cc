@@ -112,6 +112,25 @@ TEST_F(ClientTest, ARingOfHintsDoesNotTrapARequest) {
   EXPECT_EQ(done_.size(), 1u);
 }
 
+// Both are cut off from the cluster, and were so at different times.
+TEST_F(ClientTest, TwoNodesThatNameEachOtherDoNotTrapARequest) {
+  options_.max_attempts = 20;
+  Start();
+  Submit(1);
+  const NodeId first = sent_.front().to;
+  const NodeId second(first.value() % 3 + 1);
+  for (int i = 0; i < 12 && done_.empty(); ++i) {
+    while (sent_.empty()) Wait(10 * kMillisecond);
+    const Sent sent = Take();
+    if (sent.to != first && sent.to != second) {
+      Answer(sent);
+    } else {
+      Answer(sent, Outcome::kNotLeader, sent.to == first ? second : first);
+    }
+  }
+  EXPECT_EQ(done_.size(), 1u);
+}
+
 TEST_F(ClientTest, ANodeThatJoinedIsFollowedAndOneThatLeftIsForgotten) {
   Start();
   Submit(1);

@@ -73,6 +73,12 @@ TEST(Checks, RolesOfTheLeaderlessModelAreAWarning) {
             "the quorum model has no \"leader\": this fault hits no node\n");
 }
 
+TEST(Checks, AReplicatedConfigServiceUsesTheOptionsOfRaft) {
+  EXPECT_EQ(Messages(Parse("cluster.config_service = \"raft\"\n"
+                           "replication.raft.heartbeat = \"40ms\"\n")),
+            "");
+}
+
 TEST(Checks, OptionsOfAPartThatIsNotChosenAreAWarning) {
   const ParseResult model = Parse("[replication.quorum]\nr = 2\n");
   ASSERT_TRUE(model.ok()) << Messages(model);
