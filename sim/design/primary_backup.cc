@@ -631,6 +631,7 @@ OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
           .in_sync_holds_all = is_final && pb.ack == AckRule::kSync,
           .state_advances = false,  // a backup that diverged is rebuilt
           .one_leader = !unfenced,
+          .stores_term_first = false,
           .leases = PrimaryLeasesHold(s),
           .shared_leases = replication::IsChain(pb.ship)};
 }

@@ -26,8 +26,7 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
   }
   replica.term = role.term;
   replica.meta = role.meta;
-  // A term from a vote or a grant is on disk before the replica leads in it. A
-  // term that a replica took by itself is on disk only with its first promise.
+  // A term that a replica took by itself counts only from its first promise.
   if (promises_.one_leader) {
     replica.greatest = std::max(replica.greatest, role.term);
   }
@@ -42,14 +41,17 @@ void LeaderOracle::OnPromise(const replica::PromisingMessageSent& sent) {
   const bool as_leader = promise.meta >= replica.meta ||
                          promise.log.term == replica.term ||
                          promise.written.term == replica.term;
-  if (as_leader) replica.greatest = std::max(replica.greatest, replica.term);
+  if (!as_leader) return;
+  replica.greatest = std::max(replica.greatest, replica.term);
+  replica.promised = std::max(replica.promised, replica.term);
 }
 
 void LeaderOracle::OnDeath(const DeathNotice& death) {
   Replica& replica = Of(death.node);
   replica.leads = false;
+  if (!promises_.stores_term_first) replica.greatest = replica.promised;
   if (death.disk_wiped || (death.power_lost && !promises_.synced)) {
-    replica.greatest = Term();
+    OnDiskDamaged(death.node);
   }
 }
 

@@ -18,11 +18,14 @@ class LeaderOracle final : public Oracle {
   void OnRole(const replica::RoleChanged& role) override;
   void OnPromise(const replica::PromisingMessageSent& sent) override;
   void OnDeath(const DeathNotice& death) override;
-  void OnDiskDamaged(NodeId node) override { Of(node).greatest = Term(); }
+  void OnDiskDamaged(NodeId node) override {
+    Of(node).greatest = Of(node).promised = Term();
+  }
 
  private:
   struct Replica {
     Term greatest;     // the greatest in which it acted as leader
+    Term promised;     // the greatest in which it made a promise as leader
     Term term;         // in which it leads now; valid while `leads`
     MetaVersion meta;  // the version that made it leader
     bool leads = false;

@@ -24,6 +24,9 @@ struct OraclePromises {
   bool state_advances = true;
   // At most one leader in a term or epoch.
   bool one_leader = true;
+  // A term is on a replica's disk before it leads in it. Otherwise it is there
+  // only with the first promise that the replica makes as leader.
+  bool stores_term_first = true;
   // Leases are used, and every clock keeps within the bound they trust.
   bool leases = false;
   // Each replica in sync holds a lease, not only the leader.

@@ -53,6 +53,24 @@ TEST_F(LeaderOracleTest, GoingBackToAnOlderTermIsFoundEvenAfterADeath) {
   EXPECT_EQ(log_.findings()[0].rule, "fence");
 }
 
+class GrantedLeaderTest : public LeaderOracleTest {
+ protected:
+  GrantedLeaderTest() : LeaderOracleTest({.stores_term_first = false}) {}
+};
+
+// The grant of epoch 4 was late, and epoch 5 was not on the disk yet.
+TEST_F(GrantedLeaderTest, OnlyADeathMayTakeAnEpochWithoutPromises) {
+  Leads(1, 5);
+  oracle_.OnDeath({.node = NodeId(1),
+                   .incarnation = Incarnation(1),
+                   .power_lost = false,
+                   .disk_wiped = false});
+  Leads(1, 4);
+  EXPECT_EQ(found(), 0u);
+  Leads(1, 3);
+  EXPECT_EQ(found(), 1u);
+}
+
 // A replica that takes its epochs itself and died before its epoch was on
 // disk.
 class UnfencedLeaderTest : public LeaderOracleTest {
