@@ -561,7 +561,8 @@ void Runner::LastLook() {
   // With a log, StateOracle has compared the replicas entry by entry already.
   const bool log = cluster_->capabilities().has_log;
   if (result_.converged_after && !oracles_.empty()) CountLost(core);
-  if (log && result_.end == RunEnd::kStuck) {
+  // Writes that tested the core and got no answer may be on some replicas only.
+  if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
 }

@@ -58,6 +58,19 @@ std::string AppliedText(const Recoverability& core) {
                       applied(least));
 }
 
+// "n1 executed 690 of its 880 log entries"; empty if the log of every replica
+// is executed.
+std::string UnexecutedText(const Recoverability& core) {
+  for (const SimNode* node : core.Core()) {
+    const replica::ReplicaView view = node->Inspect();
+    if (view.applied.index >= view.log_last.index) continue;
+    return absl::StrCat(NodeName(node->id()), " executed ",
+                        view.applied.index.value(), " of its ",
+                        view.log_last.index.value(), " log entries");
+  }
+  return "";
+}
+
 // "the disks of n1, n2 are full: raise disk.capacity"; empty if none is.
 std::string FullDisksText(const Recoverability& core) {
   std::string nodes;
@@ -131,9 +144,12 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
   if (!full.empty()) add(full);
   if (!core.HasLeader()) add("no node leads");
   if (!core.CoreAgrees()) {
-    const std::string where =
-        cluster.stores() == nullptr ? AppliedText(core) : std::string();
-    add(absl::StrCat("replicas differ", where.empty() ? "" : ": ", where));
+    const bool has_log = cluster.stores() == nullptr;
+    const std::string where = has_log ? AppliedText(core) : "";
+    const std::string behind = has_log ? UnexecutedText(core) : "";
+    add(!where.empty()    ? "replicas differ: " + where
+        : !behind.empty() ? behind
+                          : "replicas differ");
   }
   if (backlog.open > 0) {
     add(absl::StrCat(Counted(backlog.open, "operation"), " without an answer"));

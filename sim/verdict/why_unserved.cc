@@ -333,7 +333,12 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   }
   std::string backlog = BacklogText(result.curves, time);
   if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
-  if (!error.empty() && error != "no answer") {
+  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
+  const bool disk_busy = disk.mean >= kDiskNeverIdle;
+  // A client that gets no answer from the leader in time asks the other nodes.
+  const bool late =
+      error == "no answer" || (error == "not leader" && disk_busy);
+  if (!error.empty() && !late) {
     return {Reason::Kind::kRefused, RefusedText(error)};
   }
   // The others serve, but clients had asked this node before it went away.
@@ -343,8 +348,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   }
   std::string snapshot = SnapshotText(result.curves, time);
   if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
-  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
-  if (disk.mean >= kDiskNeverIdle) {
+  if (disk_busy) {
     return {Reason::Kind::kBusyDisk,
             absl::StrCat("the disk of ", disk.node, " was busy")};
   }
