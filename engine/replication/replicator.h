@@ -175,6 +175,7 @@ struct StoreScanDone {
   StoreOp op;
   std::vector<std::pair<std::string, Versioned>> items;
   bool more = false;
+  bool ok = true;  // false: the disk failed, and there are no items
 };
 
 // A part of a replica snapshot. `bytes` is opaque to the model.
@@ -185,6 +186,9 @@ struct SnapshotPart {
   std::uint64_t offset = 0;
   std::string bytes;
   bool last = false;
+  // The replica no longer holds the snapshot that was asked for. Only `peer` is
+  // set then.
+  bool gone = false;
 };
 // A part of an arriving snapshot, except the last one, was stored. The replica
 // now has the first `upto` bytes.

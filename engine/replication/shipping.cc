@@ -73,8 +73,11 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
   flying.clear();
   fetching = false;
   if (match.value() > 0) next = match.next();
-  if (!snapshotting) return;
+  // A part that is still being read was not lost. Asking for the first one
+  // again would even replace the snapshot by a newer one.
+  if (!snapshotting || reading_part) return;
   part_sent_again = true;
+  reading_part = true;
   ready.snapshot_reads.push_back(
       {to, snapshot_at, snapshot_offset, chunk_bytes, without_data});
 }
@@ -122,7 +125,16 @@ void Shipping::BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready) {
   snapshot_at = {};
   snapshot_offset = 0;
   part_sent_again = false;
+  reading_part = true;
   ready.snapshot_reads.push_back({to, {}, 0, chunk_bytes, without_data});
+}
+
+bool Shipping::OnPart(const SnapshotPart& part) {
+  WR_CHECK(snapshotting);
+  reading_part = false;
+  if (part.gone) return false;
+  if (part.offset == 0) snapshot_at = part.at;
+  return part.at == snapshot_at;
 }
 
 void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
@@ -133,6 +145,7 @@ void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
   if (!part_sent_again) retransmission.AnsweredAtOnce();
   part_sent_again = false;
   snapshot_offset = offset;
+  reading_part = true;
   ready.snapshot_reads.push_back(
       {to, snapshot_at, offset, chunk_bytes, without_data});
 }

@@ -86,6 +86,8 @@ struct Shipping {
 
   // REQUIRES: not snapshotting.
   void BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready);
+  // The replica has read a part. False if the snapshot no longer exists.
+  bool OnPart(const SnapshotPart& part);
   // The follower holds the snapshot up to `offset`: requests the next part.
   // Does nothing for a repeated answer. REQUIRES: snapshotting.
   void ContinueSnapshot(NodeId to, std::uint64_t offset,
@@ -112,7 +114,8 @@ struct Shipping {
   std::deque<LogIndex> flying;
   bool fetching = false;  // older entries are being read for this follower
   bool snapshotting = false;
-  LogPosition snapshot_at;  // 0 until the first part was read
+  bool reading_part = false;  // the replica has not answered a SnapshotRead
+  LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
   bool without_data = false;  // of snapshots for a witness
   // The current part was sent again. Then a follower that has restarted may

@@ -173,7 +173,7 @@ absl::StatusOr<ReadAnswer> KeyReader::ReadAll(const txn::MultiRead& wanted,
   ReadAnswer answer;
   answer.position = applier_->PositionAt(view->sequence());
   WR_ASSIGN_OR_RETURN(const txn::MultiReadResult result,
-                      ReadMany(engine_, *view, wanted));
+                      ReadMany(*env_->clock, engine_, *view, wanted));
   env_->cpu->Charge(options_.cpu.per_read * Nanos(result.items.size()));
   answer.found = true;
   txn::EncodeMultiReadResult(result, &answer.value);

@@ -32,7 +32,8 @@ MergeApplier::MergeApplier(const ReplicaOptions& options, env::Env* env,
       engine_(engine),
       host_(host),
       writer_work_(env->fibers),
-      questions_(env->fibers) {}
+      reads_(env->fibers),
+      scans_(env->fibers) {}
 
 absl::Status MergeApplier::Load() {
   WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
@@ -58,6 +59,7 @@ absl::Status MergeApplier::ReportStore() {
 void MergeApplier::Start() {
   env_->fibers->Spawn("merge", [this] { RunWriter(); });
   env_->fibers->Spawn("store reader", [this] { RunReader(); });
+  env_->fibers->Spawn("store scanner", [this] { RunScanner(); });
 }
 
 void MergeApplier::Submit(Merge merge) {
@@ -66,10 +68,10 @@ void MergeApplier::Submit(Merge merge) {
 }
 
 void MergeApplier::Submit(replication::StoreRead read) {
-  questions_.Push(std::move(read));
+  reads_.Push(std::move(read));
 }
 
-void MergeApplier::Submit(StoreScan scan) { questions_.Push(std::move(scan)); }
+void MergeApplier::Submit(StoreScan scan) { scans_.Push(std::move(scan)); }
 
 std::string MergeApplier::StoredKey(const Merge& merge) {
   std::string key;
@@ -130,7 +132,7 @@ void MergeApplier::EndGroup(bool stored) {
   for (std::size_t i = 0; i < after_group_.size(); ++i) {
     replication::StoreRead read = std::move(after_group_[i]);
     if (!stored) {
-      questions_.Push(std::move(read));
+      reads_.Push(std::move(read));
       continue;
     }
     MakeDataKey(read.key, &key);
@@ -260,19 +262,29 @@ void MergeApplier::ReportChanges() {
 
 void MergeApplier::RunReader() {
   while (!stopped_) {
-    const Question question = questions_.Pop();
-    const auto* read = std::get_if<replication::StoreRead>(&question);
-    if (read != nullptr && env_->clock->Monotonic() > read->deadline) {
+    const replication::StoreRead read = reads_.Pop();
+    if (env_->clock->Monotonic() > read.deadline) {
       WR_MARK(kQuorumReadDropped);
-      Drop(*read);
+      Drop(read);
       continue;
     }
     env_->cpu->Charge(options_.cpu.per_read);
-    const absl::Status status =
-        std::visit([this](const auto& q) { return Answer(q); }, question);
+    const absl::Status status = Answer(read);
     // Damaged data is never served: the coordinator gets no answer.
     if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
-    if (read != nullptr && !status.ok()) Drop(*read);
+    if (!status.ok()) Drop(read);
+  }
+}
+
+void MergeApplier::RunScanner() {
+  while (!stopped_) {
+    const StoreScan scan = scans_.Pop();
+    env_->cpu->Charge(options_.cpu.per_read);
+    const absl::Status status = Answer(scan);
+    if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
+    if (status.ok()) continue;
+    host_->Step(
+        replication::StoreScanDone{.op = scan.op, .items = {}, .ok = false});
   }
 }
 

@@ -5,7 +5,8 @@
 // One fiber writes: it takes all waiting merges, makes one batch of them and
 // applies it durably, so that they share one sync. Another fiber reads. If a
 // merge of a key is being written, a read of the key waits for it. So a read
-// never shows a value that a power loss could still remove.
+// never shows a value that a power loss could still remove. A third fiber
+// scans, so that the reads of clients do not wait behind anti-entropy.
 //
 // A read that has waited beyond its deadline is dropped. Otherwise a slow disk
 // would collect reads whose coordinators have given up, and new reads would
@@ -17,7 +18,6 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -52,7 +52,6 @@ class MergeApplier {
   std::uint64_t newest() const { return summary_.newest; }
 
  private:
-  using Question = std::variant<replication::StoreRead, replication::StoreScan>;
   // A key after the merges of the group being written. No value: it is removed.
   struct Pending {
     std::optional<replication::Versioned> value;
@@ -64,6 +63,7 @@ class MergeApplier {
 
   void RunWriter();
   void RunReader();
+  void RunScanner();
   absl::Status WriteGroup(const std::vector<replication::Merge>& group);
   void EndGroup(bool stored);
   absl::StatusOr<Pending*> Lookup(const std::string& stored_key);
@@ -94,7 +94,8 @@ class MergeApplier {
   // The group being written, by stored key.
   absl::btree_map<std::string, Pending> writing_;
   std::vector<replication::StoreRead> after_group_;
-  env::Mailbox<Question> questions_;
+  env::Mailbox<replication::StoreRead> reads_;
+  env::Mailbox<replication::StoreScan> scans_;
 };
 
 }  // namespace wringer::replica

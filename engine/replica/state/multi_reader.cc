@@ -18,6 +18,9 @@ using txn::ReadItem;
 
 // How many stored keys one answer may read, deleted ones included.
 constexpr std::size_t kMostExamined = 10'000;
+// How long one part of a moving range is read. The mover asks again if it gets
+// no answer in time, so on a slow disk a large part would never arrive.
+constexpr Nanos kMostPartTime = 100 * kMillisecond;
 
 absl::StatusOr<ReadItem> ItemOf(Slice stored) {
   StoredValue held;
@@ -88,7 +91,8 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
 
 // Counts all records of a range, but returns only those written after the index
 // `moving_after`.
-absl::StatusOr<MultiReadResult> ReadMoving(storage::StorageEngine* engine,
+absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
+                                           storage::StorageEngine* engine,
                                            const storage::ReadView& view,
                                            const MultiRead& read) {
   MultiReadResult result;
@@ -97,11 +101,13 @@ absl::StatusOr<MultiReadResult> ReadMoving(storage::StorageEngine* engine,
   std::string first;
   MakeDataKey(read.begin, &first);
   std::size_t bytes = 0;
+  const Nanos end = clock.Monotonic() + kMostPartTime;
   const auto it = engine->NewIterator(&view);
   for (it->Seek(first); it->Valid() && IsDataKey(it->key()); it->Next()) {
     const Slice key = it->key().substr(1);
     if (!range.Contains(key)) break;
-    if (bytes >= shard::kPartBytes || contents.count == kMostExamined) {
+    const bool late = contents.count > 0 && clock.Monotonic() >= end;
+    if (bytes >= shard::kPartBytes || contents.count == kMostExamined || late) {
       result.more = true;
       result.next.assign(key.data(), key.size());
       break;
@@ -129,10 +135,12 @@ absl::StatusOr<MultiReadResult> ReadMoving(storage::StorageEngine* engine,
 
 }  // namespace
 
-absl::StatusOr<MultiReadResult> ReadMany(storage::StorageEngine* engine,
+absl::StatusOr<MultiReadResult> ReadMany(const env::Clock& clock,
+                                         storage::StorageEngine* engine,
                                          const storage::ReadView& view,
                                          const MultiRead& read) {
-  if (read.moving_after.has_value()) return ReadMoving(engine, view, read);
+  if (read.moving_after.has_value())
+    return ReadMoving(clock, engine, view, read);
   return read.keys.empty() ? ReadRange(engine, view, read)
                            : ReadKeys(engine, view, read);
 }

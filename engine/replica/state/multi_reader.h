@@ -3,13 +3,16 @@
 #define WR_ENGINE_REPLICA_STATE_MULTI_READER_H_
 
 #include "absl/status/statusor.h"
+#include "engine/env/clock.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/txn/multi_read.h"
 
 namespace wringer::replica {
 
-// May yield. kDataLoss if a stored value cannot be read.
-absl::StatusOr<txn::MultiReadResult> ReadMany(storage::StorageEngine* engine,
+// May yield. kDataLoss if a stored value cannot be read. `clock` limits the
+// time for one part of a range that moves.
+absl::StatusOr<txn::MultiReadResult> ReadMany(const env::Clock& clock,
+                                              storage::StorageEngine* engine,
                                               const storage::ReadView& view,
                                               const txn::MultiRead& read);
 

@@ -69,9 +69,8 @@ absl::Status SnapshotSender::Serve(const SnapshotRead& request) {
   }
   SnapshotPart part;
   part.peer = request.peer;
-  part.offset = request.offset;
   if (stream.at != request.at && !fresh) {
-    part.last = true;  // no longer held
+    part.gone = true;
     host_->Step(std::move(part));
     return absl::OkStatus();
   }
@@ -80,6 +79,7 @@ absl::Status SnapshotSender::Serve(const SnapshotRead& request) {
   }
   WR_RETURN_IF_ERROR(Advance(stream, request.offset, request.max_bytes));
   part.at = stream.at;
+  part.offset = request.offset;
   part.config = stream.config;
   part.bytes = stream.bytes.substr(0, request.max_bytes);
   part.last = stream.writer.ended() && part.bytes.size() == stream.bytes.size();

@@ -24,8 +24,7 @@ class SnapshotSender : private env::TimerTarget {
   SnapshotSender(env::Env* env, storage::StorageEngine* engine, Host* host);
   void Start();
   // Does not yield. The answer is Step(SnapshotPart). A request for a snapshot
-  // that is no longer held gets an empty last part at position 0, and the model
-  // starts again.
+  // that is no longer held gets a part with `gone`, and the model starts again.
   void Submit(replication::SnapshotRead request);
   void Stop() { stopped_ = true; }
 

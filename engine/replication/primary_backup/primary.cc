@@ -59,6 +59,12 @@ void PrimaryBackup::ShipAll(Ready& ready) {
 void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
                          Ready& ready) {
   const bool has_all = progress.next > log_.last().index;
+  if (progress.snapshotting && probe &&
+      pb_.failover == FailoverRule::kUnfenced) {
+    // A part may take so long that the backup would promote itself.
+    Send(to, {epoch(), Append{{}, safe_, round_, {}}}, {{}, meta_version_, {}},
+         ready);
+  }
   if (progress.snapshotting || (has_all && !probe)) return;
   if (progress.next <= log_.base().index) {
     StartSnapshot(to, ready);
@@ -142,6 +148,9 @@ void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
   if (it == progress_.end()) return;
   Progress& progress = it->second;
   if (reject.forgot) ForgetAcks(progress);
+  // The answer to a heartbeat during a snapshot says nothing about the logs.
+  const bool heartbeat = reject.at_base && reject.rejected == LogIndex{0};
+  if (heartbeat && progress.snapshotting) return;
   const bool diverged = reject.at_base && !log_.Holds(reject.hint);
   if (reject.needs_snapshot || diverged) {
     progress.diverged |= diverged;

@@ -19,8 +19,7 @@ void PrimaryBackup::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   const auto it = progress_.find(part.peer);
   if (!leads() || it == progress_.end() || !it->second.snapshotting) return;
   Progress& progress = it->second;
-  if (part.offset == 0) progress.snapshot_at = part.at;
-  if (part.at != progress.snapshot_at) {
+  if (!progress.OnPart(part)) {
     // The snapshot no longer exists, so start again with a new one.
     progress.snapshotting = false;
     StartSnapshot(part.peer, ready);

@@ -261,12 +261,14 @@ void QuorumReplicator::OnStoreScan(const StoreScanDone& done, Ready& ready) {
       OnHintScan(work.peer, done, ready);
       break;
     case StoreWork::Kind::kTreeScan:
-      ScanTree(work, done, ready);
+      if (done.ok) ScanTree(work, done, ready);
       break;
     case StoreWork::Kind::kDiffScan:
-      ScanDiff(work, done, ready);
+      if (done.ok) ScanDiff(work, done, ready);
       break;
     case StoreWork::Kind::kRebuildScan:
+      rebuild_scans_.erase(work.peer);
+      if (!done.ok) break;
       Send(work.peer,
            RebuildReply{work.id, done.items, done.more, has_old_copy()}, {},
            ready);

@@ -144,10 +144,8 @@ class QuorumReplicator : public Replicator {
   };
   // The scan of the hints for one owner.
   struct HintScan {
-    StoreOp op;  // 0: none is running
-    Nanos started_at = 0;
+    StoreOp op;             // 0: none is running
     bool outdated = false;  // a hint was stored since it started
-    int given_up = 0;       // scans since the last one that was answered
   };
   enum TimerId : std::uint8_t {
     kDeadline = 0,
@@ -200,7 +198,6 @@ class QuorumReplicator : public Replicator {
   void OnWriteRequest(NodeId from, WriteRequest request, Ready& ready);
   void OnReadRequest(NodeId from, const ReadRequest& request, Ready& ready);
   void ReplayHints(Ready& ready);
-  bool StillScans(HintScan& scan) const;
   void OnHintScan(NodeId owner, const StoreScanDone& done, Ready& ready);
   void HandOver(NodeId owner, const Item& item, Ready& ready);
   void RemoveHint(NodeId owner, const Item& item, Ready& ready);
@@ -299,6 +296,7 @@ class QuorumReplicator : public Replicator {
   Nanos scan_time_ = 0;  // of the last scan for an exchange
   // Peers left in this anti-entropy round; the last is next.
   std::vector<NodeId> round_;
+  std::set<NodeId> rebuild_scans_;  // nodes for whose rebuild a scan is running
   std::optional<Rebuild> rebuild_;
   bool deadline_armed_ = false;
 };

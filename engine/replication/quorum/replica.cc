@@ -45,25 +45,11 @@ void QuorumReplicator::ReplayHints(Ready& ready) {
     const bool busy = std::any_of(
         hint_writes_.begin(), hint_writes_.end(),
         [&, to = owner](const auto& item) { return item.second.owner == to; });
-    if (busy || StillScans(scan)) continue;
+    if (busy || scan.op != StoreOp()) continue;
     scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
                    std::string(), ready);
-    scan.started_at = now_.monotonic;
     scan.outdated = false;
   }
-}
-
-// On a slow disk a scan may need longer than hint_replay. If further ones were
-// started then, the reads of clients would wait for more and more scans. A scan
-// that failed is never answered, so there is a limit. It doubles, because the
-// scan may only have been slow.
-bool QuorumReplicator::StillScans(HintScan& scan) const {
-  if (scan.op == StoreOp()) return false;
-  constexpr int kMaxDoublings = 6;
-  const Nanos limit = (4 * q_.hint_replay) << scan.given_up;
-  if (now_.monotonic - scan.started_at <= limit) return true;
-  scan.given_up = std::min(scan.given_up + 1, kMaxDoublings);
-  return false;
 }
 
 void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
@@ -71,8 +57,7 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
   const auto scan = hint_owners_.find(owner);
   if (scan != hint_owners_.end() && scan->second.op == done.op) {
     scan->second.op = StoreOp();
-    scan->second.given_up = 0;
-    const bool none = done.items.empty() && !scan->second.outdated;
+    const bool none = done.ok && done.items.empty() && !scan->second.outdated;
     if (none) hint_owners_.erase(scan);
   }
   for (const Item& item : done.items) HandOver(owner, item, ready);
@@ -135,6 +120,9 @@ void QuorumReplicator::OnRebuildRequest(NodeId from,
                                         const RebuildRequest& request,
                                         Ready& ready) {
   if (rebuilding() && !has_old_copy()) return;  // this node has lost its data
+  // The other node repeats its request after each timeout. If a scan takes
+  // longer than that, further scans would only delay the answer more and more.
+  if (!rebuild_scans_.insert(from).second) return;
   Scan({StoreWork::Kind::kRebuildScan, from, request.rebuild_id},
        StoreSpace::kData, request.from, ready);
 }

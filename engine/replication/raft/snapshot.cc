@@ -21,10 +21,9 @@ void Raft::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   const auto it = progress_.find(part.peer);
   if (!leads() || it == progress_.end() || !it->second.snapshotting) return;
   Progress& progress = it->second;
-  if (part.offset == 0) progress.snapshot_at = part.at;
   // Only later memberships are known, not the one at the snapshot.
   const bool too_old = part.at.index < members_.changes().begin()->first;
-  if (part.at != progress.snapshot_at || too_old) {
+  if (!progress.OnPart(part) || too_old) {
     // The snapshot is too old or no longer exists, so start again with a new
     // one.
     progress.snapshotting = false;

@@ -107,15 +107,32 @@ class QuorumPaper : public ::testing::Test {
   Nanos now_ = kSecond;
 };
 
-// The store answers in order, so reads of clients would wait for all the scans.
 TEST_F(QuorumPaper, ASlowScanForHintsIsNotRepeatedWhileItRuns) {
   Boot(VersionScheme::kLww, RepairRule::kNone);
-  EXPECT_EQ(HintScans(3 * kHintReplay).size(), 2u);  // for n2 and n3
+  EXPECT_EQ(HintScans(100 * kHintReplay).size(), 2u);  // for n2 and n3
 }
 
 TEST_F(QuorumPaper, AScanForHintsThatFailedIsRepeated) {
   Boot(VersionScheme::kLww, RepairRule::kNone);
-  EXPECT_EQ(HintScans(6 * kHintReplay).size(), 4u);
+  for (const StoreScan& scan : HintScans(kHintReplay)) {
+    Give(StoreScanDone{.op = scan.op, .items = {}, .ok = false});
+  }
+  EXPECT_EQ(HintScans(kHintReplay).size(), 2u);
+}
+
+TEST_F(QuorumPaper, ARepeatedRequestOfARebuildStartsNoSecondScan) {
+  Boot(VersionScheme::kLww, RepairRule::kNone);
+  const quorum::RebuildRequest request{1, ""};
+  const std::vector<StoreScan> scans = Hear(2, request).store_scans;
+  ASSERT_EQ(scans.size(), 1u);
+  EXPECT_TRUE(Hear(2, request).store_scans.empty());
+  EXPECT_EQ(Hear(3, request).store_scans.size(), 1u);
+
+  // A scan that failed must not look like an empty store.
+  const Ready failed =
+      Give(StoreScanDone{.op = scans[0].op, .items = {}, .ok = false});
+  EXPECT_TRUE(failed.sends.empty());
+  EXPECT_EQ(Hear(2, request).store_scans.size(), 1u);
 }
 
 TEST_F(QuorumPaper, HintsAreSoughtOnlyIfThereMayBeSome) {

@@ -37,6 +37,15 @@ class ShippingTest : public ::testing::Test {
     return sent;
   }
 
+  // The replica has read the last part that was asked for; then a heartbeat.
+  void SnapshotHeartbeat() {
+    SnapshotPart part;
+    part.at = shipping_.snapshot_at;
+    part.offset = shipping_.snapshot_offset;
+    EXPECT_TRUE(shipping_.OnPart(part));
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  }
+
   using Ends = std::vector<std::uint64_t>;
   Shipping shipping_;
   Ready ready_;
@@ -144,7 +153,7 @@ TEST_F(ShippingTest, ASnapshotInManyPartsSurvivesLosses) {
   for (std::uint64_t part = 1; part <= 200; ++part) {
     const std::size_t asked = ready_.snapshot_reads.size();
     while (part % 10 == 0 && ready_.snapshot_reads.size() == asked) {
-      shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+      SnapshotHeartbeat();
       ++heartbeats;
     }
     shipping_.ContinueSnapshot(kPeer, part * 64, 64, ready_);
@@ -158,7 +167,7 @@ TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   shipping_.snapshot_at = {Term(1), Index(9)};
   for (int i = 0; i < 1 + 2 + 4 + 8; ++i) {
-    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    SnapshotHeartbeat();
   }
   // Answers one of five messages.
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
@@ -167,7 +176,7 @@ TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   const std::size_t asked = ready_.snapshot_reads.size();
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(ready_.snapshot_reads.size(), asked);
-    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    SnapshotHeartbeat();
   }
   EXPECT_EQ(ready_.snapshot_reads.size(), asked + 1);
 }
@@ -179,7 +188,7 @@ TEST_F(ShippingTest, ASnapshotIsSentAgainThoughNothingIsMissing) {
   shipping_.snapshot_at = {Term(1), Index(9)};
   shipping_.OnAccepted(Index(9), Index(9));
   for (int i = 0; i < 4; ++i) {
-    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    SnapshotHeartbeat();
   }
   EXPECT_GT(ready_.snapshot_reads.size(), 1u);
 }
@@ -190,8 +199,8 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   shipping_.snapshot_at = {Term(1), Index(7)};
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   EXPECT_FALSE(shipping_.OnRejected(Index(2), {}, LogOf(9)));
-  shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
-  shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  SnapshotHeartbeat();
+  SnapshotHeartbeat();
   ASSERT_EQ(ready_.snapshot_reads.size(), 3u);
   EXPECT_EQ(ready_.snapshot_reads.back().offset, 64u);
   // Repeated answers and old ones.
@@ -203,7 +212,7 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   // A follower that has lost its part of the snapshot reports that when the
   // part is sent again.
   for (int i = 0; i < 4; ++i) {
-    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    SnapshotHeartbeat();
   }
   const std::size_t reads = ready_.snapshot_reads.size();
   for (int i = 0; i < 2; ++i) {
@@ -214,6 +223,21 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   shipping_.EndSnapshot(Index(7));
   EXPECT_FALSE(shipping_.snapshotting);
   EXPECT_EQ(shipping_.next, Index(8));
+}
+
+TEST_F(ShippingTest, APartThatIsStillBeingReadIsNotAskedForAgain) {
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  for (int i = 0; i < 100; ++i) {
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  }
+  EXPECT_EQ(ready_.snapshot_reads.size(), 1u);
+}
+
+TEST_F(ShippingTest, ASnapshotThatIsGoneIsNotTakenForAnEmptyOne) {
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  SnapshotPart part;
+  part.gone = true;
+  EXPECT_FALSE(shipping_.OnPart(part));
 }
 
 TEST(BroadcastTest, FollowersAtTheSameIndexShareAMessage) {
