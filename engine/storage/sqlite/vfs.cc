@@ -68,7 +68,10 @@ class VfsFile {
   LockHolder* locks() { return locks_.get(); }
   env::DeviceInfo Device() const { return vfs_->env_->files->Device(); }
   bool AppendsJournalsSafely() const {
-    return vfs_->appends_journals_ && Device().safe_append;
+    // A power loss must not leave garbage in the appended bytes either.
+    const env::DeviceInfo device = Device();
+    return vfs_->appends_journals_ && device.safe_append &&
+           device.power_safe_overwrite;
   }
 
  private:
