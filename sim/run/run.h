@@ -134,8 +134,9 @@ struct LogForks {
     bool takes_effect = false;
   };
   std::vector<Dropped> dropped;
-  // Terms of which nothing is left. What their leaders answered may be wrong.
-  std::vector<Term> abandoned;
+  // Terms of which an entry is left. The others were abandoned, and what their
+  // leaders answered may be wrong.
+  std::vector<Term> kept;
 };
 
 // How many answers of a leaderless group were checked against the copies that

@@ -288,7 +288,7 @@ std::optional<LogForks> RunOracles::ForksFrom(
     const LineageOracle::Survivors& survivors) const {
   std::optional<LineageOracle::Forks> forks = lineage_.ForksFrom(survivors);
   if (!forks) return std::nullopt;
-  LogForks result{.dropped = {}, .abandoned = std::move(forks->abandoned)};
+  LogForks result{.dropped = {}, .kept = std::move(forks->kept)};
   for (const LineageOracle::Dropped& dropped : forks->dropped) {
     result.dropped.push_back(
         {.op = dropped.op,

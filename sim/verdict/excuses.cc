@@ -37,11 +37,11 @@ class Excuses {
         dropped_.insert(dropped.op.value());
       }
     }
-    const std::vector<Term>& gone = result.forks->abandoned;
+    const std::vector<Term>& kept = result.forks->kept;
     for (const NodeEvent& event : history_.node_events()) {
       if (event.kind != NodeEventKind::kLeader) continue;
       const bool abandoned =
-          std::find(gone.begin(), gone.end(), Term(event.term)) != gone.end();
+          std::find(kept.begin(), kept.end(), Term(event.term)) == kept.end();
       leaderships_.push_back({event.ns, event.node, abandoned});
     }
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
 #include "engine/txn/batch.h"
 #include "engine/wire/messages.h"
@@ -160,16 +161,12 @@ std::vector<LineageOracle::Place> LineageOracle::ForksOf(
   return forks;
 }
 
-std::vector<Term> LineageOracle::AbandonedBy(const Line& line) const {
-  absl::btree_map<std::uint32_t, bool> kept;  // by term
+std::vector<Term> LineageOracle::TermsOf(const Line& line) const {
+  absl::btree_set<Term> terms;
   for (Place place = 1; place < entries_.size(); ++place) {
-    kept[entries_[place].term] |= line.kept[place];
+    if (line.kept[place]) terms.emplace(entries_[place].term);
   }
-  std::vector<Term> abandoned;
-  for (const auto& [term, any] : kept) {
-    if (!any) abandoned.emplace_back(term);
-  }
-  return abandoned;
+  return {terms.begin(), terms.end()};
 }
 
 std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
@@ -188,7 +185,7 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
     if (ChangedData(place)) effects.try_emplace(op, IndexOf(place));
   }
   const std::vector<Place> forks = ForksOf(line);
-  Forks result{.dropped = {}, .abandoned = AbandonedBy(line)};
+  Forks result{.dropped = {}, .kept = TermsOf(line)};
   for (const auto& [place, op] : ops_) {
     if (line.kept[place]) continue;
     const Entry& entry = entries_[place];

@@ -57,8 +57,8 @@ class LineageOracle final : public Oracle {
   };
   struct Forks {
     std::vector<Dropped> dropped;
-    // Terms with executed entries, of which the survivors have none.
-    std::vector<Term> abandoned;
+    // Terms of which the survivors have executed an entry.
+    std::vector<Term> kept;
   };
   // Nothing if the history of a survivor is not known to its beginning.
   std::optional<Forks> ForksFrom(const Survivors& survivors) const;
@@ -111,7 +111,7 @@ class LineageOracle final : public Oracle {
   // For each entry, the last one before it, or itself, that is kept.
   std::vector<Place> ForksOf(const Line& line) const;
   // Terms with executed entries, none of which is kept.
-  std::vector<Term> AbandonedBy(const Line& line) const;
+  std::vector<Term> TermsOf(const Line& line) const;
   // The entry at `index` on the way from `place` back to the first.
   Place Ancestor(Place place, std::uint64_t index) const;
   // The only entry that any replica executed at `index`; kUnknown if there are

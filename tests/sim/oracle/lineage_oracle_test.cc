@@ -114,10 +114,10 @@ TEST_F(LineageOracleTest, AForkNamesWhatWasDroppedAndWhatStandsThere) {
   EXPECT_EQ(forks->dropped[0].instead, Term(3));
   EXPECT_FALSE(forks->dropped[0].repeated);
   EXPECT_TRUE(forks->dropped[0].takes_effect);
-  EXPECT_TRUE(forks->abandoned.empty());
+  EXPECT_EQ(forks->kept.back(), Term(3));
   const auto other = oracle_.ForksFrom({{kN1, LogIndex(2)}});
   ASSERT_TRUE(other.has_value());
-  EXPECT_EQ(other->abandoned, std::vector<Term>{Term(3)});
+  EXPECT_LT(other->kept.back(), Term(3));
 }
 
 TEST_F(LineageOracleTest, ARepeatedRequestWithoutEffectLosesNothing) {

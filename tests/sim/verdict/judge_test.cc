@@ -181,7 +181,7 @@ TEST_F(JudgeTest, AReadOfALeaderWhoseSuccessorIsInOfficeIsExcused) {
     s_[read].node = s_.history.InternName("n1");
     TakesOffice("n1", 1, 1);
     TakesOffice("n2", successor_ms, 2);
-    result_.forks.emplace();
+    result_.forks.emplace().kept = {Term(1), Term(2)};
     EXPECT_EQ(Judged().failing() == nullptr, successor_ms < 150);
   }
 }
@@ -194,8 +194,8 @@ TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsExcused) {
     s_[read].node = s_.history.InternName("n2");
     TakesOffice("n1", 1, 1);
     TakesOffice("n2", 120, 2);
-    result_.forks.emplace();
-    if (abandoned) result_.forks->abandoned = {Term(2)};
+    result_.forks.emplace().kept = {Term(1)};
+    if (!abandoned) result_.forks->kept.emplace_back(2);
     EXPECT_EQ(Judged().failing() == nullptr, abandoned);
   }
 }
