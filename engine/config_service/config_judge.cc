@@ -65,7 +65,10 @@ bool ConfigJudge::LeaseForbids(Nanos now, const View& view, NodeId primary,
         });
     if (forbids) {
       awaited_ = in_sync;
-      awaited_until_ = now + 2 * options_.lease;
+      // The change is tried again with the next tick, which may be later than
+      // the end of a short lease.
+      awaited_until_ =
+          now + std::max(2 * options_.lease, options_.failover_after);
     }
   }
   if (forbids) WR_MARK(kConfigWaitsForLease);

@@ -22,12 +22,13 @@ namespace wringer::replication {
 class SnapshotIntake {
  public:
   // Passes the part to the replica if it is the next one. Otherwise returns
-  // false; then tell the sender how much is Stored(). `term` is the sender's.
-  bool Take(Term term, SnapshotWrite part, Ready& ready) {
+  // false; then tell the sender how much is Stored().
+  bool Take(NodeId from, SnapshotWrite part, Ready& ready) {
     // A repeated first part begins nothing. Otherwise a disk that is slower
     // than the sender's retransmissions would never get beyond that part.
-    if (part.offset == 0 && (part.at != at_ || term != term_)) {
-      term_ = term;
+    // A node's state at one position is the same in each of its terms.
+    if (part.offset == 0 && (part.at != at_ || from != from_)) {
+      from_ = from;
       at_ = part.at;
       taken_ = 0;
       stored_ = 0;
@@ -52,13 +53,14 @@ class SnapshotIntake {
   // The last part was passed to the replica, and SnapshotInstalled will
   // follow.
   bool installing() const { return installing_; }
+  NodeId from() const { return from_; }
   LogPosition at() const { return at_; }  // 0: no snapshot is arriving
 
   // Ends the snapshot, installed or not. The next part must be a first one.
   void Reset() { *this = SnapshotIntake(); }
 
  private:
-  Term term_;
+  NodeId from_;
   LogPosition at_;
   std::uint64_t taken_ = 0;
   std::uint64_t stored_ = 0;

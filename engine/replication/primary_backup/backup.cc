@@ -182,8 +182,7 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   }
   install_epoch_ = view_.epoch;
   const bool next = intake_.Take(
-      Term(epoch().value()),
-      {chunk.at, chunk.offset, chunk.bytes, chunk.last, wants_snapshot_},
+      from, {chunk.at, chunk.offset, chunk.bytes, chunk.last, wants_snapshot_},
       ready);
   if (!next) TellStored(from, chunk.at, ready);
 }

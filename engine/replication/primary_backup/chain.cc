@@ -151,7 +151,8 @@ bool PrimaryBackup::IsDirty(const wire::Command& command) const {
 
 void PrimaryBackup::OnChainAnswer(const ChainAnswer& answer, Ready& ready) {
   for (Question& question : questions_) {
-    if (question.id != answer.id) continue;
+    // A node that was appointed, but does not lead, also answers like this.
+    if (question.id != answer.id || !question.to_chain_end) continue;
     question.answered = true;
     question.index = answer.index;
   }

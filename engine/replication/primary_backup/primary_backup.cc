@@ -277,7 +277,7 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
   } else if (const auto* ask = std::get_if<FreshAsk>(&message.body)) {
     if (leads()) {
       OnFreshAsk(from, *ask, ready);
-    } else if (chained() && !may_lack_acked_) {
+    } else if (chained() && !may_lack_acked_ && !forgot_) {
       Send(from, {epoch(), ChainAnswer{ask->id, AcknowledgedMost(), safe_}},
            {{}, meta_version_, {}}, ready);
     }
@@ -479,7 +479,8 @@ void PrimaryBackup::BecomeBackup(Ready& ready) {
   primary_safe_ = safe_;
   round_seen_ = 0;
   wants_snapshot_ = false;
-  if (!intake_.installing()) intake_.Reset();
+  // The same primary gets a new epoch whenever its in-sync set changes.
+  if (!intake_.installing() && intake_.from() != view_.primary) intake_.Reset();
   Disarm(kHeartbeat, ready);
   Disarm(kDegrade, ready);
   if (pb_.failover == FailoverRule::kUnfenced) {

@@ -89,7 +89,7 @@ void Raft::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
     return;
   }
   const bool next = intake_.Take(
-      term_,
+      from,
       {chunk.at, chunk.offset, chunk.bytes, chunk.last, /*diverged=*/false},
       ready);
   if (!next) return TellStored(from, chunk.at, ready);
