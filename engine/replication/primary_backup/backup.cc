@@ -175,6 +175,11 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   // late.
   const bool agrees = agreed_ >= std::max(safe_, applied_);
   if (chunk.diverged && !agrees) wants_snapshot_ = true;
+  // Damage has cut the log below the state. Only a snapshot gives it a new
+  // base, and the primary may be unable to make a newer one without this node.
+  if (log_.last().index < chunk.at.index && chunk.at.index <= safe_) {
+    wants_snapshot_ = true;
+  }
   if (AlreadyHolds(chunk.at)) {
     Send(from, {epoch(), SnapshotAck{chunk.at, 0, true}},
          {{}, meta_version_, {}}, ready);
