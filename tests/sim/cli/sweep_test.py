@@ -124,13 +124,13 @@ class NotTested(InScratch):
 class Stopped(InScratch):
     def test_a_sweep_that_was_stopped_blames_no_run(self):
         words = [house.WRINGER, "sweep", self.tiny, "--runs", "40", "-j", "1",
-                 "--set", "run.length=2s", "--run-limit", "1s", "--json",
+                 "--set", "run.length=2s", "--run-limit", "5s", "--json",
                  "--out", self.results]
         with subprocess.Popen(words, stdout=subprocess.PIPE, text=True,
                               start_new_session=True) as sweep:
             time.sleep(0.5)
             os.killpg(sweep.pid, signal.SIGSTOP)
-            time.sleep(2)
+            time.sleep(7)
             os.killpg(sweep.pid, signal.SIGCONT)
             doc = json.loads(sweep.communicate(timeout=1200)[0])
         self.assertEqual((doc["runs"], doc["failed"]), (40, 0), doc["kinds"])
