@@ -46,6 +46,9 @@ class LogSeal {
 
   // Call before `bytes` are written to the log at `offset`.
   absl::Status BeforeWrite(std::uint64_t offset, Slice bytes);
+  // Call if that write failed: the log may end with half a frame, and the sync
+  // of a checkpoint must not seal it. Does not yield.
+  void OnWriteFailed() { end_ = sealed_; }
   // Call before the log is cut to `size`, or removed (0).
   absl::Status BeforeTruncate(std::uint64_t size);
   // The salt of the log's present header. Does not yield.

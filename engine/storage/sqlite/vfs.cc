@@ -141,6 +141,7 @@ int VfsFile::Write(const void* from, int n, sqlite3_int64 offset) {
     if (seal_ != nullptr) WR_RETURN_IF_ERROR(seal_->BeforeWrite(at, bytes));
     return file_->WriteAt(at, bytes);
   });
+  if (seal_ != nullptr && !written.ok()) seal_->OnWriteFailed();
   if (absl::IsResourceExhausted(written)) return SQLITE_FULL;
   if (!written.ok()) return SQLITE_IOERR_WRITE;
   vfs_->stats_.bytes_written += bytes.size();
