@@ -323,7 +323,8 @@ struct Merge {
 struct StoreRead {
   StoreOp op;
   std::string key;
-  // Monotonic time after which nobody waits for the answer.
+  // The read is dropped after this monotonic time, because its coordinator has
+  // timed out by then.
   Nanos deadline = std::numeric_limits<Nanos>::max();
 };
 struct StoreScan {
