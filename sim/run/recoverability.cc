@@ -157,6 +157,17 @@ std::uint64_t Recoverability::Progress() const {
   return executed;
 }
 
+std::uint64_t Recoverability::LogProgress() const {
+  std::uint64_t entries = 0;
+  for (const SimNode* node : Core()) {
+    if (!node->serving()) continue;
+    for (const auto& replica : node->replicas()) {
+      entries += replica->Inspect().log_last.index.value();
+    }
+  }
+  return entries;
+}
+
 std::uint64_t Recoverability::SnapshotProgress() const {
   std::uint64_t bytes = 0;
   for (const SimNode* node : Core()) {

@@ -63,6 +63,9 @@ class Recoverability {
   // Log entries that the core has executed, all nodes added up. Grows while the
   // core makes progress.
   std::uint64_t Progress() const;
+  // Log entries that the core holds, all nodes added up. A new primary may have
+  // to send its whole log before any replica executes an entry.
+  std::uint64_t LogProgress() const;
   // Bytes of replica snapshots that the core has received, all nodes added up.
   // A snapshot that starts again and again adds nothing.
   std::uint64_t SnapshotProgress() const;

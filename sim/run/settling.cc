@@ -98,6 +98,7 @@ Nanos RepairTimeOf(const Scenario& scenario) {
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
   const WorkloadCounts& counts = cluster.recorder().counts();
   Backlog backlog{.executed = core.Progress(),
+                  .logged = core.LogProgress(),
                   .received = core.SnapshotProgress(),
                   .repaired = cluster.stores() == nullptr
                                   ? 0
@@ -125,6 +126,7 @@ bool MadeProgress(const Backlog& before, const Backlog& now) {
 
 bool IsBusy(const Backlog& before, const Backlog& now) {
   return now.executed > before.executed + kManyEntries ||
+         now.logged > before.logged + kManyEntries ||
          now.received > before.received || now.returned > before.returned ||
          (before.waiting > kLongQueue && now.waiting < before.waiting);
 }

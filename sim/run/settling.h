@@ -21,6 +21,7 @@ Nanos RepairTimeOf(const Scenario& scenario);
 // The work that is done and that is left, at one moment.
 struct Backlog {
   std::uint64_t executed = 0;  // log entries, by all replicas together
+  std::uint64_t logged = 0;    // log entries that they hold together
   std::uint64_t received = 0;  // bytes of replica snapshots
   std::uint64_t repaired = 0;  // newer versions that owners of keys received
   std::uint64_t returned = 0;  // operations with an answer

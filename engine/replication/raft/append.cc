@@ -64,7 +64,9 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   ShipLimits limits{raft_.max_inflight, raft_.max_batch,
                     raft_.max_batch_entries};
   if (to == witness_) {
-    if (!probe && !NeedsWitness()) return;
+    // A heartbeat can be the first to notice that a voter is late.
+    const bool needed = NeedsWitness();
+    if (!needed && !probe) return;
     limits.last = WitnessEnd();
   }
   if (progress.spare) limits.last = *spare_end_;

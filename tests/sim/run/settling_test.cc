@@ -15,6 +15,17 @@ TEST(SettlingTest, AClusterThatReceivesASnapshotIsBusy) {
   EXPECT_TRUE(IsBusy(before, now));
 }
 
+// Every election adds an entry to the logs, so a few entries prove nothing.
+TEST(SettlingTest, AClusterThatCopiesALogIsBusy) {
+  const Backlog before{.executed = 100, .logged = 100};
+  Backlog now = before;
+  now.logged += 10;
+  EXPECT_FALSE(MadeProgress(before, now));
+  now.logged += 500;
+  EXPECT_TRUE(MadeProgress(before, now));
+  EXPECT_TRUE(IsBusy(before, now));
+}
+
 // Repair alone does not prove that a leaderless cluster will ever agree, so it
 // gets a limited number of periods more.
 TEST(SettlingTest, RepairIsProgress) {
