@@ -150,8 +150,7 @@ WR_ENUM_NAMES(JournalMode, kPersist, "journal mode of SQLite",
               {"persist", "a rollback journal, its header cleared"})
 WR_ENUM_NAMES(Synchronous, kExtra, "synchronous level of SQLite",
               {"off", "never syncs"}, {"normal", "syncs at checkpoints"},
-              {"full", "syncs at each commit"},
-              {"extra", "full, and syncs the directory"})
+              {"full", "syncs at each commit"}, {"extra", "the same as full"})
 
 NodeId ParseNodeName(Slice name) {
   if (name.size() < 2 || name.size() > 6) {

@@ -47,8 +47,9 @@ const char* SynchronousName(Synchronous synchronous) {
       return "OFF";
     case Synchronous::kNormal:
       return "NORMAL";
+    // With FULL, a power loss can bring a removed journal back, and SQLite then
+    // undoes the last commit. EXTRA differs from FULL only in preventing that.
     case Synchronous::kFull:
-      return "FULL";
     case Synchronous::kExtra:
       return "EXTRA";
   }
@@ -340,8 +341,17 @@ absl::Status Connection::ReadRows(sqlite3_stmt* statement,
 // ---- upkeep ----
 
 absl::Status Connection::CopyLogBack() {
-  const int code = sqlite3_wal_checkpoint_v2(
-      db_, nullptr, SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
+  int frames = 0;
+  int copied = 0;
+  int code = sqlite3_wal_checkpoint_v2(db_, nullptr, SQLITE_CHECKPOINT_PASSIVE,
+                                       &frames, &copied);
+  // SQLite does not sync the log if an old reader lets it copy nothing.
+  const bool syncs = options_.synchronous != Synchronous::kOff;
+  if (code == SQLITE_OK && copied < frames && syncs) {
+    sqlite3_file* log = nullptr;
+    sqlite3_file_control(db_, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    code = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
+  }
   return code == SQLITE_OK ? absl::OkStatus() : Error(code);
 }
 

@@ -86,6 +86,7 @@ class Connection {
 
   // ---- upkeep, outside of transactions ----
   // Copies the write-ahead log into the database, as far as readers allow.
+  // All commits are durable afterwards, also those that were not copied.
   absl::Status CopyLogBack();
   // After a checkpoint, the log file is cut to `bytes` at most.
   absl::Status LimitLog(std::uint64_t bytes);

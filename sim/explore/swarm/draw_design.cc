@@ -101,9 +101,6 @@ void DrawSqlite(std::uint64_t seed, storage::sqlite::Options* sqlite) {
       JournalMode::kWal, JournalMode::kWal, JournalMode::kDelete,
       JournalMode::kTruncate, JournalMode::kPersist};
   sqlite->journal_mode = draw.Of(kModes);
-  sqlite->synchronous = sqlite->journal_mode == JournalMode::kDelete
-                            ? Synchronous::kExtra
-                            : Synchronous::kFull;
 }
 
 // Fast enough to read all files several times in a short run.

@@ -505,8 +505,6 @@ void DrawRollbackJournal(std::uint64_t seed, Scenario* s) {
   if (!on) return;
   s->storage.engine = "sqlite";
   s->storage.sqlite.journal_mode = mode;
-  s->storage.sqlite.synchronous =
-      mode == JournalMode::kDelete ? Synchronous::kExtra : Synchronous::kFull;
 }
 
 }  // namespace

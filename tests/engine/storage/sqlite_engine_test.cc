@@ -29,9 +29,6 @@ EngineOptions OptionsFor(JournalMode mode) {
   EngineOptions options = SmallOptions("sqlite", /*journal=*/true, 2000);
   options.directory = "/n1/data";
   options.sqlite.journal_mode = mode;
-  // A deleted journal comes back after a power loss unless SQLite syncs the
-  // directory.
-  options.sqlite.synchronous = sqlite::Synchronous::kExtra;
   return options;
 }
 
@@ -267,6 +264,33 @@ TEST(SqliteEngine, EveryJournalModeKeepsTheContract) {
     EngineBoot again(&disk, options);
     ASSERT_TRUE(again.opened()) << again.status();
     EXPECT_EQ(again.Contents(), model);
+  }
+}
+
+// SQLite syncs its log only if it copies a page from there, and an old reader
+// lets it copy none.
+TEST(SqliteEngine, ACheckpointIsDurableBesideAnOldReader) {
+  for (const auto synchronous :
+       {sqlite::Synchronous::kFull, sqlite::Synchronous::kNormal}) {
+    testing::FakeDisk disk;
+    EngineOptions options = OptionsFor(JournalMode::kWal);
+    options.sqlite.synchronous = synchronous;
+    {
+      EngineBoot boot(&disk, options);
+      std::vector<std::unique_ptr<ReadView>> views;
+      for (std::uint64_t seq = 1; seq <= 3; ++seq) {
+        WriteBatch batch;
+        batch.Put("k", std::to_string(seq));
+        ASSERT_TRUE(boot.Apply(batch, seq, Durability::kMemory).ok());
+        views.push_back(boot.engine().NewReadView());
+        boot.Contents(views.back().get());  // commits without a sync
+        boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+      }
+    }
+    disk.Crash([] { return false; });
+    EngineBoot again(&disk, options);
+    ASSERT_TRUE(again.opened()) << again.status();
+    EXPECT_EQ(again.Get("k"), "3");
   }
 }
 
