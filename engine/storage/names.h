@@ -25,6 +25,17 @@ inline bool SyncsItsFiles(Slice engine, const sqlite::Options& sqlite) {
   return engine != "sqlite" || sqlite.synchronous != sqlite::Synchronous::kOff;
 }
 
+// False if a power loss may undo what the engine has called durable. With
+// synchronous = "normal", SQLite keeps only the checkpoints of its write-ahead
+// log. That is enough if a replicated log (`beside_log`) has the later writes.
+inline bool KeepsDurableWrites(Slice engine, const sqlite::Options& sqlite,
+                               bool beside_log) {
+  if (engine != "sqlite") return true;
+  return sqlite.synchronous == sqlite::Synchronous::kNormal
+             ? beside_log && sqlite.journal_mode == sqlite::JournalMode::kWal
+             : sqlite.synchronous != sqlite::Synchronous::kOff;
+}
+
 // False if the engine may serve a page with old bytes after the disk has lost
 // the newer ones. SQLite finds a page by its number, and nothing else says
 // which version of the page is the newest.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/design/design.h"
+#include "sim/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {
@@ -68,6 +69,10 @@ Risk RiskOf(const Scenario& scenario) {
   const bool copies = design.CopiesOfAKey(scenario) > 1;
   if (copies && AcknowledgesAlone(scenario.workload.levels.write)) {
     risk.loses |= kFailover;
+  }
+  // All nodes may lose their power at once.
+  if (!KeepsDurableWrites(scenario.storage, design.facts().has_log)) {
+    risk.loses |= BitOf(FaultClass::kPowerLoss);
   }
   // Two transfers may read an account before either writes it. Then one of them
   // is lost.

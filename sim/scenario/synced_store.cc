@@ -8,6 +8,11 @@ bool SyncsItsStore(const StorageSpec& storage) {
   return storage::SyncsItsFiles(storage.engine, storage.sqlite);
 }
 
+bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log) {
+  return storage::KeepsDurableWrites(storage.engine, storage.sqlite,
+                                     beside_log);
+}
+
 bool NoticesLostWrites(const StorageSpec& storage) {
   return storage::NoticesLostWrites(storage.engine);
 }

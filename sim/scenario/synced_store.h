@@ -9,6 +9,9 @@ namespace wringer::sim {
 // If it does not sync its files, a power loss may damage them, and the node
 // then refuses to start.
 bool SyncsItsStore(const StorageSpec& storage);
+// If not, a power loss may take writes that were acknowledged. `beside_log`:
+// the model has a replicated log.
+bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log);
 // If not, it may serve old data after the disk has lost newer writes.
 bool NoticesLostWrites(const StorageSpec& storage);
 

@@ -53,11 +53,16 @@ void CheckStorage(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      }) ||
       (s.faults.random && (s.faults.random->power_loss.weight > 0 ||
                            s.faults.random->os_crash.weight > 0));
-  if (!power_fails || SyncsItsStore(s.storage)) return;
-  diagnostics->Warning("storage.sqlite.synchronous",
-                       "a power loss may damage a database that is never "
-                       "synced: the node then refuses to serve it",
-                       "use \"full\" unless that is what you want to see");
+  const bool has_log = DesignOf(s).facts().has_log;
+  if (!power_fails || KeepsDurableWrites(s.storage, has_log)) return;
+  diagnostics->Warning(
+      "storage.sqlite.synchronous",
+      SyncsItsStore(s.storage)
+          ? "a power loss may undo the last commits of this database, and with "
+            "them acknowledged writes"
+          : "a power loss may damage a database that is never synced: the node "
+            "then refuses to serve it",
+      "use \"full\" unless that is what you want to see");
 }
 
 void CheckConfigGroup(const Scenario& s, DiagnosticsByPath* diagnostics) {

@@ -34,6 +34,28 @@ TEST(Risk, UnsyncedWritesMayBeLostWithThePower) {
       "may lose acknowledged writes after a power loss or the loss of a disk");
 }
 
+TEST(Risk, SqliteThatDoesNotSyncItsCommits) {
+  using storage::sqlite::Synchronous;
+  const std::string loses = "may lose acknowledged writes after a power loss";
+  Scenario raft;
+  raft.replication.model = ReplicationModel::kRaft;
+  raft.storage.engine = "sqlite";
+  EXPECT_EQ(RiskText(RiskOf(raft)), "");
+  raft.storage.sqlite.synchronous = Synchronous::kOff;
+  EXPECT_EQ(RiskText(RiskOf(raft)), loses);
+  raft.storage.sqlite.synchronous = Synchronous::kNormal;
+  EXPECT_EQ(RiskText(RiskOf(raft)), "") << "the log has what SQLite loses";
+
+  Scenario quorum = LwwQuorum();
+  quorum.replication.quorum.versions = VersionScheme::kAbd;
+  EXPECT_EQ(RiskText(RiskOf(quorum)), "");
+  quorum.storage = raft.storage;
+  EXPECT_EQ(RiskText(RiskOf(quorum)), loses);
+
+  raft.storage.sqlite.journal_mode = storage::sqlite::JournalMode::kTruncate;
+  EXPECT_EQ(RiskText(RiskOf(raft)), loses);
+}
+
 TEST(Risk, OneNodeOfRaftIsOneDisk) {
   Scenario scenario;
   scenario.replication.model = ReplicationModel::kRaft;

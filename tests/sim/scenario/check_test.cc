@@ -182,6 +182,19 @@ TEST(Checks, ADatabaseThatIsNeverSyncedFearsPowerLosses) {
   EXPECT_EQ(result.diagnostics.size(), 1u) << Messages(result);
 }
 
+TEST(Checks, CommitsWithoutSyncsNeedALog) {
+  const std::string normal =
+      "[storage]\nengine = \"sqlite\"\n"
+      "sqlite = { synchronous = \"normal\" }\n";
+  const std::string power = Timeline(
+      "{ id = \"a\", at = \"1s\", do = \"power-loss\", node = \"n1\" },\n");
+  ExpectSilence(normal + power);
+  const ParseResult result =
+      Parse(normal + "[replication]\nmodel = \"quorum\"\n" + power);
+  EXPECT_NE(Messages(result).find("may undo the last commits"),
+            std::string::npos);
+}
+
 TEST(Checks, ConfigMembersExistWithARaftConfigService) {
   const std::string crash =
       Timeline("{ id = \"a\", at = \"1s\", do = \"crash\", node = \"m3\" },\n");
