@@ -225,7 +225,7 @@ void ShardManager::TakeAnswer(const client::Completion& completion) {
     if (!shard::DecodeChangeResult(completion.reply.value, &result).ok()) {
       return BeginAnew(number);
     }
-    mover->OnChanged(result);
+    mover->OnChanged(result, completion.returned - completion.called);
   }
   Go(number);
 }

@@ -40,6 +40,7 @@ void Mover::ReadOn(const std::string& from) {
            .read = {.keys = {},
                     .begin = from,
                     .end = move_.keys.end,
+                    .limit = part_size_.records(),
                     .moving_after = after_}};
 }
 
@@ -98,7 +99,7 @@ void Mover::Ask(GroupId group, Change::Kind kind) {
            .change = {.kind = kind, .keys = move_.keys, .epoch = move_.epoch}};
 }
 
-void Mover::OnChanged(const ChangeResult& result) {
+void Mover::OnChanged(const ChangeResult& result, Nanos took) {
   WR_CHECK(step_.kind == Step::Kind::kChange);
   if (result.status != ChangeResult::Status::kDone &&
       result.status != ChangeResult::Status::kAlreadyDone) {
@@ -108,6 +109,7 @@ void Mover::OnChanged(const ChangeResult& result) {
   switch (step_.change.kind) {
     case Change::Kind::kImport:
       ++part_;
+      part_size_.OnImported(step_.change.records.size(), took);
       return AfterPart();
     case Change::Kind::kFreeze:
       frozen_ = true;

@@ -27,6 +27,7 @@
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "engine/shard/change.h"
+#include "engine/shard/part_size.h"
 #include "engine/shard/table.h"
 #include "engine/txn/multi_read.h"
 
@@ -68,8 +69,9 @@ class Mover {
 
   // `at` is the log position whose state was read. REQUIRES: kRead.
   void OnRead(const txn::MultiReadResult& result, LogIndex at);
-  void OnChanged(const ChangeResult& result);  // REQUIRES: kChange
-  void OnPublished();                          // REQUIRES: kPublish
+  // `took`: the time until the answer came. REQUIRES: kChange.
+  void OnChanged(const ChangeResult& result, Nanos took = 0);
+  void OnPublished();  // REQUIRES: kPublish
 
  private:
   void BeginPass();
@@ -83,6 +85,7 @@ class Mover {
   Step step_;
   bool frozen_ = false;
   std::uint64_t part_ = 0;  // the next one to import
+  PartSize part_size_;
   std::uint64_t records_sent_ = 0;
 
   // State of the current pass.

@@ -107,7 +107,9 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
     const Slice key = it->key().substr(1);
     if (!range.Contains(key)) break;
     const bool late = contents.count > 0 && clock.Monotonic() >= end;
-    if (bytes >= shard::kPartBytes || contents.count == kMostExamined || late) {
+    const bool full =
+        bytes >= shard::kPartBytes || result.items.size() >= read.limit;
+    if (full || contents.count == kMostExamined || late) {
       result.more = true;
       result.next.assign(key.data(), key.size());
       break;

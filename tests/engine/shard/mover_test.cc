@@ -119,6 +119,22 @@ TEST(Mover, CarriesOverWhatIsWrittenMeanwhileAndMayRepeatEveryStep) {
   EXPECT_TRUE(a.owned.Owns("a", ShardEpoch{0}));
 }
 
+TEST(PartSize, GrowsUntilAPartCausesAQueue) {
+  // The size after 20 parts, if a record takes `each` on the link.
+  const auto reached = [](Nanos round_trip, Nanos each) {
+    PartSize size;
+    for (int i = 0; i < 20; ++i) {
+      const std::uint32_t records = std::min(size.records(), 4096u);
+      size.OnImported(records, round_trip + records * each);
+    }
+    return size.records();
+  };
+  EXPECT_GE(reached(kMillisecond, kMicrosecond), 4096u);
+  EXPECT_GE(reached(300 * kMillisecond, kMicrosecond), 4096u);
+  EXPECT_EQ(reached(kMillisecond, kMillisecond), 64u);
+  EXPECT_EQ(reached(kMillisecond, 20 * kMillisecond), 8u);
+}
+
 TEST(Mover, GivesUpWhenTheNewGroupHoldsSomethingElse) {
   Group a(std::vector<KeyRange>{KeyRange{}});
   Group b(std::vector<KeyRange>{});

@@ -1,0 +1,45 @@
+// Chooses how many records one part of a moving range has.
+//
+// A part is one log entry of the new owner. Its heartbeats and its clients'
+// writes wait behind that entry, so on a slow link a large part would cause an
+// election. Parts begin small and double while they cause no queue: while one
+// takes little longer than the fastest did (as in Brakmo and Peterson, "TCP
+// Vegas", IEEE JSAC 1995, section III). Pure.
+#ifndef WR_ENGINE_SHARD_PART_SIZE_H_
+#define WR_ENGINE_SHARD_PART_SIZE_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+
+#include "engine/base/types.h"
+
+namespace wringer::shard {
+
+class PartSize {
+ public:
+  std::uint32_t records() const { return records_; }
+
+  // The import of `records` took this long.
+  void OnImported(std::size_t records, Nanos took) {
+    fastest_ = std::min(fastest_, took);
+    const Nanos queued = took - fastest_;
+    if (queued > 2 * kHarmless) {
+      records_ = std::max(records_ / 2, kFewest);
+    } else if (queued <= kHarmless && records >= records_) {
+      records_ *= 2;
+    }
+  }
+
+ private:
+  static constexpr std::uint32_t kFewest = 8;
+  static constexpr Nanos kHarmless = 25 * kMillisecond;
+
+  std::uint32_t records_ = kFewest;
+  Nanos fastest_ = std::numeric_limits<Nanos>::max();
+};
+
+}  // namespace wringer::shard
+
+#endif  // WR_ENGINE_SHARD_PART_SIZE_H_
