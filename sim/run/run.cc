@@ -429,6 +429,9 @@ void Runner::Settle() {
       result_.stuck_on += ", and no event is left: a deadlock";
     }
   }
+  if (!agreed && DisksWereBusy(backlog, BacklogOf(*core_, *cluster_))) {
+    result_.stuck_on += "; the disks are busy all the time";
+  }
   if (agreed) {
     result_.converged_after = agreed_at - result_.load_ended;
     AwaitDetectors();

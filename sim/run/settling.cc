@@ -115,17 +115,22 @@ Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
   return backlog;
 }
 
+bool DisksWereBusy(const Backlog& before, const Backlog& now) {
+  return now.at > before.at &&
+         now.disk_time - before.disk_time >= now.at - before.at;
+}
+
 bool MadeProgress(const Backlog& before, const Backlog& now) {
-  const bool disks_busy =
-      now.at > before.at &&
-      now.disk_time - before.disk_time >= now.at - before.at;
   // The sum gets smaller when a node deletes its replica of a group.
   return now.executed != before.executed || now.repaired > before.repaired ||
-         disks_busy || IsBusy(before, now);
+         DisksWereBusy(before, now) || IsBusy(before, now);
 }
 
 bool IsBusy(const Backlog& before, const Backlog& now) {
-  return now.executed > before.executed + kManyEntries ||
+  const bool stored =
+      now.executed > before.executed || now.repaired > before.repaired;
+  return (stored && DisksWereBusy(before, now)) ||
+         now.executed > before.executed + kManyEntries ||
          now.logged > before.logged + kManyEntries ||
          now.received > before.received || now.returned > before.returned ||
          (before.waiting > kLongQueue && now.waiting < before.waiting);

@@ -32,11 +32,15 @@ struct Backlog {
 };
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
 
+// True if on average at least one request waited for a disk between the two
+// moments.
+bool DisksWereBusy(const Backlog& before, const Backlog& now);
 // True if the cluster made progress between the two moments. Elections and
 // heartbeats alone are no progress. Disks that were busy all the time are: a
 // node may have to read all its data before it can repair others.
 bool MadeProgress(const Backlog& before, const Backlog& now);
-// True if it made so much progress that it is busy and not stuck.
+// True if it made so much progress that it is busy and not stuck. With disks
+// that were busy all the time, a little progress is enough.
 bool IsBusy(const Backlog& before, const Backlog& now);
 
 // "replicas differ: n1 executed 154 entries, n3 120; 2 operations wait for an

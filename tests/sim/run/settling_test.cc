@@ -45,6 +45,8 @@ TEST(SettlingTest, ABusyDiskIsProgress) {
   now.disk_time += 4 * kSecond;
   EXPECT_TRUE(MadeProgress(before, now));
   EXPECT_FALSE(IsBusy(before, now));
+  ++now.repaired;
+  EXPECT_TRUE(IsBusy(before, now));
 }
 
 // n3 misses entries that the leader no longer has. Each round trip brings it
