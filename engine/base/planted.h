@@ -1,6 +1,7 @@
 // Planted bugs of storage engines, sessions, shards and transactions. They are
-// like those of mutants.def, but have a list of their own, planted.def: almost
-// every file includes marks.h, so a new line there rebuilds everything.
+// like those of mutants.def, but have a list of their own, planted.def. Almost
+// every file includes mutants.def through marks.h, so a new line in mutants.def
+// rebuilds everything.
 //
 //   if (WR_PLANTED(kLsmDropsDeletions)) { ... }  // normally off
 #ifndef WR_ENGINE_BASE_PLANTED_H_

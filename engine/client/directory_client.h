@@ -26,8 +26,9 @@ class DirectoryClient final : private CompletionSink {
  public:
   // Called in a later event.
   using Done = absl::AnyInvocable<void(const absl::Status& status)>;
-  // Changes the directory, or returns why it cannot. May be called twice for
-  // one change, the second time with a directory that contains the first.
+  // Changes the directory, or returns why it cannot. May be called several
+  // times for one change. If an answer was lost, the directory that it gets may
+  // already contain the change.
   using Edit = std::function<absl::Status(shard::Directory*)>;
   // Returns a new operation number, unique in the cluster. Called for each
   // write.

@@ -33,7 +33,7 @@ class PageScan {
   PageResult Finish();
 
  private:
-  // With the key that users know.
+  // `item` has the user's key, not the routing key (engine/shard/placement.h).
   void TakeUser(const Item& item);
   bool IsFull(Slice key);
   void AddRow(const Item& item);

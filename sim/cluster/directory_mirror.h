@@ -1,5 +1,6 @@
-// The directory of shards, as the log of group 1 says: what every client that
-// reads it now gets. For the run itself, which must not ask the cluster.
+// A copy of the directory of shards, built from the log entries that group 1
+// executes. It equals what a client would read now. The simulator uses it,
+// because a request to the cluster would change the run.
 #ifndef WR_SIM_CLUSTER_DIRECTORY_MIRROR_H_
 #define WR_SIM_CLUSTER_DIRECTORY_MIRROR_H_
 

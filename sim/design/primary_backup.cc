@@ -1,7 +1,8 @@
-// "primary_backup": a primary ships its log to backups. Who is primary, and who
-// is in sync, is granted by the config service (failover fenced or scripted),
-// taken by a backup after a timeout (unfenced), or never changes (none). What
-// is promised depends on whose copies a write waits for.
+// "primary_backup": a primary sends its log to backups. With failover "fenced"
+// or "scripted", the config service decides who is primary and who is in sync.
+// With "unfenced", a backup makes itself primary after a timeout. With "none",
+// only an operator replaces the primary. The guarantees depend on which copies
+// a write waits for.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -130,7 +131,8 @@ void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// In a chain the last replica decides for all, and any may answer reads.
+// In a chain, a write is acknowledged and becomes visible only when the last
+// replica has it. Reports options that contradict this.
 void CheckChain(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   if (!replication::IsChain(pb.ship)) return;
@@ -362,8 +364,8 @@ class PrimaryBackup final : public Design {
 
   // ---- scenario files ----
 
-  // Chain replication is its reads and its reconfiguration, too. If the file
-  // does not choose them, they follow from `ship`.
+  // Chain replication also defines how clients read, and that a failed replica
+  // leaves the chain. So a chain has its own defaults for these options.
   void SetDefaults(const DocValue& document, Scenario* s) const override {
     PrimaryBackupOptions& pb = s->replication.primary_backup;
     if (!replication::IsChain(pb.ship)) return;
@@ -525,9 +527,9 @@ class PrimaryBackup final : public Design {
 
   void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
 
-  // With a scripted failover no replica is told to lead, and the backups of a
-  // primary that came back are not brought in sync, so their data stays
-  // different.
+  // The swarm avoids scripted failover. With it, no new primary is appointed
+  // automatically, and the backups of a restarted primary are not brought in
+  // sync, so their data stays different.
   void LeaveOutGaps(ReplicationSpec* replication) const override {
     FailoverRule& failover = replication->primary_backup.failover;
     if (failover == FailoverRule::kScripted) failover = FailoverRule::kFenced;
@@ -540,8 +542,9 @@ class PrimaryBackup final : public Design {
 
   void Fit(Scenario* s) const override;
 
-  // An epoch is granted where the config service fences, and every replica that
-  // is in sync has everything that was acknowledged.
+  // An operator may order a new primary only if that is safe: the config
+  // service fences the old one, and ack = "sync" ensures that every in-sync
+  // replica has all acknowledged writes.
   bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
     return order.kind == FaultKind::kConfig && IsFenced(s) &&
            s.cluster.config_service != ConfigServiceKind::kNone &&
@@ -554,8 +557,8 @@ class PrimaryBackup final : public Design {
   }
 };
 
-// The config service takes a backup that does not answer out of the in-sync
-// set only if writes wait for it.
+// The config service removes a silent backup from the in-sync set only if
+// writes wait for that backup.
 Mistake PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool waits = pb.ack != AckRule::kAsync;

@@ -1,5 +1,6 @@
-// Which persist units survive a crash: any subset that is closed under the
-// profile's edges ("x must be durable before y").
+// Chooses which persist units (changes that are not durable yet) survive a
+// crash. The disk profile has rules "x must be durable before y", called edges.
+// Any subset may survive that is closed under them: if it has y, it has x.
 //
 // MustPrecede defines the edges, pair by pair. Close enforces them in one pass
 // over the units. Tests compare the two functions, and compare all legal
@@ -34,7 +35,8 @@ struct CrashUnit {
   std::uint64_t sector = 0;        // kData: number of the atomic block
   std::uint64_t more_sectors = 0;  // an atomic write: blocks after `sector`
   UnitSeq cut_by = 0;  // kData: the first truncation that cut it off; 0: none
-  // Truncation to zero that it survives or is lost with.
+  // If the unit rewrites a file after a truncation to zero: `seq` of that
+  // truncation. Both survive, or both are lost. 0: none.
   UnitSeq rewrite_of = 0;
   Kind kind = Kind::kData;
   bool atomic = false;        // kData: the device cannot tear it
@@ -66,11 +68,11 @@ struct CrashOptions {
   std::uint64_t key = 0;
 };
 
-// Sets `kept` of all units. Each unit is drawn by itself; in half of the
-// crashes nothing after a drawn unit survives. Then the set is closed under the
-// edges, either by dropping units that lack a predecessor or by keeping the
-// predecessors as well. With a probability strictly between 0 and 1 every legal
-// subset is possible. Returns the probability used.
+// Sets `kept` of all units, with one random draw for each. Half of the crashes
+// may also drop all units from a random one on. Then the set is closed under
+// the edges, either by dropping units that lack a predecessor or by keeping the
+// predecessors as well. If the probability to survive is neither 0 nor 1, every
+// legal subset is possible. Returns that probability.
 std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
                      std::uint64_t key, std::vector<CrashUnit>* units);
 

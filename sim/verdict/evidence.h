@@ -15,8 +15,8 @@
 
 namespace wringer::sim {
 
-// Operations called during the load. The writes before it that load keys, and
-// the last reads after it, do not count.
+// Counts the operations called during the load. The writes that create the keys
+// before it, and the last reads after it, do not count.
 struct LoadCount {
   std::uint64_t asked = 0;
   std::uint64_t ok = 0;
@@ -31,8 +31,8 @@ LoadCounts CountLoad(const RunResult& result);
 
 // What the design may violate under these faults: bits of Hazard.
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
-// When the first fault struck under which the design may violate more than it
-// may without faults. Nothing if there was none.
+// Some faults allow violations that the design must not show without faults.
+// Returns the time of the first such fault, or nothing if there was none.
 std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result);
 
@@ -40,9 +40,9 @@ std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
 // when its term began. REQUIRES: result.forks.
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 
-// Adds what the logs say to the check "lost-acks", which knows only what
-// clients saw: the acknowledged writes that they have lost, or that they have
-// them all.
+// The check "lost-acks" knows only what clients saw. This adds `lost` to it:
+// the acknowledged writes that no log has. If there are none, the check holds
+// even if clients read nothing.
 void AddLostByLogs(const reports::History& history,
                    const std::vector<reports::OpIndex>& lost,
                    std::vector<reports::CheckResult>* checks);
@@ -53,16 +53,16 @@ void AddLostByLogs(const reports::History& history,
 void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
-// Some checks could have failed only at the last reads of the run. This changes
-// their result from "holds" to "not checked". A check that did not take place
-// is "undecided" if the scenario asks for it.
+// Changes "holds" to "not checked" where a check had no evidence: nothing was
+// read during the load, or the cluster did not recover. If the scenario asks
+// for a check that did not take place, its result is "undecided".
 void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<reports::CheckResult>* checks);
 
 // Some groups still answer writes although others do not.
 bool GroupsServe(const RunResult& result);
 // What does not answer any more, and why: "no write is answered any more: ...",
-// or "group 2 answers no write any more (16 of 64 keys): ...; the others do".
+// or "group 2 answers no write any more (<its key ranges>): ...".
 // REQUIRES: !result.dead.empty().
 std::string DeadText(const RunResult& result);
 

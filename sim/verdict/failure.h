@@ -31,8 +31,8 @@ struct Failure {
   bool happened() const { return !id.empty(); }
 };
 
-// The failure of a run that ended. If the scenario expects a violation, it is
-// this violation.
+// The failure of a run that ended. A violation that the scenario expects is
+// also returned as the failure, unless an unexpected one fails the run.
 Failure FailureOf(const Verdict& verdict);
 // The failure of a worker process that died, hung or used too much memory.
 Failure FailureOf(const JobResult& death);

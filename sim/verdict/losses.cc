@@ -21,8 +21,8 @@ std::string FaultText(const LedgerEntry& entry) {
                       reports::MomentText(entry.fired_at));
 }
 
-// The last fault that destroyed data after the write was acknowledged, and
-// before the reader got its answer; null if there was none.
+// Returns the last fault that destroyed data between the call of the write and
+// `until`; null if there was none.
 const LedgerEntry* TakerOf(const RunResult& result, const Operation& write,
                            Nanos until) {
   const LedgerEntry* taker = nullptr;
@@ -47,7 +47,7 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   if (taker == nullptr) {
     return absl::StrCat(version, " was lost: the next leader did not have it.");
   }
-  // What the fault did to the disk comes first.
+  // Use only the text before the first comma: it says what the disk lost.
   const std::string& effect = taker->effect.text;
   return absl::StrCat(version, " was lost by the ", FaultText(*taker), ": ",
                       effect.substr(0, effect.find(", ")), ".");
@@ -60,8 +60,9 @@ bool SeesAll(const Operation& op) {
           op.read_given >= reports::ReadLevel::kLeader);
 }
 
-// Lost writes of one key that no reader has missed so far, by their call.
-using Unnoticed = std::multimap<std::uint64_t, std::uint64_t>;  // call, return
+// The lost writes of one key whose loss no read has shown so far. Maps the
+// call_seq of each write to its return_seq.
+using Unnoticed = std::multimap<std::uint64_t, std::uint64_t>;
 
 }  // namespace
 
@@ -91,7 +92,8 @@ std::uint64_t CountNoticed(const History& history,
     const Operation& write = history.op(i);
     keys[write.key].emplace(write.call_seq, write.return_seq);
   }
-  std::map<reports::Tag, std::uint64_t> returned;  // of what readers saw
+  // Maps the tag of each write to its return_seq.
+  std::map<reports::Tag, std::uint64_t> returned;
   returned[reports::kInitialTag] = 0;
   for (const Operation& op : history.ops()) {
     if (op.Writes() && keys.contains(op.key)) {
@@ -104,8 +106,8 @@ std::uint64_t CountNoticed(const History& history,
     if (key == keys.end() || !SeesAll(op)) continue;
     const auto seen = returned.find(op.observed_tag);
     if (seen == returned.end()) continue;
-    // The answer shows that the newest one is lost. The others may have been
-    // overwritten.
+    // A read that misses several writes counts once. It proves only that the
+    // newest of them is lost, because that one may have overwritten the others.
     bool missed_any = false;
     Unnoticed& writes = key->second;
     for (auto at = writes.upper_bound(seen->second);

@@ -48,8 +48,9 @@ Nanos ConfigLink::LeaseClock() const {
 
 void ConfigLink::SendRequest() {
   const replication::Status& status = replicator_->status();
-  // The service must appoint another replica, if one has space. A full disk
-  // takes no writes at all below this limit (Replica::LacksSpace).
+  // Send nothing if the disk hangs or is full: the service then treats this
+  // node as down and can appoint another primary. With less free space than
+  // this limit, a primary refuses all writes (Replica::LacksSpace).
   const bool full = env_->files->FreeBytes() < options_.checkpoint_bytes;
   if (status.disk_hangs || full) return;
   ConfigRequest request;

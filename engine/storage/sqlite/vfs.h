@@ -4,8 +4,8 @@
 //   Vfs vfs(env);
 //   vfs.Run([&] { sqlite3_open_v2(path, &db, flags, vfs.name()); ... });
 //
-// Call SQLite inside Run whenever it may use a file. There it can wait, and it
-// survives a crash of the node (guest_stack.h).
+// Call SQLite inside Run whenever it may use a file. There it can wait for I/O,
+// and a crash of the node does not unwind its C stack frames (guest_stack.h).
 //
 // Files follow SQLite's own VFS for Unix, on env::FileSystem. The first sync of
 // a journal also syncs its directory, even if an earlier process created the
