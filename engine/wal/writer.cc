@@ -348,7 +348,10 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
     WR_MARK(kWalNoSpace);
     const absl::Status removed =
         env_->files->Remove(SegmentPath(directory_, item.segment));
-    resumable_ = removed.ok() || absl::IsNotFound(removed);
+    // If a power loss brought the file back, its header would hide all records
+    // that are added to the old segment from now on.
+    resumable_ = absl::IsNotFound(removed) ||
+                 (removed.ok() && env_->files->SyncDirectory(directory_).ok());
     if (resumable_) return created.status();
   }
   if (!created.ok()) return UnknownOutcome(created.status(), "new segment");

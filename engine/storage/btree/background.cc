@@ -197,6 +197,7 @@ absl::Status BtreeEngine::Publish() {
   }
   journal_.DropBefore(tree_.covers);
   if (options_.btree.vacuum_pages == 0) return absl::OkStatus();
+  env::MutexLock lock(&shrink_mutex_);
   return store_->Shrink();
 }
 

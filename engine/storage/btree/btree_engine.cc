@@ -27,6 +27,7 @@ class NewTree : public Replacement {
         builder_(&edit_, engine->store_->page_bytes()) {}
 
   absl::Status Add(const WriteBatch& run) override {
+    env::MutexLock lock(&engine_->shrink_mutex_);
     for (const Write& write : run.writes()) {
       WR_CHECK(write.kind == Write::Kind::kPut);
       if (!status_.ok()) break;
@@ -38,6 +39,7 @@ class NewTree : public Replacement {
   }
   absl::Status Prepare() override {
     if (prepared_ || !status_.ok()) return status_;
+    env::MutexLock lock(&engine_->shrink_mutex_);
     const absl::StatusOr<Pointer> root = builder_.Finish();
     status_ = root.ok() ? edit_.Flush() : root.status();
     if (!status_.ok()) return status_;
@@ -69,7 +71,8 @@ BtreeEngine::BtreeEngine(const EngineOptions& options, env::Env* env,
           std::make_shared<PageStore>(options.btree, options.directory, env)),
       journal_(options.journal, options.wal, options.directory + "/journal",
                env),
-      work_mutex_(env->fibers) {}
+      work_mutex_(env->fibers),
+      shrink_mutex_(env->fibers) {}
 
 // ---- boot ----
 
@@ -268,8 +271,9 @@ std::unique_ptr<Replacement> BtreeEngine::Replace() {
 
 absl::Status BtreeEngine::ReplaceBy(Edit* edit, const Pointer& root,
                                     SequenceNumber seq) {
-  WR_RETURN_IF_ERROR(journal_.latched());
   env::MutexLock lock(&work_mutex_);
+  // A checkpoint may have failed meanwhile, and taken pages of `edit` with it.
+  WR_RETURN_IF_ERROR(journal_.latched());
   const Tree next{.root = root,
                   .version = tree_.version + 1,
                   .live_bytes = static_cast<std::uint64_t>(edit->live_bytes),

@@ -129,6 +129,9 @@ class BtreeEngine : public StorageEngine {
   Tree tree_;
 
   env::Mutex work_mutex_;
+  // Held while the file is cut, and while new contents take pages. Otherwise
+  // the cut could remove pages that were taken after it had begun.
+  env::Mutex shrink_mutex_;
   MergeState merge_;
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed
   std::optional<VacuumState> vacuum_;

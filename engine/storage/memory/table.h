@@ -30,6 +30,12 @@ struct Version {
   bool live = false;
   std::string value;
   std::unique_ptr<Version> older;
+
+  // A loop, because recursion over thousands of versions would overflow the
+  // stack of a fiber.
+  ~Version() {
+    while (older != nullptr) older = std::move(older->older);
+  }
 };
 struct Node {
   explicit Node(Slice k) : key(k.data(), k.size()) {}

@@ -191,10 +191,14 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   for (const Write& write : batch->writes()) {
     bytes_since_checkpoint_ += write.key.size() + write.value.size();
   }
+  // Lock before others can see the batch. Otherwise a reader could commit it
+  // without a sync, and the commit here would have nothing to write and sync.
+  const bool commits = options_.journal && durability != Durability::kMemory;
+  std::optional<env::MutexLock> lock;
+  if (commits) lock.emplace(&writer_mutex_);
   newest_ = seq;
   pending_.push_back({seq, std::move(*batch)});
-  if (options_.journal && durability != Durability::kMemory) {
-    env::MutexLock lock(&writer_mutex_);
+  if (commits) {
     WR_RETURN_IF_ERROR(
         CommitBatch(seq, /*synced=*/durability == Durability::kDurable));
   }

@@ -196,6 +196,75 @@ TEST(BtreeEngine, VacuumCutsOffTheFreeEndOfTheFile) {
   CheckTree(again);
 }
 
+// 200 KB of new contents, which are also entered in `model`.
+WriteBatch NewContents(Model* model) {
+  WriteBatch run;
+  for (std::uint64_t i = 0; i < 100; ++i)
+    run.Put(Key(i), std::string(2000, 'n'));
+  ApplyToModel(run, model);
+  return run;
+}
+
+TEST(BtreeEngine, ASlowCutOfTheFileSparesNewContents) {
+  FakeDisk disk;
+  Model model;
+  {
+    EngineBoot boot(&disk, Tiny(50'000));
+    env::Fibers* const fibers = boot.node().env()->fibers;
+    const std::unique_ptr<Replacement> next = boot.engine().Replace();
+    ASSERT_TRUE(boot.Put("k", std::string(20'000, 'v'), 1).ok());
+    MakeCheckpoint(boot);
+    ASSERT_TRUE(boot.Put("k", "short", 2).ok());
+    disk.set_hook([&](FakeDisk::Op op, const std::string& path) {
+      const bool pages = path.find("journal") == std::string::npos;
+      if (op == FakeDisk::Op::kTruncate && pages && model.empty()) {
+        fibers->Spawn("receiver", [&] {
+          EXPECT_TRUE(next->Add(NewContents(&model)).ok());
+          EXPECT_TRUE(next->Prepare().ok());
+        });
+        fibers->Sleep(kMicrosecond);
+      }
+      return absl::OkStatus();
+    });
+    MakeCheckpoint(boot);
+    WorkToTheEnd(boot);
+    ASSERT_FALSE(model.empty()) << "the file was not cut";
+    boot.Do([&](StorageEngine&) { ASSERT_TRUE(next->Commit(Seq(9)).ok()); });
+    disk.set_hook(nullptr);
+  }
+  EngineBoot again(&disk, Tiny());
+  ASSERT_TRUE(again.opened()) << again.status();
+  EXPECT_TRUE(again.Contents() == model);
+}
+
+// The failed sync drops the pages of the new contents, too.
+TEST(BtreeEngine, NewContentsThatWaitedForAFailedCheckpointAreRefused) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, Tiny(50'000));
+  env::Fibers* const fibers = boot.node().env()->fibers;
+  ASSERT_TRUE(boot.Put("k", "old", 1).ok());
+  const std::unique_ptr<Replacement> next = boot.engine().Replace();
+  std::optional<absl::Status> committed;
+  bool failed = false;
+  disk.set_hook([&](FakeDisk::Op op, const std::string& path) {
+    const bool pages = path.find("journal") == std::string::npos;
+    if (op != FakeDisk::Op::kSync || !pages || failed) return absl::OkStatus();
+    failed = true;
+    fibers->Spawn("receiver", [&] { committed = next->Commit(Seq(9)); });
+    fibers->Sleep(kMicrosecond);
+    return absl::UnavailableError("I/O error");
+  });
+  boot.Do([&](StorageEngine& e) {
+    Model model;
+    ASSERT_TRUE(next->Add(NewContents(&model)).ok());
+    ASSERT_TRUE(next->Prepare().ok());
+    EXPECT_FALSE(e.Checkpoint().ok());
+  });
+  disk.set_hook(nullptr);
+  ASSERT_TRUE(committed.has_value());
+  EXPECT_FALSE(committed->ok());
+}
+
 TEST(BtreeEngine, AReadViewKeepsItsPagesDuringMergesAndVacuum) {
   FakeDisk disk;
   EngineBoot boot(&disk, Tiny(5'000));

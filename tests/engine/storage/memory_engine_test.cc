@@ -102,6 +102,23 @@ TEST(MemoryEngine, WritesGoOnDuringACheckpoint) {
   EXPECT_EQ(again.Contents(), model);
 }
 
+// Each short view keeps a version of the key, until the oldest view is dropped.
+TEST(MemoryEngine, ManyVersionsAreFreedOnASmallStack) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, SmallOptions("memory", /*journal=*/false, 1 << 30));
+  boot.Do([](StorageEngine& e) {
+    std::unique_ptr<ReadView> oldest;
+    for (std::uint64_t seq = 1; seq <= 30'000; ++seq) {
+      std::unique_ptr<ReadView> view = e.NewReadView();
+      WriteBatch batch;
+      batch.Put("k", "v");
+      ASSERT_TRUE(e.Apply(batch, Seq(seq), Durability::kMemory).ok());
+      if (seq == 2) oldest = std::move(view);
+    }
+  });
+  EXPECT_EQ(boot.Get("k"), "v");
+}
+
 TEST(MemoryEngine, DamagedCheckpointIsNeverServed) {
   FakeDisk disk;
   {

@@ -83,6 +83,29 @@ class SlowDiskNode {
     Die();
     return last;
   }
+  // A write waits for the engine's lock, and a reader gets the lock before it.
+  // The power is lost when the write is acknowledged.
+  void WriteBehindAReader(const EngineOptions& options) {
+    Boot(options);
+    const auto write = [this](std::uint64_t seq) {
+      WriteBatch batch;
+      batch.Put("last", std::to_string(seq));
+      ASSERT_TRUE(engine_->Apply(batch, Seq(seq), Durability::kDurable).ok());
+    };
+    runtime_.Spawn("reader", [&] {
+      ASSERT_TRUE(engine_->Open().ok());
+      write(1);
+      runtime_.Spawn("writer", [&] {
+        write(2);
+        world_.RequestStop();
+      });
+      ASSERT_TRUE(engine_->Checkpoint().ok());
+      const auto view = engine_->NewReadView();
+      ASSERT_TRUE(engine_->Get("last", view.get()).ok());
+    });
+    world_.RunUntil(world_.now() + 10 * kSecond);
+    Die();
+  }
   // Copies the database for each of `views` views. Returns how many files have
   // names whose changes are not durable afterwards.
   std::size_t FilesKeptAfter(const EngineOptions& options, int views) {
@@ -217,6 +240,15 @@ TEST(SqliteEngine, NodesMayCrashWhileSqliteWaitsForTheDisk) {
       batches += acknowledged;
     }
     EXPECT_GT(batches, 50u);
+  }
+}
+
+TEST(SqliteEngine, AReaderDoesNotCommitADurableWriteWithoutASync) {
+  const EngineOptions options = OptionsFor(JournalMode::kWal);
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    SlowDiskNode node(seed);
+    node.WriteBehindAReader(options);
+    EXPECT_EQ(node.Recover(options), "2") << "seed " << seed;
   }
 }
 

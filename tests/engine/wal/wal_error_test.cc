@@ -163,6 +163,7 @@ TEST(WalErrors, FullDiskAtANewSegmentResumesToo) {
     ASSERT_EQ(boot.listener().errors.size(), 1u);
     EXPECT_TRUE(absl::IsResourceExhausted(boot.listener().errors[0]));
     EXPECT_EQ(disk.Files().size(), 1u);
+    EXPECT_EQ(disk.unsynced_units(), 0u) << "the new file must not come back";
     disk.set_capacity(1 << 20);
     boot.wal().Resume();
     boot.node().Run([&] { boot.Submit(std::string(60, 'c')); });
