@@ -320,6 +320,16 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
     return out.Integer(txn::FindField(record, asked[0]) ? 1 : 0);
   }
   if (id == CommandId::kHmget) {
+    // A request can name one large field thousands of times.
+    constexpr std::size_t kMostReplyBytes = 64 << 20;
+    std::size_t bytes = 0;
+    for (const std::string& name : asked) {
+      bytes += txn::FindField(record, name).value_or("").size();
+    }
+    if (bytes > kMostReplyBytes) {
+      return out.Error(
+          "ERR the reply would exceed 64 MiB: ask for fewer fields");
+    }
     out.Array(asked.size());
     for (const std::string& name : asked) WriteField(record, name, out);
     return;

@@ -9,6 +9,7 @@
 #include "engine/gateway/connection.h"
 #include "engine/gateway/glob.h"
 #include "engine/gateway/times.h"
+#include "engine/query/index.h"
 #include "engine/resp/number.h"
 
 namespace wringer::gateway {
@@ -202,6 +203,8 @@ bool Connection::Changes(const CommandInfo& command) const {
     case CommandId::kFlushall:
     case CommandId::kFlushdb:
       return true;
+    case CommandId::kQuery:
+      return parser_.size() > 1 && query::IsIndexOrder(parser_[1]);
     case CommandId::kSlowlog:
       return word == "RESET";
     default:

@@ -100,6 +100,7 @@ TEST(Users, MayOnlyDoWhatTheirRightsAllow) {
        std::vector<std::vector<std::string>>{{"SET", "k", "v"},
                                              {"RENAME", "k", "l"},
                                              {"FLUSHALL"},
+                                             {"QUERY", "drop index by_city"},
                                              {"CONFIG", "SET", "a", "b"}}) {
     EXPECT_TRUE(absl::StartsWith(client.Ask(words), "-NOPERM User ann"));
   }
@@ -677,6 +678,16 @@ TEST(Scan, CursorsAreForgottenAndNeverMistaken) {
   EXPECT_TRUE(
       absl::StartsWith(client.Ask({"SCAN", cursor}), "-ERR unknown cursor"));
   EXPECT_EQ(client.Ask({"SCAN", "x"}), "-ERR invalid cursor\r\n");
+}
+
+TEST(Record, OneFieldCannotBeAskedForWithoutLimit) {
+  FakeClient client;
+  ASSERT_EQ(client.Ask({"HSET", "u", "f", std::string(100'000, 'v')}),
+            ":1\r\n");
+  std::vector<std::string> words = {"HMGET", "u"};
+  words.resize(1'000, "f");
+  EXPECT_TRUE(
+      absl::StartsWith(client.Ask(words), "-ERR the reply would exceed"));
 }
 
 TEST(Record, AnswersAsHashesOfRedisDo) {
