@@ -39,7 +39,7 @@ constexpr Expectation kAsyncFenced = {"primary-backup async, fenced",
 constexpr Expectation kAsyncUnfenced = {"primary-backup async, unfenced",
                             {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
 constexpr Expectation kSemiBeforeAck = {"semi-sync, visible before ack",
-                            {{kSessions, kLin|kSessions, kLin|kSessions, kLose,       kLose,         kLose,         kLose}}};
+                            {{kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLose}}};
 constexpr Expectation kSemiDegrading = {"semi-sync, degrades to async",
                             {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
 constexpr Expectation kSemiBlocking = {"semi-sync, blocking",
@@ -239,12 +239,12 @@ bool HasOrder(const Scenario& s, std::optional<ConfigAction> action = {}) {
 
 Design::Expectations SemiSyncRows(const Scenario& s) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
+  if (pb.degrade != DegradeRule::kBlock || IsUnfenced(s)) {
+    return {&kSemiDegrading};
+  }
   if (pb.visible == Visibility::kBeforeAck) {
     if (CopiesAreSynced(s)) return {&kSemiBeforeAck};
     return {&kUnsyncedCopies, &kSemiBeforeAck};
-  }
-  if (pb.degrade != DegradeRule::kBlock || IsUnfenced(s)) {
-    return {&kSemiDegrading};
   }
   return RowsOf({.strong = &kSemiBlocking,
                  .lease = &kSemiLease,
@@ -414,6 +414,8 @@ class PrimaryBackup final : public Design {
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     const WriteLevelSpec& level = s.workload.levels.write;
+    // The levels count only the replicas that are in sync.
+    if (pb.degrade == DegradeRule::kShrink) return 1;
     if (WritesWaitForAll(s)) return s.cluster.nodes;
     if (level.kind == WriteLevelSpec::Kind::kCount) return level.copies;
     // The primary may go on alone.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/design/design.h"
+#include "sim/oracle/promises.h"
 #include "sim/scenario/synced_store.h"
 
 namespace wringer::sim {
@@ -55,6 +56,31 @@ bool MayBeOld(const ReadLevelSpec& level) {
          level.kind == Kind::kBounded;
 }
 
+void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
+  const MixSpec& mix = workload.mix;
+  const txn::Isolation isolation = workload.levels.isolation;
+  // Two transactions may read a key before either writes it. Then one of the
+  // writes is lost.
+  if (isolation == txn::Isolation::kReadCommitted &&
+      mix.transfer + mix.multi + mix.pair + mix.lock > 0) {
+    risk->loses |= BitOf(FaultClass::kNone);
+  }
+  // These transactions read keys that they do not write.
+  if (isolation == txn::Isolation::kSnapshot && mix.multi + mix.pair > 0) {
+    risk->stale |= Risk::kWriteSkew;
+  }
+}
+
+// A long partition outlasts tombstones, and hints that are the only copy.
+bool ForgetsInAPartition(const Scenario& s) {
+  const Design& design = DesignOf(s);
+  if (design.facts().has_log || !design.PromisesOfCopies(s).clock_versions) {
+    return false;
+  }
+  return s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny ||
+         (s.replication.quorum.gc_grace > 0 && s.workload.mix.del > 0);
+}
+
 }  // namespace
 
 Risk RiskOf(const Scenario& scenario) {
@@ -74,17 +100,18 @@ Risk RiskOf(const Scenario& scenario) {
   if (!KeepsDurableWrites(scenario.storage, design.facts().has_log)) {
     risk.loses |= BitOf(FaultClass::kPowerLoss);
   }
-  // Two transfers may read an account before either writes it. Then one of them
-  // is lost.
-  const MixSpec& mix = scenario.workload.mix;
-  const bool writes_what_it_read = mix.transfer + mix.multi > 0;
-  if (writes_what_it_read &&
-      scenario.workload.levels.isolation == txn::Isolation::kReadCommitted) {
-    risk.loses |= BitOf(FaultClass::kNone);
-  }
-  // The disk that is lost may be the only one that has the write.
+  if (!NoticesLostWrites(scenario.storage)) risk.loses |= Risk::kLostWrite;
+  AddIsolation(scenario.workload, &risk);
   if (design.CopiesWhenAcknowledged(scenario) <= 1) {
+    // The disk that is lost may be the only one that has the write, and an
+    // operator may promote a replica that lacks it.
     risk.loses |= BitOf(FaultClass::kDamage);
+    if (copies && design.facts().has_leader) {
+      risk.loses |= BitOf(FaultClass::kConfig);
+    }
+  }
+  if (ForgetsInAPartition(scenario)) {
+    risk.loses |= BitOf(FaultClass::kPartition);
   }
   if (copies && MayBeOld(scenario.workload.levels.read)) {
     risk.stale |= BitOf(FaultClass::kNone);
@@ -102,18 +129,28 @@ const char* TextOf(FaultClass fault_class) {
 
 std::string RiskText(const Risk& risk) {
   std::vector<std::string> parts;
-  const std::uint32_t loses = risk.loses & ~Risk::kNoOverlap;
+  constexpr std::uint32_t kClasses = (1u << kFaultClassCount) - 1;
+  const std::uint32_t loses = risk.loses & kClasses;
+  const std::uint32_t stale = risk.stale & kClasses;
   if (loses != 0) {
     parts.push_back(
         absl::StrCat("may lose acknowledged writes ", WhenText(loses)));
+  }
+  if ((risk.loses & Risk::kLostWrite) != 0) {
+    parts.push_back(
+        "may return to older data if a disk drops a write without an error");
+  }
+  if ((risk.stale & Risk::kWriteSkew) != 0) {
+    parts.push_back(
+        "may commit two transactions that each missed the other's write (write "
+        "skew)");
   }
   if ((risk.stale & Risk::kNoOverlap) != 0) {
     parts.push_back(
         "may return old values at any time, because R + W <= N: a read may ask "
         "only nodes that do not have the last write");
-  } else if ((risk.stale & ~risk.loses) != 0) {
-    parts.push_back(
-        absl::StrCat("may return old values ", WhenText(risk.stale)));
+  } else if ((stale & ~loses) != 0) {
+    parts.push_back(absl::StrCat("may return old values ", WhenText(stale)));
   }
   return absl::StrJoin(parts, ", and ");
 }

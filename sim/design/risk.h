@@ -21,6 +21,10 @@ struct Risk {
   // Set in both if a read may ask only nodes that do not have the last write:
   // R + W <= N.
   static constexpr std::uint32_t kNoOverlap = 1u << 16;
+  // Set in `loses` if the storage engine does not notice a page with old bytes.
+  static constexpr std::uint32_t kLostWrite = 1u << 17;
+  // Set in `stale` if the isolation level allows write skew in this workload.
+  static constexpr std::uint32_t kWriteSkew = 1u << 18;
 };
 
 Risk RiskOf(const Scenario& scenario);

@@ -29,6 +29,8 @@ constexpr Expectation kSingleSynced = {"single, synced WAL",
                             {{kNothing, kNothing, kNothing, kNothing, kNothing, kLose,    kNothing}}};
 constexpr Expectation kSingleUnsynced = {"single, unsynced WAL",
                             {{kNothing, kNothing, kLose,    kNothing, kNothing, kLose,    kNothing}}};
+constexpr Expectation kSingleMemory = {"single, writes in memory",
+                            {{kNothing, kLose,    kNothing, kNothing, kNothing, kNothing, kNothing}}};
 // clang-format on
 
 class Single final : public Design {
@@ -86,6 +88,9 @@ class Single final : public Design {
   }
 
   Expectations ExpectationsOf(const Scenario& s) const override {
+    if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kMem) {
+      return {&kSingleUnsynced, &kSingleMemory};
+    }
     const bool synced = SyncsBeforeAck(s.wal) && !AsksForMemory(s);
     return {synced ? &kSingleSynced : &kSingleUnsynced};
   }

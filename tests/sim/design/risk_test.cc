@@ -36,15 +36,18 @@ TEST(Risk, UnsyncedWritesMayBeLostWithThePower) {
 
 TEST(Risk, SqliteThatDoesNotSyncItsCommits) {
   using storage::sqlite::Synchronous;
-  const std::string loses = "may lose acknowledged writes after a power loss";
+  const std::string always =
+      "may return to older data if a disk drops a write without an error";
+  const std::string loses =
+      "may lose acknowledged writes after a power loss, and " + always;
   Scenario raft;
   raft.replication.model = ReplicationModel::kRaft;
   raft.storage.engine = "sqlite";
-  EXPECT_EQ(RiskText(RiskOf(raft)), "");
+  EXPECT_EQ(RiskText(RiskOf(raft)), always);
   raft.storage.sqlite.synchronous = Synchronous::kOff;
   EXPECT_EQ(RiskText(RiskOf(raft)), loses);
   raft.storage.sqlite.synchronous = Synchronous::kNormal;
-  EXPECT_EQ(RiskText(RiskOf(raft)), "") << "the log has what SQLite loses";
+  EXPECT_EQ(RiskText(RiskOf(raft)), always) << "the log has what SQLite loses";
 
   Scenario quorum = LwwQuorum();
   quorum.replication.quorum.versions = VersionScheme::kAbd;
@@ -75,6 +78,42 @@ TEST(Risk, TransfersThatMayOverwriteEachOther) {
             "may lose acknowledged writes even without a fault");
   scenario.workload.levels.isolation = txn::Isolation::kSnapshot;
   EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+}
+
+TEST(Risk, TransactionsThatReadWhatTheyDoNotWrite) {
+  Scenario scenario;
+  scenario.replication.model = ReplicationModel::kRaft;
+  scenario.workload.mix.pair = 1;
+  EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+  scenario.workload.levels.isolation = txn::Isolation::kSnapshot;
+  EXPECT_NE(RiskText(RiskOf(scenario)).find("write skew"), std::string::npos);
+  scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may lose acknowledged writes even without a fault");
+}
+
+TEST(Risk, APartitionMayOutlastTombstonesAndHints) {
+  const auto fears_partitions = [](const Scenario& s) {
+    return (RiskOf(s).loses >> std::uint32_t(FaultClass::kPartition) & 1) != 0;
+  };
+  Scenario scenario = LwwQuorum();
+  scenario.clocks.offset = {};
+  scenario.clocks.drift = {};
+  EXPECT_FALSE(fears_partitions(scenario));
+  scenario.workload.mix.del = 1;
+  EXPECT_TRUE(fears_partitions(scenario));
+  scenario.replication.quorum.gc_grace = 0;
+  EXPECT_FALSE(fears_partitions(scenario));
+}
+
+TEST(Risk, WritesInMemoryMayBeLostInACrash) {
+  Scenario scenario;
+  scenario.replication.model = ReplicationModel::kSingle;
+  scenario.cluster.nodes = 1;
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
+  EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
+  EXPECT_EQ(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
 }
 
 TEST(Risk, QuorumsThatDoNotOverlapAreAlwaysNamed) {
@@ -136,6 +175,20 @@ std::vector<Row> PrimaryBackups() {
          s->replication.primary_backup.degrade = DegradeRule::kAsync;
        },
        "may lose acknowledged writes after any kind of fault"},
+      {"semi-sync that goes on alone, and shows writes early",
+       [](Scenario* s) {
+         s->replication.primary_backup.ack = AckRule::kSemiSync;
+         s->replication.primary_backup.degrade = DegradeRule::kAsync;
+         s->replication.primary_backup.visible = Visibility::kBeforeAck;
+       },
+       "may lose acknowledged writes after any kind of fault"},
+      {"all replicas of a set that may shrink",
+       [](Scenario* s) {
+         s->replication.primary_backup.degrade = DegradeRule::kShrink;
+         s->workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
+       },
+       "may lose acknowledged writes after the loss of a disk or an order of "
+       "an operator"},
       {"copies in the page cache",
        [](Scenario* s) {
          s->replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
