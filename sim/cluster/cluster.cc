@@ -74,7 +74,10 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
       source_(scenario.workload, world->seed()),
-      recorder_(world, history, this),
+      recorder_(world, history, this,
+                DesignOf(scenario).facts().has_log
+                    ? 0
+                    : scenario.replication.quorum.gc_grace),
       supervisor_(scenario.cluster.restart_halted, this, [this](NodeId node) {
         const SimNode* const process = FindProcess(node);
         return process != nullptr && process->halted();

@@ -202,9 +202,11 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.known_damage.clear();
   if (view.log_damaged != nullptr) {
     ledger.known_damage = *view.log_damaged;
-    std::erase_if(ledger.known_damage, [&view](LogIndex damaged) {
-      return damaged > view.applied.index;
-    });
+    const std::size_t needed = std::erase_if(
+        ledger.known_damage,
+        [&view](LogIndex damaged) { return damaged > view.applied.index; });
+    // The page cache may have hidden the damage from an earlier boot.
+    ledger.damaged |= needed > 0 && ledger.ever_damaged;
   }
   ReleaseInstalled(view, &ledger);
   const bool held = !ledger.damaged && (promises_.synced || !ledger.power_lost);

@@ -147,6 +147,9 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
   }
   if (!op.value.empty()) record.written_digest = Hash64(op.value);
   record.expected_tag = op.expected_tag.value();
+  if (record.kind == reports::OpKind::kDelete && tombstones_last_ > 0) {
+    first_delete_.try_emplace(record.key, world_->now());
+  }
   const reports::OpIndex index = history_->Call(record, Now());
   WR_CHECK(open_.emplace(op.id.value(), Open{index, op.value.size()}).second);
   ++counts_.called;
@@ -183,6 +186,18 @@ void Recorder::FillReply(const client::Completion& completion,
                                          : reports::Witness::kAfterAll;
 }
 
+// Then its tag would claim that the key was never written. Half of the time
+// allows for clocks that differ.
+bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
+  if (op.kind != reports::OpKind::kGet || op.found ||
+      op.observed_tag != reports::kInitialTag) {
+    return false;
+  }
+  const auto deleted = first_delete_.find(op.key);
+  return deleted != first_delete_.end() &&
+         world_->now() - deleted->second >= tombstones_last_ / 2;
+}
+
 void Recorder::Returned(const client::Completion& completion) {
   const auto it = open_.find(completion.op.value());
   WR_CHECK(it != open_.end());
@@ -196,6 +211,7 @@ void Recorder::Returned(const client::Completion& completion) {
   }
   if (completion.fate == client::Fate::kOk) {
     FillReply(completion, &op);
+    if (MayHaveMissedTombstone(op)) op.tag_known = false;
     if (listener_ != nullptr) listener_->OnAnswered(completion);
   } else {
     op.error = history_->InternName(ErrorText(completion.reason));

@@ -46,10 +46,14 @@ struct WorkloadCounts {
 
 class Recorder {
  public:
-  // Both must outlive the recorder; `listener` may be null.
+  // Both must outlive the recorder; `listener` may be null. `tombstones_last`:
+  // how long replicas keep a tombstone; 0: for ever.
   Recorder(const World* world, reports::History* history,
-           WorkloadListener* listener)
-      : world_(world), history_(history), listener_(listener) {}
+           WorkloadListener* listener, Nanos tombstones_last = 0)
+      : world_(world),
+        history_(history),
+        listener_(listener),
+        tombstones_last_(tombstones_last) {}
 
   void Called(std::uint32_t client, const PlannedOp& op,
               const client::Operation& operation);
@@ -81,6 +85,8 @@ class Recorder {
   reports::Moment Now();
   static void FillReply(const client::Completion& completion,
                         reports::Operation* op);
+  // True if the read may have found nothing because a tombstone was removed.
+  bool MayHaveMissedTombstone(const reports::Operation& op) const;
   void FillAnswer(const query::Answer& answer, bool filtered,
                   reports::Scan* scan);
   static void ListRows(const query::Answer& answer,
@@ -92,6 +98,9 @@ class Recorder {
   const World* world_;
   reports::History* history_;
   WorkloadListener* listener_;
+  const Nanos tombstones_last_;
+  // When each key was first deleted, if tombstones are removed. Never iterated.
+  absl::flat_hash_map<reports::KeyId, Nanos> first_delete_;
   WorkloadCounts counts_;
   std::uint64_t last_seq_ = 0;
   struct Open {

@@ -106,6 +106,7 @@ void Reconcile(const SwarmOptions& options, Scenario* scenario) {
       DesignOf(model).LeaveOutGaps(&scenario->replication);
     }
   }
+  scenario->workload.mix.merge = 0;  // a design that can merge sets it again
   DesignOf(*scenario).Fit(scenario);
   FitGroups(scenario);
   FitLevels(scenario);

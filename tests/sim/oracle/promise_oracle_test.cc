@@ -311,6 +311,26 @@ TEST_F(PromiseOracleTest, ADamagedDiskIsHeldToNothingAfterTheBootEither) {
   EXPECT_EQ(found(), 0u);
 }
 
+TEST_F(PromiseOracleTest, ThePageCacheMayHideDamageFromOneBoot) {
+  const std::vector<LogIndex> damaged = {LogIndex(3)};
+  for (const bool fault : {true, false}) {
+    PromiseOracle oracle = Make(true);
+    Log(1, 9, 9);
+    if (fault) oracle.OnDiskDamaged(kN1);
+    oracle.OnServing(view_);
+    Promise(&oracle, 1, 9);
+    EndOfEvent(&oracle);
+    Die(&oracle, true, false);
+    view_.log_damaged = &damaged;
+    oracle.OnServing(view_);
+    view_.log_damaged = nullptr;
+    Log(1, 2, 2);
+    Promise(&oracle, 1, 1);
+    EndOfEvent(&oracle);
+    EXPECT_EQ(found() > 0, !fault);
+  }
+}
+
 // Recovery may have read the log before the damage came, so the node does not
 // know of it.
 TEST_F(PromiseOracleTest, DamageDuringABootCountsUntilTheNextOne) {
