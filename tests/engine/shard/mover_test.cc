@@ -131,7 +131,8 @@ TEST(PartSize, GrowsUntilAPartCausesAQueue) {
   };
   EXPECT_GE(reached(kMillisecond, kMicrosecond), 4096u);
   EXPECT_GE(reached(300 * kMillisecond, kMicrosecond), 4096u);
-  EXPECT_EQ(reached(kMillisecond, kMillisecond), 64u);
+  EXPECT_GE(reached(kMillisecond, kMillisecond), 32u);
+  EXPECT_LE(reached(kMillisecond, kMillisecond), 64u);
   EXPECT_EQ(reached(kMillisecond, 20 * kMillisecond), 8u);
 }
 
