@@ -83,11 +83,17 @@ absl::Status WriteFiles(
   absl::StatusOr<std::vector<GroupView>> groups = views();
   absl::Status done = groups.status();
   WrittenData written;
-  BackupPlace place{.cluster = after.cluster};
+  BackupPlace place{.cluster = after.cluster,
+                    .unix_ms = world->loop().Wall() / kMillisecond};
   for (std::size_t i = 0; done.ok() && i < groups->size(); ++i) {
     GroupView& group = (*groups)[i];
     place.entries[group.group] = group.at.index;
     const auto since = after.entries.find(group.group);
+    if (since != after.entries.end() && since->second > group.at.index) {
+      done = absl::FailedPreconditionError(
+          "its data is older than that backup: write a whole backup");
+      break;
+    }
     done = WriteData(
         group.engine, group.view.get(),
         since == after.entries.end() ? LogIndex{0} : since->second,
@@ -121,13 +127,20 @@ std::string PlaceText(const BackupPlace& place) {
     absl::StrAppend(&text, text.back() == ':' ? "" : ",", group.value(), "=",
                     entry.value());
   }
+  if (place.unix_ms != 0) absl::StrAppend(&text, "@", place.unix_ms);
   return text;
 }
 
 std::optional<BackupPlace> ReadPlace(Slice text) {
   BackupPlace place;
+  const std::pair<Slice, Slice> timed =
+      absl::StrSplit(text, absl::MaxSplits('@', 1));
+  if (!timed.second.empty() &&
+      !absl::SimpleAtoi(timed.second, &place.unix_ms)) {
+    return {};
+  }
   const std::pair<Slice, Slice> parts =
-      absl::StrSplit(text, absl::MaxSplits(':', 1));
+      absl::StrSplit(timed.first, absl::MaxSplits(':', 1));
   if (!absl::SimpleHexAtoi(parts.first, &place.cluster)) return {};
   for (const Slice word : absl::StrSplit(parts.second, ',')) {
     const std::pair<Slice, Slice> entry =

@@ -23,11 +23,12 @@
 
 namespace wringer::daemon {
 
-// A point in the logs of a cluster: "5f21c0:2=1700,3=90" is entry 1700 of group
-// 2 and 90 of group 3.
+// A point in the logs of a cluster: "5f21c0:2=1700,3=90@1800000000000" is entry
+// 1700 of group 2 and 90 of group 3, read at that time.
 struct BackupPlace {
   std::uint64_t cluster = 0;
   absl::btree_map<GroupId, LogIndex> entries{};
+  std::int64_t unix_ms = 0;  // 0: an earlier version did not record it
 };
 std::string PlaceText(const BackupPlace& place);
 // Nothing if the text is no place.

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
@@ -325,6 +326,34 @@ absl::Status DataFolder::NoticeCopy() {
   const std::string draft = OriginPath(path_) + ".new";
   WR_RETURN_IF_ERROR(WriteNew(draft, now));
   if (::rename(draft.c_str(), OriginPath(path_).c_str()) != 0) {
+    return posix::ErrorOf(errno, draft);
+  }
+  return SyncFolder(path_);
+}
+
+std::int64_t DataFolder::FirstStartMs() const {
+  struct stat info{};
+  if (::stat(OriginPath(path_).c_str(), &info) != 0) return 0;
+  return info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000;
+}
+
+absl::Status DataFolder::KeepSplit(const std::string& split_at) {
+  const std::string file = path_ + "/split_at";
+  // The checksum comes first, because the keys may be longer than ReadLine
+  // reads.
+  const std::string checksum = absl::StrCat(Crc32c(split_at), " ");
+  const std::string first = ReadLine(file);
+  if (absl::StartsWith(first, checksum)) return absl::OkStatus();
+  if (identity_.born && !first.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("split_at has changed, so keys would be looked for in the "
+                     "wrong groups: "
+                     "set it again to what follows the number in ",
+                     file));
+  }
+  const std::string draft = file + ".new";
+  WR_RETURN_IF_ERROR(WriteNew(draft, absl::StrCat(checksum, split_at, "\n")));
+  if (::rename(draft.c_str(), file.c_str()) != 0) {
     return posix::ErrorOf(errno, draft);
   }
   return SyncFolder(path_);

@@ -12,6 +12,7 @@
 //   lost        exists if the node was created to replace one with data: no
 //               group may trust its empty log
 //   origin      which file node.id was at the last start, see NoticeCopy
+//   split_at    how the keys are divided among groups, see KeepSplit
 //   g2/log, g2/data    the replica of the data group
 //
 // A copy of node.id, little-endian, at 0 and at 4096:
@@ -104,6 +105,12 @@ class DataFolder {
   // from the other nodes before it votes. Call it before the replica starts.
   absl::Status NoticeCopy();
   bool copied() const { return copied_; }
+  // When the node first started with this copy of the folder, in milliseconds
+  // of Unix time; 0 if that is not known.
+  std::int64_t FirstStartMs() const;
+  // Stores the option `split_at`. kInvalidArgument if the node has served with
+  // another value.
+  absl::Status KeepSplit(const std::string& split_at);
 
   // The data was exported together with log entries that the other nodes of the
   // cluster may never have committed. The node must not join them again.

@@ -41,7 +41,10 @@ void AppendValue(Slice key, const replica::StoredValue& stored,
 }  // namespace
 
 void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
-  if (!version.value) return resp::AppendCommand({"DEL", key}, out);
+  // HSET would leave the former fields.
+  if (!version.value || version.is_record)
+    resp::AppendCommand({"DEL", key}, out);
+  if (!version.value) return;
   replica::StoredValue stored;
   stored.value = *version.value;
   stored.is_record = version.is_record;

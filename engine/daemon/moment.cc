@@ -1,9 +1,12 @@
 #include "engine/daemon/moment.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/container/btree_map.h"
+#include "absl/functional/function_ref.h"
+#include "engine/client/batches.h"
 #include "engine/txn/pin.h"
 
 namespace wringer::daemon {
@@ -101,12 +104,35 @@ class Stop final : private gateway::OperationSink {
   absl::btree_map<GroupId, LogIndex> ends_;
 };
 
+// The entry up to which a group has executed its log, as a strong read sees it.
+// That covers every write that was answered, which the state of a leader does
+// not: it may be new, or deposed. Nothing if the read fails.
+std::optional<LogIndex> ReadEnd(posix::World* world,
+                                gateway::Cluster* cluster) {
+  struct Answer final : gateway::OperationSink {
+    void OnOperation(client::Completion& completion) override {
+      done = true;
+      if (completion.fate != client::Fate::kOk) return;
+      end = completion.reply.position.index;
+    }
+    bool done = false;
+    std::optional<LogIndex> end;
+  } answer;
+  cluster->Submit(0,
+                  client::ReadOperation(OpId(), {.keys = {"any key"}},
+                                        {wire::ReadLevelKind::kStrong, 0}),
+                  &answer);
+  while (!answer.done) world->loop().Sleep(kLook);
+  return answer.end;
+}
+
 // False if a replica of this node is too far behind.
-bool AwaitEnds(posix::World* world, const Stop& stop,
-               const std::vector<replica::Replica*>& replicas) {
+bool AwaitEnds(posix::World* world,
+               const std::vector<replica::Replica*>& replicas,
+               absl::FunctionRef<LogIndex(GroupId)> end_of) {
   const Nanos until = world->loop().Monotonic() + kHoldMost;
-  const auto behind = [&stop](const replica::Replica* replica) {
-    return replica->applied().index < stop.EndOf(replica->group());
+  const auto behind = [end_of](const replica::Replica* replica) {
+    return replica->applied().index < end_of(replica->group());
   };
   while (std::any_of(replicas.begin(), replicas.end(), behind)) {
     if (world->loop().Monotonic() > until) return false;
@@ -120,7 +146,14 @@ bool AwaitEnds(posix::World* world, const Stop& stop,
 absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
     posix::World* world, gateway::Cluster* cluster,
     const std::vector<replica::Replica*>& replicas) {
-  if (replicas.size() == 1) return Open(replicas);
+  if (replicas.size() == 1) {
+    const std::optional<LogIndex> end = ReadEnd(world, cluster);
+    if (end && AwaitEnds(world, replicas, [&end](GroupId) { return *end; })) {
+      return Open(replicas);
+    }
+    return absl::UnavailableError(
+        "it has not executed all answered writes yet: try again");
+  }
   std::vector<GroupId> groups;
   for (const replica::Replica* replica : replicas) {
     groups.push_back(replica->group());
@@ -128,7 +161,8 @@ absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
   std::sort(groups.begin(), groups.end());
   for (int tries = 0; tries < kMostTries; ++tries) {
     Stop stop(world, cluster, groups);
-    if (stop.Holds() && AwaitEnds(world, stop, replicas)) {
+    const auto end_of = [&stop](GroupId group) { return stop.EndOf(group); };
+    if (stop.Holds() && AwaitEnds(world, replicas, end_of)) {
       std::vector<GroupView> views = Open(replicas);
       if (stop.Release()) return views;
     }

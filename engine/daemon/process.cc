@@ -116,6 +116,7 @@ absl::Status Process::StartReplica(const replica::ReplicaOptions& options) {
   bus_ = world_->network().Join(self_);
   env_ = world_->EnvOf(self_, bus_.get());
   WR_ASSIGN_OR_RETURN(shard::Table born, TableOf(options_.split_at));
+  WR_RETURN_IF_ERROR(folder_->KeepSplit(options_.split_at));
   groups_.emplace(std::move(born), folder_->path(),
                   [this](const replica::ReplicaHalted& h) { OnHalted(h); });
   WR_ASSIGN_OR_RETURN(
@@ -350,7 +351,6 @@ std::string Process::Order(
 }
 
 std::string Process::BackUp(Slice after) {
-  // Only the leader has surely executed every write that was answered.
   if (!Leads()) return "does not lead";
   if (backs_up_) return "writes a backup already";
   BackupPlace begin{.cluster = folder_->identity().cluster};
@@ -358,6 +358,11 @@ std::string Process::BackUp(Slice after) {
     const std::optional<BackupPlace> place = ReadPlace(after);
     if (!place || place->cluster != begin.cluster) {
       return "belongs to another cluster than that backup";
+    }
+    // If older copies of the folders were put back, the log has other entries
+    // at the same indexes now.
+    if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
+      return "got its folder after that backup was written";
     }
     begin = *place;
   }

@@ -76,6 +76,14 @@ absl::Status CheckData(const std::string& file, const Manifest& manifest) {
                                           " were written"));
 }
 
+// Makes a backup durable where it is now.
+absl::Status SyncBackup(const std::string& folder) {
+  for (const Slice name : {"/data.resp", "/backup.toml", "/.", "/.."}) {
+    WR_RETURN_IF_ERROR(SyncFile(absl::StrCat(folder, name)));
+  }
+  return absl::OkStatus();
+}
+
 // Takes the files from the folder of the node. It may be on another machine or
 // file system.
 absl::Status Take(const DeployedNode& node, const std::string& to) {
@@ -88,13 +96,16 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
       WR_RETURN_IF_ERROR(
           Fetch(node.host, absl::StrCat(from, file), absl::StrCat(to, file)));
     }
-    return absl::OkStatus();
+    return SyncBackup(to);
   }
   fs::rename(from, to, error);
-  if (!error) return absl::OkStatus();
+  if (!error) return SyncBackup(to);
   error.clear();
   fs::copy(from, to, fs::copy_options::recursive, error);
-  if (!error) fs::remove_all(from, error);
+  if (!error) {
+    WR_RETURN_IF_ERROR(SyncBackup(to));
+    fs::remove_all(from, error);
+  }
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(to, ": ", error.message()));
 }

@@ -37,6 +37,14 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
                       "\", or set deployment.folder to another place")});
   }
   if (!state.served) return;  // nothing depends on its options yet
+  if (state.options.split_at != node.options.split_at) {
+    refusals->push_back(
+        {absl::StrCat(node.name, " has divided its keys among groups at \"",
+                      state.options.split_at, "\", and the file says \"",
+                      node.options.split_at, "\""),
+         "set cluster.groups and deployment.split_at as they were. To change "
+         "them, write a backup and restore it in another folder"});
+  }
   if (state.options.storage.engine != node.options.storage.engine) {
     refusals->push_back(
         {absl::StrCat(node.name, " keeps its data in the storage engine \"",

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <utility>
@@ -277,7 +278,16 @@ int PidOf(const std::string& folder) {
   // Empty if the process has ended and only its parent has not noticed yet.
   const absl::StatusOr<std::string> command =
       ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
-  return command.ok() && absl::StrContains(*command, "wringerd") ? pid : 0;
+  if (!command.ok() || !absl::StrContains(*command, "wringerd")) return 0;
+  // After a reboot, another node may have got the same process id.
+  namespace fs = std::filesystem;
+  std::error_code error;
+  fs::directory_iterator file(absl::StrCat("/proc/", pid, "/fd"), error);
+  for (; !error && file != fs::directory_iterator(); file.increment(error)) {
+    if (fs::read_symlink(*file, error).filename() != "lock") continue;
+    return fs::equivalent(*file, folder + "/lock", error) || error ? pid : 0;
+  }
+  return pid;
 }
 
 NodeState LookAt(const std::string& binary, const std::string& folder,

@@ -21,6 +21,16 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return absl::NotFoundError(absl::StrCat(path, ": cannot be read"));
 }
 
+absl::Status SyncFile(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const bool done = file >= 0 && ::fsync(file) == 0;
+  const int error = errno;
+  if (file >= 0) ::close(file);
+  if (done) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("cannot sync ", path, ": ", std::strerror(error)));
+}
+
 absl::Status ReplaceFile(const std::string& path, Slice text) {
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const std::string draft = path + ".tmp";

@@ -14,6 +14,8 @@ absl::StatusOr<std::string> ReadFile(const std::string& path);
 // Replaces the file. Readers see the old or the new text, also after a power
 // loss. Only its owner may read it.
 absl::Status ReplaceFile(const std::string& path, Slice text);
+// Makes a file or a folder durable.
+absl::Status SyncFile(const std::string& path);
 
 }  // namespace wringer::deploy
 

@@ -371,6 +371,24 @@ class DeployTest(RealTest):
         self.assertEqual(code, 2)
         self.assertIn("is damaged", text)
 
+    def test_a_backup_is_not_continued_after_its_data_was_rolled_back(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "SET", "k", "old"), "OK")
+        cluster.deploy("down")
+        self.back_up(*cluster.names)
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "SET", "k", "rolled back"), "OK")
+        monday, tuesday = cluster.folder + ".monday", cluster.folder + ".tuesday"
+        cluster.deploy("backup", monday)
+        self.restore(*cluster.names)
+        cluster.deploy("up")
+        for i in range(20):  # the log grows beyond the place of the backup
+            self.assertEqual(self.ask("n1", "SET", f"k{i}", "new"), "OK")
+        code, text = cluster.deploy("backup", tuesday, monday, check=False)
+        self.assertEqual(code, 2)
+        self.assertIn("write a whole backup", text)
+
     def test_what_up_would_refuse_is_not_promised(self):
         cluster = self.cluster
         with socket.socket() as other:

@@ -7,8 +7,10 @@
 #include <fstream>
 
 #include "absl/strings/match.h"
+#include "engine/daemon/data_writer.h"
 #include "engine/daemon/metrics_text.h"
 #include "engine/daemon/replica_options.h"
+#include "engine/txn/record.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::daemon {
@@ -28,6 +30,20 @@ TEST(DataFolder, AnInterruptedFormatCanBeRepeated) {
   ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
   EXPECT_EQ(ReadIdentity(path)->node, NodeId(2));
   EXPECT_EQ(*ReadSecret(path), std::string(64, 's'));
+}
+
+TEST(DataFolder, TheSplitOfKeysIsFixedOnceTheNodeHasServed) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/n2";
+  ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
+  const auto opened = DataFolder::Open(path).value();
+  const std::string keys(300, 'm');
+  EXPECT_TRUE(opened->KeepSplit("").ok());
+  EXPECT_TRUE(opened->KeepSplit(keys).ok());
+  ASSERT_TRUE(opened->SetHasServed().ok());
+  EXPECT_TRUE(opened->KeepSplit(keys).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(opened->KeepSplit(keys + "n")));
+  EXPECT_TRUE(absl::IsInvalidArgument(opened->KeepSplit("")));
 }
 
 TEST(DataFolder, DataWithoutIdentityIsNeverOverwritten) {
@@ -112,6 +128,16 @@ TEST(ReplicaOptions, AddressesAreCheckedBeforeTheNodeStarts) {
   file.members = "n1=127.0.0.1:72915";
   EXPECT_TRUE(absl::StrContains(MembersOf(file, NodeId(1)).status().message(),
                                 "the highest port"));
+}
+
+TEST(Export, ARecordReplacesWhatTheKeyHad) {
+  std::string commands;
+  AppendVersion("k",
+                {.value = txn::EncodeRecord({{"f", "1"}}), .is_record = true},
+                &commands);
+  EXPECT_EQ(commands,
+            "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n"
+            "*4\r\n$4\r\nHSET\r\n$1\r\nk\r\n$1\r\nf\r\n$1\r\n1\r\n");
 }
 
 TEST(MetricsText, IsTheFormatOfPrometheus) {

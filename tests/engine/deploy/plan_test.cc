@@ -104,6 +104,8 @@ TEST_F(DeployPlan, WhatCannotChangeIsRefusedAndTheRestNeedsARestart) {
   states[0].options.storage.engine = "btree";
   states[2].name = "n1";
   EXPECT_EQ(MakePlan(nodes, states, 1).refusals.size(), 2u);
+  states[1].options.split_at = "m";
+  EXPECT_EQ(MakePlan(nodes, states, 1).refusals.size(), 3u);
 }
 
 TEST_F(DeployPlan, ANodeThatHangsIsNotStartedAndAnUnreadableFolderIsAProblem) {
