@@ -51,6 +51,11 @@ class ClientServer::Link final : private posix::SocketUser,
 
  private:
   void OnBytes(Slice bytes) override { connection_.Feed(bytes); }
+  bool OnEnd() override {
+    StopReading();
+    connection_.EndInput();
+    return true;
+  }
   void OnSent() override {
     connection_.OnRead();
     Balance();

@@ -12,6 +12,7 @@
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/backup.h"
+#include "engine/gateway/connection.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
 
@@ -293,6 +294,9 @@ absl::Status Process::Reload() {
     gateway_->options.password = file.password;
   }
   gateway_->options.users = std::move(users);
+  for (const auto& [id, connection] : gateway_->connections) {
+    connection->OnUsersChanged();
+  }
   options_.users = file.users;
   const std::vector<std::string> left = Differences(options_, file);
   world_->log().Say("node.reload",

@@ -72,14 +72,26 @@ void Connection::Feed(Slice bytes) {
   Pump();
 }
 
+void Connection::EndInput() {
+  input_ended_ = true;
+  if (!paused_) Pump();
+}
+
+void Connection::OnRead() {
+  if (task_ != nullptr) return task_->Resume();
+  if (paused_) Pump();
+}
+
 // Starts the commands that have arrived, until one of them must be waited for.
 void Connection::Pump() {
   if (pumping_) return;
   pumping_ = true;
-  while (task_ == nullptr && !closing_) {
+  paused_ = false;
+  while (task_ == nullptr && !closing_ && !paused_) {
     if (!has_command_ && !TakeCommand()) break;
     if (!(skipped_ ? RefuseSkipped() : Begin())) break;
     has_command_ = false;
+    paused_ = sink_->full();  // short commands can have long replies
   }
   if (task_ == nullptr && !run_.empty()) {
     const Work work = run_.writes ? Work::kWrite : Work::kRead;
@@ -89,7 +101,8 @@ void Connection::Pump() {
           commands);
   }
   pumping_ = false;
-  sink_->OnReplies(/*last=*/closing_ && task_ == nullptr);
+  const bool ends = closing_ || (input_ended_ && !paused_);
+  sink_->OnReplies(/*last=*/ends && task_ == nullptr);
 }
 
 bool Connection::TakeCommand() {

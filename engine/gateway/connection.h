@@ -51,6 +51,9 @@ class Connection final : private TaskOwner {
   Connection& operator=(const Connection&) = delete;
 
   void Feed(Slice bytes);
+  // The client sends nothing more. The connection closes when the commands that
+  // have arrived are answered.
+  void EndInput();
   // Size of received commands that wait for earlier ones. While it is large, do
   // not call Feed.
   std::size_t waiting_bytes() const {
@@ -63,9 +66,10 @@ class Connection final : private TaskOwner {
            (transaction_ ? transaction_->run.bytes : 0);
   }
   // The client has read all replies.
-  void OnRead() {
-    if (task_ != nullptr) task_->Resume();
-  }
+  void OnRead();
+  // Call when the list of users has changed. The connection gets the new rights
+  // of its user, or ends if that user no longer exists.
+  void OnUsersChanged();
 
   // Ends the connection without further replies.
   void Kill();
@@ -197,6 +201,8 @@ class Connection final : private TaskOwner {
   bool skipped_ = false;      // and has skipped its arguments
   bool closing_ = false;
   bool pumping_ = false;
+  bool paused_ = false;  // until the client has read its replies
+  bool input_ended_ = false;
   Run run_;               // commands that have not started
   Task* task_ = nullptr;  // what is being executed: a run, a listing or a count
   Work work_ = Work::kRead;  // of task_

@@ -79,4 +79,8 @@ std::string PrefixOf(Slice pattern) {
   return prefix;
 }
 
+bool IsTooLong(Slice pattern) {
+  return pattern.size() - PrefixOf(pattern).size() > 256;
+}
+
 }  // namespace wringer::gateway

@@ -149,6 +149,7 @@ class ListingTask final : public Task, private OperationSink {
 std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
                         Listing* listing) {
   if (absl::EqualsIgnoreCase(arguments[0], "KEYS")) {
+    if (IsTooLong(arguments[1])) return kPatternTooLong;
     listing->all = true;
     listing->pattern = std::string(arguments[1]);
     listing->count = kKeysInStep;
@@ -158,6 +159,7 @@ std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
     if (i + 1 == arguments.size()) return "ERR syntax error";
     const std::string word = absl::AsciiStrToUpper(arguments[i]);
     if (word == "MATCH") {
+      if (IsTooLong(arguments[i + 1])) return kPatternTooLong;
       listing->pattern = std::string(arguments[i + 1]);
     } else if (word == "TYPE") {
       listing->strings = absl::EqualsIgnoreCase(arguments[i + 1], "string");

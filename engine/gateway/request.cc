@@ -298,6 +298,7 @@ void ScanRecord(const std::vector<std::string>& words, Slice record,
   for (std::size_t i = 1; i + 1 < words.size(); i += 2) {
     if (absl::AsciiStrToUpper(words[i]) == "MATCH") pattern = words[i + 1];
   }
+  if (IsTooLong(pattern)) return out.Error(kPatternTooLong);
   std::vector<Slice> found;
   for (txn::FieldReader in(record); in.Next();) {
     if (!Matches(pattern, in.name())) continue;
@@ -320,15 +321,14 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
     return out.Integer(txn::FindField(record, asked[0]) ? 1 : 0);
   }
   if (id == CommandId::kHmget) {
-    // A request can name one large field thousands of times.
-    constexpr std::size_t kMostReplyBytes = 64 << 20;
+    // A request can name one large field thousands of times. The records that
+    // are read at once have a limit, so this limits the replies, too.
     std::size_t bytes = 0;
     for (const std::string& name : asked) {
       bytes += txn::FindField(record, name).value_or("").size();
     }
-    if (bytes > kMostReplyBytes) {
-      return out.Error(
-          "ERR the reply would exceed 64 MiB: ask for fewer fields");
+    if (bytes > 4 * record.size() + 4096) {
+      return out.Error("ERR the reply is too large: name each field once");
     }
     out.Array(asked.size());
     for (const std::string& name : asked) WriteField(record, name, out);

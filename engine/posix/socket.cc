@@ -190,6 +190,7 @@ void Socket::Read() {
   std::string& buffer = loop_->scratch();
   for (std::size_t i = 0; i < kReadsATurn && reading_ && !closing_; ++i) {
     const ssize_t got = ::recv(fd_, buffer.data(), buffer.size(), 0);
+    if (got == 0 && user_->OnEnd()) return;
     if (got == 0) return Finish(absl::OkStatus());
     if (got < 0) {
       if (errno == EAGAIN || errno == EINTR) return;

@@ -42,6 +42,9 @@ class SocketUser {
   virtual void OnBytes(Slice bytes) = 0;
   // Called when the operating system has accepted all data written so far.
   virtual void OnSent() {}
+  // The other side sends nothing more, but may still read. Return true to keep
+  // the socket open for sending; then turn reading off, and close it later.
+  virtual bool OnEnd() { return false; }
   // Called once, as the last call. `why` is OK if the other side closed the
   // connection normally or Close() was called.
   virtual void OnClosed(const absl::Status& why) = 0;

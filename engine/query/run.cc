@@ -13,6 +13,16 @@
 #include "engine/query/page_scan.h"
 
 namespace wringer::query {
+namespace {
+
+absl::Status TooManyTotals() {
+  return absl::InvalidArgumentError(
+      absl::StrCat("\"by\" finds more than ", kMostRows,
+                   " different values, or more than 4 MiB of them: choose "
+                   "another field, or fewer keys"));
+}
+
+}  // namespace
 
 Run::Run(const Query& query, const shard::Table& table, std::uint32_t examine)
     : query_(query),
@@ -107,9 +117,7 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
           absl::DeadlineExceededError("the time of the query has passed");
       return;
     case PageResult::Status::kTooMany:
-      failure_ = absl::InvalidArgumentError(absl::StrCat(
-          "\"by\" finds more than ", kMostRows,
-          " different values: choose another field, or fewer keys"));
+      failure_ = TooManyTotals();
       return;
   }
   if (first) {
@@ -119,8 +127,16 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
   }
   examined_ += result.examined;
   AddRows(&result, &*part);
-  std::move(result.totals.begin(), result.totals.end(),
-            std::back_inserter(part->totals));
+  if (!result.totals.empty()) {
+    Totals totals(query_.select);
+    for (const Total& total : part->totals) totals.Add(total);
+    for (const Total& total : result.totals) totals.Add(total);
+    if (totals.too_many()) {
+      failure_ = TooManyTotals();
+      return;
+    }
+    part->totals = totals.Take();
+  }
   GoOn(result, &*part);
 }
 
@@ -203,10 +219,7 @@ absl::Status Run::MergeTotals(Answer* answer) {
   for (const Part& part : parts_) {
     for (const Total& total : part.totals) totals.Add(total);
   }
-  if (totals.too_many()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "\"by\" finds more than ", kMostRows, " different values"));
-  }
+  if (totals.too_many()) return TooManyTotals();
   answer->totals = totals.Take();
   for (const Total& total : answer->totals) {
     if (!total.overflowed) continue;

@@ -19,13 +19,25 @@ void AddNumber(const Number& number, Total* total) {
 
 }  // namespace
 
+Total& Totals::TotalOf(std::optional<std::string> by) {
+  const std::size_t size = by ? by->size() : 0;
+  const auto [entry, is_new] = totals_.try_emplace(std::move(by));
+  if (is_new) bytes_ += size;
+  return entry->second;
+}
+
+void Totals::SetExtreme(Slice value, Total* total) {
+  bytes_ = bytes_ - total->extreme.size() + value.size();
+  total->extreme = std::string(value);
+}
+
 void Totals::Add(const Item& item) {
   std::optional<std::string> by;
   if (select_.by) {
     const std::optional<Slice> seen = Look(*select_.by, item);
     if (seen) by.emplace(*seen);
   }
-  Total& total = totals_[std::move(by)];
+  Total& total = TotalOf(std::move(by));
   if (select_.verb == Verb::kCount) {
     ++total.count;
     return;
@@ -40,19 +52,19 @@ void Totals::Add(const Item& item) {
     }
     AddNumber(*number, &total);
   } else if (Replaces(select_.verb, total, *value)) {
-    total.extreme = std::string(*value);
+    SetExtreme(*value, &total);
   }
   ++total.count;
 }
 
 void Totals::Add(const Total& part) {
-  Total& total = totals_[part.by];
+  Total& total = TotalOf(part.by);
   if (select_.verb == Verb::kSum) {
     AddNumber(part.sum, &total);
     total.overflowed |= part.overflowed;
   } else if (part.count > 0 && select_.verb != Verb::kCount &&
              Replaces(select_.verb, total, part.extreme)) {
-    total.extreme = part.extreme;
+    SetExtreme(part.extreme, &total);
   }
   total.count += part.count;
   total.texts += part.texts;
@@ -67,6 +79,7 @@ std::vector<Total> Totals::Take() {
     totals.back().by = by;
   }
   totals_.clear();
+  bytes_ = 0;
   return totals;
 }
 

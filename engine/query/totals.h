@@ -37,14 +37,21 @@ class Totals {
   // Adds an item for which the condition holds, or the total of a group.
   void Add(const Item& item);
   void Add(const Total& part);
-  // True if `by` has more than kMostRows different values.
-  bool too_many() const { return totals_.size() > kMostRows; }
+  // True if `by` has more than kMostRows different values, or if the totals
+  // hold more than 4 MiB of values.
+  bool too_many() const {
+    return totals_.size() > kMostRows || bytes_ > std::size_t{4} << 20;
+  }
   // Sorted by the value of `by`; the total without a value comes first. If the
   // query has no `by`, there is exactly one.
   std::vector<Total> Take();
 
  private:
+  Total& TotalOf(std::optional<std::string> by);
+  void SetExtreme(Slice value, Total* total);
+
   const Selection& select_;
+  std::size_t bytes_ = 0;  // of all values of `by`, and of all extremes
   absl::btree_map<std::optional<std::string>, Total> totals_;
 };
 

@@ -49,11 +49,8 @@ bool CoversKeys(const Prefixes& prefixes, const CommandInfo& command,
 
 // Texts that are no query are allowed: they get another error.
 bool CoversQuery(const Prefixes& prefixes, Slice text) {
-  if (query::IsIndexOrder(text)) {
-    const auto order = query::ParseIndexOrder(text);
-    return !order.ok() || (order->kind == query::IndexOrder::Kind::kCreate &&
-                           Covers(prefixes, order->spec.prefix));
-  }
+  // All users share a limited number of indexes, and every reply lists them.
+  if (query::IsIndexOrder(text)) return false;
   const auto query = query::Parse(text);
   return !query.ok() || Covers(prefixes, query->keys);
 }

@@ -193,6 +193,14 @@ void Connection::Become(const User& user) {
   trusted_ = true;
 }
 
+void Connection::OnUsersChanged() {
+  if (user_ == "default") return;
+  for (const User& user : gateway_->options.users) {
+    if (user.name == user_) return Become(user);
+  }
+  Kill();
+}
+
 bool Connection::Changes(const CommandInfo& command) const {
   const std::string word = parser_.size() > 1 ? Upper(parser_[1]) : "";
   switch (command.id) {

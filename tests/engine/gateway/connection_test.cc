@@ -128,7 +128,8 @@ TEST(Users, MayUseOnlyKeysWithTheirPrefixes) {
   for (const Slice line :
        {"GET secret", "MSET stock:1 7 secret 8", "RENAME order:1 secret",
         "MEMORY USAGE secret", "SCAN 0", "SCAN 0 MATCH *", "KEYS o*",
-        "QUERY count\\*", "QUERY scan\\order*", "FLUSHALL", "DBSIZE",
+        "QUERY count\\*", "QUERY scan\\order*",
+        "QUERY create\\index\\i\\on\\order:*\\field\\f", "FLUSHALL", "DBSIZE",
         "SLOWLOG GET", "CONFIG SET a b", "WATCH secret"}) {
     std::vector<std::string> words = absl::StrSplit(line, ' ');
     for (std::string& word : words) {
@@ -680,6 +681,32 @@ TEST(Scan, CursorsAreForgottenAndNeverMistaken) {
   EXPECT_EQ(client.Ask({"SCAN", "x"}), "-ERR invalid cursor\r\n");
 }
 
+TEST(Limits, CommandsWaitWhileTheClientReadsNothing) {
+  FakeClient client;
+  client.reads = false;
+  client.connection.Feed("PING\r\nPING\r\nPING\r\n");
+  client.connection.EndInput();
+  EXPECT_EQ(client.replies, "+PONG\r\n");
+  EXPECT_FALSE(client.closed);
+  client.reads = true;
+  client.connection.OnRead();
+  EXPECT_EQ(client.replies, "+PONG\r\n+PONG\r\n+PONG\r\n");
+  EXPECT_TRUE(client.closed);
+}
+
+TEST(Limits, APatternMayHaveALongPrefixButNoLongRest) {
+  FakeClient client;
+  const std::string text(1000, 'a');
+  EXPECT_EQ(client.Ask({"KEYS", text + "*"}), "*0\r\n");
+  for (const std::vector<std::string>& words :
+       std::vector<std::vector<std::string>>{
+           {"KEYS", "*" + text},
+           {"SCAN", "0", "MATCH", "*" + text},
+           {"HSCAN", "h", "0", "MATCH", "*" + text}}) {
+    EXPECT_TRUE(absl::StartsWith(client.Ask(words), "-ERR pattern too long"));
+  }
+}
+
 TEST(Record, OneFieldCannotBeAskedForWithoutLimit) {
   FakeClient client;
   ASSERT_EQ(client.Ask({"HSET", "u", "f", std::string(100'000, 'v')}),
@@ -687,7 +714,7 @@ TEST(Record, OneFieldCannotBeAskedForWithoutLimit) {
   std::vector<std::string> words = {"HMGET", "u"};
   words.resize(1'000, "f");
   EXPECT_TRUE(
-      absl::StartsWith(client.Ask(words), "-ERR the reply would exceed"));
+      absl::StartsWith(client.Ask(words), "-ERR the reply is too large"));
 }
 
 TEST(Record, AnswersAsHashesOfRedisDo) {

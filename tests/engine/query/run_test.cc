@@ -181,6 +181,16 @@ TEST_P(RunTest, AScanIsOneStateOfEachGroup) {
   EXPECT_GT(groups.forgotten, 100);
 }
 
+TEST(Totals, AFewLargeValuesAreTooMany) {
+  const Query query = *Parse("count * by value");
+  Totals totals(query.select);
+  for (const char c : {'a', 'b', 'c', 'd', 'd', 'e'}) {
+    EXPECT_FALSE(totals.too_many());
+    totals.Add(Total{.by = std::string(1 << 20, c), .count = 1});
+  }
+  EXPECT_TRUE(totals.too_many());
+}
+
 TEST_P(RunTest, TotalsOfGroupsAddUp) {
   RandomStream random(7);
   Groups groups(&random, GetParam());
