@@ -310,8 +310,12 @@ absl::Status DataFolder::SetHasServed() {
 absl::Status DataFolder::NoticeCopy() {
   const std::string now = OriginOf(path_);
   const std::string before = ReadLine(OriginPath(path_));
-  if (now == before) return absl::OkStatus();
-  copied_ = identity_.born && !now.empty() && !before.empty();
+  // A snapshot of a disk keeps the inodes, so the operator marks it by hand.
+  const std::string mark =
+      absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
+  const bool marked = ::access(mark.c_str(), F_OK) == 0;
+  if (now == before && !marked) return absl::OkStatus();
+  copied_ = identity_.born && !now.empty() && !before.empty() && now != before;
   for (int group = 1; copied_; ++group) {
     const std::string log = absl::StrCat(path_, "/g", group, "/log");
     if (::access(log.c_str(), F_OK) != 0) {

@@ -290,6 +290,17 @@ void ShowChange(const Order& order, const Deployment& after) {
                          text));
 }
 
+// A new node gets the settings of the file, so they must fit the other nodes.
+std::optional<Refusal> CheckFolders(const Order& order) {
+  const std::vector<NodeState> states = order.deployment.LookAtAll();
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const std::optional<Refusal> refusal =
+        CheckSplit(order.deployment.nodes[i], states[i]);
+    if (refusal) return refusal;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Outcome ChangeNodes(const Order& order) {
@@ -310,7 +321,8 @@ Outcome ChangeNodes(const Order& order) {
                    .nodes = NodesOf(order.spec, order.settings, roster)};
   if (!refusal) refusal = CheckAddresses(after.nodes);
   if (!refusal && order.roster != roster) {
-    refusal = CheckLeader(order);
+    refusal = CheckFolders(order);
+    if (!refusal) refusal = CheckLeader(order);
     if (!refusal) refusal = CheckMajority(order, after);
   }
   if (refusal) return order.Refuse(refusal->what, refusal->remedy);

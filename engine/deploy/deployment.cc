@@ -37,13 +37,8 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
                       "\", or set deployment.folder to another place")});
   }
   if (!state.served) return;  // nothing depends on its options yet
-  if (state.options.split_at != node.options.split_at) {
-    refusals->push_back(
-        {absl::StrCat(node.name, " has divided its keys among groups at \"",
-                      state.options.split_at, "\", and the file says \"",
-                      node.options.split_at, "\""),
-         "set cluster.groups and deployment.split_at as they were. To change "
-         "them, write a backup and restore it in another folder"});
+  if (const std::optional<Refusal> split = CheckSplit(node, state)) {
+    refusals->push_back(*split);
   }
   if (state.options.storage.engine != node.options.storage.engine) {
     refusals->push_back(
@@ -136,6 +131,19 @@ std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
     }
   }
   return {};
+}
+
+std::optional<Refusal> CheckSplit(const DeployedNode& node,
+                                  const NodeState& state) {
+  if (!state.served || state.options.split_at == node.options.split_at) {
+    return std::nullopt;
+  }
+  return Refusal{
+      absl::StrCat(node.name, " has divided its keys among groups at \"",
+                   state.options.split_at, "\", and the file says \"",
+                   node.options.split_at, "\""),
+      "set cluster.groups and deployment.split_at as they were. To change "
+      "them, write a backup and restore it in another folder"};
 }
 
 Plan MakePlan(const std::vector<DeployedNode>& nodes,

@@ -71,6 +71,10 @@ Service ServiceOf(const std::vector<DeployedNode>& nodes,
                   const std::vector<NodeState>& states,
                   const std::function<std::size_t(std::size_t)>& spare);
 
+// Refuses a file that divides the keys in another way than the node's data.
+std::optional<Refusal> CheckSplit(const DeployedNode& node,
+                                  const NodeState& state);
+
 }  // namespace wringer::deploy
 
 #endif  // WR_ENGINE_DEPLOY_DEPLOYMENT_H_

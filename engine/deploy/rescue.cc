@@ -93,10 +93,13 @@ Outcome Rescue(const Order& order) {
                         "name another machine in deployment.hosts if this one "
                         "is lost");
   }
+  const auto served = [](const NodeState& state) { return state.served; };
+  // A node that still waits for the data of the others does not help them.
   const auto left = std::size_t(
-      std::count_if(states.begin(), states.end(),
-                    [](const NodeState& state) { return state.served; }));
-  if (left == 0) {
+      std::count_if(states.begin(), states.end(), [](const NodeState& state) {
+        return state.served && !state.recovers();
+      }));
+  if (std::none_of(states.begin(), states.end(), served)) {
     return order.Refuse("no node has data", "restore a folder from a backup");
   }
   if (nodes.size() - left <= Spare(order, nodes.size())) {
@@ -119,6 +122,12 @@ Outcome Rescue(const Order& order) {
         moved.status().message(), "; the data is in ", saved->file)));
   }
   order.say(absl::StrCat("  the old cluster is now in ", *moved, "\n"));
+  if (!order.spec.split_at.empty()) {
+    order.say(absl::StrCat(
+        "  warning: all groups are taken from ", saved->name,
+        ". Another node may have had later writes of a group, and the last "
+        "transactions over several groups may be incomplete\n"));
+  }
   const std::string file =
       saved->host.empty()
           ? absl::StrCat(*moved, "/", saved->name, "/saved.resp")

@@ -281,6 +281,17 @@ class DeployTest(RealTest):
         self.assertEqual(done.returncode, 3)
         self.assertIn("was exported", done.stderr)
 
+    def test_a_node_that_has_not_copied_the_data_does_not_prevent_a_rescue(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n3", "SET", "k", "v"), "OK")
+        cluster.deploy("down")
+        shutil.rmtree(f"{cluster.folder}/n2")
+        cluster.deploy("up", "n2", check=False)
+        shutil.rmtree(f"{cluster.folder}/n1")
+        cluster.deploy("rescue")
+        self.assertEqual(self.ask("n1", "GET", "k"), "v")
+
     def back_up(self, *names):
         """Copies the folders of stopped nodes."""
         for name in names:

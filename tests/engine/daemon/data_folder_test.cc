@@ -46,6 +46,24 @@ TEST(DataFolder, TheSplitOfKeysIsFixedOnceTheNodeHasServed) {
   EXPECT_TRUE(absl::IsInvalidArgument(opened->KeepSplit("")));
 }
 
+TEST(DataFolder, ASnapshotThatTheOperatorMarksIsANewCopy) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/n2";
+  ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
+  const auto opened = DataFolder::Open(path).value();
+  ASSERT_TRUE(opened->NoticeCopy().ok());
+  const std::string origin = path + "/origin";
+  std::filesystem::last_write_time(
+      origin, std::filesystem::last_write_time(origin) - std::chrono::hours(1));
+  const std::int64_t first = opened->FirstStartMs();
+  ASSERT_TRUE(opened->NoticeCopy().ok());
+  EXPECT_EQ(opened->FirstStartMs(), first);
+  std::filesystem::create_directories(path + "/g2/log");
+  std::ofstream(path + "/g2/log/restored").close();
+  ASSERT_TRUE(opened->NoticeCopy().ok());
+  EXPECT_GT(opened->FirstStartMs(), first);
+}
+
 TEST(DataFolder, DataWithoutIdentityIsNeverOverwritten) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/n2";
