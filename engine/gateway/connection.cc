@@ -405,7 +405,13 @@ void Connection::Watch() {
     return ReplyError(
         absl::StrCat("ERR too many watched keys: at most ", kMostQueued));
   }
-  if (watched_ == nullptr) watched_ = std::make_shared<Watched>();
+  if (watched_ == nullptr) {
+    watched_ = std::make_shared<Watched>();
+    watched_bytes_ = 0;
+  }
+  for (const std::string& key : keys) {
+    if (!watched_->contains(key)) watched_bytes_ += key.size();
+  }
   Await(StartWatch(gateway_, AsCaller(), std::move(keys), watched_),
         Work::kRead);
 }

@@ -62,7 +62,7 @@ class Connection final : private TaskOwner {
 
   // Size of everything that the connection keeps in memory.
   std::size_t held_bytes() const {
-    return parser_.buffered() + task_bytes_ +
+    return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
            (transaction_ ? transaction_->run.bytes : 0);
   }
   // The client has read all replies.
@@ -212,6 +212,7 @@ class Connection final : private TaskOwner {
   std::vector<std::string> words_;  // of its first command, shortened
   std::optional<Transaction> transaction_;
   std::shared_ptr<Watched> watched_;  // null: no key
+  std::size_t watched_bytes_ = 0;     // of its keys
 };
 
 }  // namespace wringer::gateway

@@ -694,6 +694,16 @@ TEST(Limits, CommandsWaitWhileTheClientReadsNothing) {
   EXPECT_TRUE(client.closed);
 }
 
+TEST(Limits, WatchedKeysCountAsMemoryOfTheConnection) {
+  FakeClient client;
+  const std::string key(1000, 'k');
+  client.Ask({"WATCH", key});
+  client.Ask({"WATCH", key});
+  EXPECT_EQ(client.connection.held_bytes() / 1000, 1u);
+  client.Ask({"UNWATCH"});
+  EXPECT_LT(client.connection.held_bytes(), 1000u);
+}
+
 TEST(Limits, APatternMayHaveALongPrefixButNoLongRest) {
   FakeClient client;
   const std::string text(1000, 'a');
