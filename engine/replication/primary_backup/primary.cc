@@ -204,7 +204,10 @@ LogIndex PrimaryBackup::AckedIn(const std::vector<NodeId>& in_sync,
                            : pb_.k;
   if (pb_.degrade == DegradeRule::kShrink)
     needed = std::min(needed, acked.size());
-  if (needed > acked.size()) return safe_;
+  if (needed > acked.size()) {
+    // Writes that are visible early are safe without any backup.
+    return pb_.visible == Visibility::kBeforeAck ? LogIndex{0} : safe_;
+  }
   if (needed == 0) return durable_;
   std::sort(acked.begin(), acked.end(), std::greater<>());
   return std::min(durable_, acked[needed - 1]);
