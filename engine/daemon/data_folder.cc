@@ -349,11 +349,10 @@ absl::Status DataFolder::KeepSplit(const std::string& split_at) {
   const std::string first = ReadLine(file);
   if (absl::StartsWith(first, checksum)) return absl::OkStatus();
   if (identity_.born && !first.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("split_at has changed, so keys would be looked for in the "
-                     "wrong groups: "
-                     "set it again to what follows the number in ",
-                     file));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "split_at has changed, so keys would be looked for in the wrong "
+        "groups: set it again to what follows the number in ",
+        file));
   }
   const std::string draft = file + ".new";
   WR_RETURN_IF_ERROR(WriteNew(draft, absl::StrCat(checksum, split_at, "\n")));

@@ -42,8 +42,9 @@ void AppendValue(Slice key, const replica::StoredValue& stored,
 
 void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
   // HSET would leave the former fields.
-  if (!version.value || version.is_record)
+  if (!version.value || version.is_record) {
     resp::AppendCommand({"DEL", key}, out);
+  }
   if (!version.value) return;
   replica::StoredValue stored;
   stored.value = *version.value;
