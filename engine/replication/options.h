@@ -160,6 +160,8 @@ struct ReplicationOptions {
   NodeId self;
   // Ascending; members of the first configuration.
   std::vector<NodeId> members;
+  // True if an operator updates `members` when nodes join, as on real nodes.
+  bool members_are_current = false;
   std::uint64_t random_key = 0;  // key of this replica's random streams
   // The cluster starts for the first time, so an empty disk is expected. At
   // any later boot an empty disk means that former promises are lost.

@@ -100,6 +100,14 @@ inline std::uint64_t FirstId(const Start& start) {
   return first ? 0 : start.entropy << 32;
 }
 
+// True if a leader should give up the first of these waiting requests. While a
+// replica is down they cannot end, and each retry of a client adds one. They
+// would fill the node's limit of open requests, so that it refuses all others.
+template <typename Queue>
+bool IsAbandoned(const Queue& waiting, Nanos now) {
+  return waiting.size() > 100 && now - waiting.front().since > 3 * kSecond;
+}
+
 struct Submit {
   Ticket ticket;
   wire::ClientRequest request;

@@ -68,7 +68,8 @@ void PrimaryBackup::OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready) {
     AnswerFresh(from, ask.id, index, ready);
     return;
   }
-  reads_.push_back({Ticket{0}, index, round_ + 1, from, ask.id});
+  reads_.push_back(
+      {Ticket{0}, index, round_ + 1, now_.monotonic, from, ask.id});
   if (AnsweredRound() >= round_) StartRound(ready);
 }
 

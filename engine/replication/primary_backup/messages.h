@@ -68,7 +68,7 @@ struct SnapshotAck {
 // Backup to primary, for bounded reads: asks up to which index the backup must
 // have executed to be as fresh as the primary is now.
 struct FreshAsk {
-  std::uint64_t id = 0;  // unique since the last start of the backup
+  std::uint64_t id = 0;  // not used again after a restart: see FirstId
 };
 // The answer, sent after the primary has proved that it is still primary.
 struct FreshAnswer {

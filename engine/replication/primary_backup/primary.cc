@@ -122,6 +122,10 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
     progress.OnHeartbeat(node, log_.last().index, pb_.max_batch, ready);
     Ship(node, progress, /*probe=*/true, ready);
   }
+  for (; IsAbandoned(reads_, now_.monotonic); reads_.pop_front()) {
+    if (reads_.front().ticket == Ticket{0}) continue;
+    Refuse(reads_.front().ticket, wire::Outcome::kUnavailable, ready);
+  }
   if (!proposed_in_sync_.empty()) ProposeInSync(proposed_in_sync_, ready);
   MaybeAdmit(ready);
   Arm(kHeartbeat, pb_.heartbeat, ready);

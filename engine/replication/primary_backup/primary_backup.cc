@@ -172,6 +172,7 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
 
 void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   WR_CHECK(status_.role == Role::kStarting);
+  question_id_ = FirstId(start);
   log_.Reset(start.log);
   meta_version_ = start.meta.version;
   if (!start.meta.bytes.empty()) {

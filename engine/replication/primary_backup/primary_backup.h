@@ -90,6 +90,7 @@ class PrimaryBackup : public Replicator {
     Ticket ticket;  // 0: asked by `backup`
     LogIndex at_least;
     std::uint64_t round = 0;  // waits for this round of every in-sync backup
+    Nanos since = 0;          // monotonic time of submission
     NodeId backup{};
     std::uint64_t id = 0;  // id of the backup's question
   };

@@ -64,7 +64,7 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
     return;
   }
   // Without a lease, prove the leadership by a round.
-  reads_.push_back({submit.ticket, at_least, round_ + 1});
+  reads_.push_back({submit.ticket, at_least, round_ + 1, now_.monotonic});
   // Only one round runs at a time. Reads that arrive meanwhile share the next
   // one.
   if (AnsweredRound() >= round_) StartRound(ready);

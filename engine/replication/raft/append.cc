@@ -35,12 +35,16 @@ void Raft::OnSubmit(const Submit& submit, Ready& ready) {
   }
   const WriteLevel asked = submit.request.write_level;
   const auto& levels = capabilities_.write_levels;
-  if (std::find(levels.begin(), levels.end(), asked.kind) == levels.end()) {
+  const bool too_many =
+      asked.kind == WriteLevelKind::kCopies &&
+      asked.copies > progress_.size() + (witness_ == kNoNode ? 1 : 0);
+  if (too_many ||
+      std::find(levels.begin(), levels.end(), asked.kind) == levels.end()) {
     Refuse(submit.ticket, Outcome::kUnsupported, ready);
     return;
   }
   AppendEntry(EntryKind::kCommand, submit.payload, ready);
-  writes_.push_back({submit.ticket, log_.last(), asked});
+  writes_.push_back({submit.ticket, log_.last(), asked, now_.monotonic});
   const bool needs_all = asked.kind == WriteLevelKind::kAll ||
                          asked.kind == WriteLevelKind::kCopies;
   if (needs_all && spare_end_) spare_end_ = log_.last().index;
@@ -132,6 +136,12 @@ void Raft::OnHeartbeat(Ready& ready) {
     const LogIndex last = node == witness_ ? WitnessEnd() : log_.last().index;
     progress.OnHeartbeat(node, last, raft_.snapshot_chunk, ready);
     Ship(node, progress, /*probe=*/true, ready);
+  }
+  // These writes are committed, and wait for more copies than a quorum.
+  while (IsAbandoned(writes_, now_.monotonic) &&
+         writes_.front().at.index <= commit_) {
+    Refuse(writes_.front().ticket, Outcome::kUnknown, ready);
+    writes_.pop_front();
   }
   HealMembership(ready);
   ReleaseReads(ready);

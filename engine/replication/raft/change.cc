@@ -1,6 +1,7 @@
 // Membership changes and leadership transfer.
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "engine/base/marks.h"
@@ -288,8 +289,11 @@ void Raft::OnTransfer(const TransferLeadership& transfer, Ready& ready) {
   NodeId best = transfer.to;
   if (best == kNoNode) {
     for (const auto& [node, progress] : progress_) {
+      // Of two equal logs, take the node that has answered last.
       const bool better =
-          best == kNoNode || progress.match > progress_.at(best).match;
+          best == kNoNode ||
+          std::tie(progress.match, progress.round) >
+              std::tie(progress_.at(best).match, progress_.at(best).round);
       if (voters().Includes(node) && node != witness_ && better) best = node;
     }
   }

@@ -124,6 +124,12 @@ void Raft::CountVotes(Ready& ready) {
 
 // Rule 9: whether each voter has voted for this node, with or without a mark.
 bool Raft::AllVoted(const std::set<NodeId>& votes) const {
+  // If a node has joined since these copies were made, they do not name all
+  // voters. Later nodes have greater numbers.
+  if (options_.members_are_current && !marked_votes_.empty() &&
+      options_.members.back() > members_.current().All().back()) {
+    return false;
+  }
   for (const auto* half : {&voters().incoming, &voters().outgoing}) {
     for (const NodeId node : *half) {
       if (!votes.contains(node) && !marked_votes_.contains(node)) return false;
@@ -167,7 +173,11 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
     return;
   }
   const bool free = voted_for_ == kNoNode || voted_for_ == from;
-  const bool granted = log_ok && may_vote && free && !leads();
+  // This node may have learned the term from another message, while a lease
+  // that it has granted still lasts.
+  const bool leased =
+      raft_.lease_reads && !request.transfer && HeardLeaderRecently();
+  const bool granted = log_ok && may_vote && free && !leads() && !leased;
   if (granted) {
     if (status_.role == Role::kCandidate) {
       BecomeFollower(term_, kNoNode, ready);  // ends its own pre-vote campaign

@@ -98,6 +98,7 @@ class Raft : public Replicator {
     Ticket ticket;
     LogPosition at;
     wire::WriteLevel asked;
+    Nanos since = 0;  // monotonic time of submission
   };
   // A read that waits for a round. It comes from a client, or from a follower
   // that serves a read.
