@@ -4,6 +4,9 @@
 //   2   batches may have the operations kPutPart, kAddDecimal and kSetNewFields
 //       (engine/txn/batch.h); a leader may order the steps that build an index
 //       (engine/replica/index_builder.h)
+//   3   a batch that writes more than kMostWrittenBytes is refused; a pin keeps
+//       new writers away while it waits for the old ones (engine/txn/pin.h); a
+//       transaction may have more than 16 groups
 //
 // While a cluster is upgraded, some nodes run the old program and others the
 // new one, and all of them must execute every entry of the log alike. So the
@@ -23,7 +26,7 @@ namespace wringer {
 using Format = std::uint32_t;
 
 inline constexpr Format kFirstFormat = 1;
-inline constexpr Format kNewestFormat = 2;
+inline constexpr Format kNewestFormat = 3;
 
 }  // namespace wringer
 

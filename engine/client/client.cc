@@ -120,7 +120,7 @@ void Client::Submit(Operation operation) {
   }
   queued_.push_back(std::move(next));
   LaunchQueued();
-  if (queued_.size() == 1) ExpireQueued();
+  ArmQueueTimer();
 }
 
 bool Client::MayLaunch(const Operation& operation) const {
@@ -155,9 +155,15 @@ void Client::ExpireQueued() {
     completion.operation = std::move(queued.operation);
     sink_->OnCompleted(completion);
   }
+  ArmQueueTimer();
+}
+
+void Client::ArmQueueTimer() {
   if (queued_.empty() || queue_timer_.value() != 0) return;
-  const Nanos left = queued_.front().called + options_.deadline - now;
-  queue_timer_ = env_->fibers->ArmTimer(left, this, kQueueTimer);
+  const Nanos left =
+      queued_.front().called + options_.deadline - env_->clock->Monotonic();
+  queue_timer_ =
+      env_->fibers->ArmTimer(std::max<Nanos>(0, left), this, kQueueTimer);
 }
 
 void Client::Launch(Queued&& queued, Nanos pause) {
@@ -339,6 +345,16 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
 }
 
 void Client::AwaitUnlock(Requests::iterator it) {
+  // A session refuses a request that too many later ones have overtaken. No
+  // attempt of this one can still be executed, so it may take a new number.
+  constexpr std::uint64_t kMostOvertaken = 128;
+  if (it->second.open.empty() && it->second.client == client_ &&
+      next_seq_.value() - it->first.value() > kMostOvertaken) {
+    Pending moved = std::move(it->second);
+    pending_.erase(it);
+    it = pending_.emplace(next_seq_, std::move(moved)).first;
+    ++next_seq_;
+  }
   Pending& request = it->second;
   const Nanos bound =
       std::min(options_.backoff_max,

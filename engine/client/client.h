@@ -102,6 +102,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Fails the queued operations whose deadline has passed, and arms a timer for
   // the next deadline.
   void ExpireQueued();
+  void ArmQueueTimer();
   void SendAttempt(RequestSeq seq, Pending& request);
   // What a request of this kind to `node` must say; 0 if unknown or not needed.
   std::uint32_t BootOf(NodeId node, wire::OpKind kind) const;

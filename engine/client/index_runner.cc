@@ -62,7 +62,9 @@ IndexRunner::IndexRunner(IndexOrder order, wire::WriteLevel level,
 void IndexRunner::Start(OpId op, Done done) {
   op_ = op;
   done_ = std::move(done);
-  absl::btree_set<GroupId> groups;
+  // A group without keys needs the index too: a shard may move there later.
+  const std::vector<GroupId> all = groups_->Groups();
+  absl::btree_set<GroupId> groups(all.begin(), all.end());
   for (const shard::Row& row : groups_->Table().rows()) {
     groups.insert(row.group);
   }
@@ -93,7 +95,11 @@ void IndexRunner::OnCompleted(const Completion& completion) {
       query::DecodeIndexAnswer(completion.reply.value, &answer).ok();
   if (!answered) return Finish(FailureOf(completion));
   const absl::Status status = StatusOf(order_, answer.status);
-  if (!status.ok()) return Finish(status);
+  // After an interrupted order, only some groups have the index.
+  const bool dropped_before =
+      order_.kind == IndexOrder::Kind::kDrop && absl::IsNotFound(status);
+  if (!status.ok() && !dropped_before) return Finish(status);
+  found_ |= status.ok();
   const Index* const index = Find(answer.indexes, order_.spec.name);
   const bool incomplete = order_.kind == IndexOrder::Kind::kCreate &&
                           index != nullptr && index->complete == LogIndex{};
@@ -102,7 +108,7 @@ void IndexRunner::OnCompleted(const Completion& completion) {
                         .spec = {.name = order_.spec.name}});
   }
   indexes_[group] = std::move(answer.indexes);
-  if (--open_ == 0) Finish(absl::OkStatus());
+  if (--open_ == 0) Finish(found_ ? absl::OkStatus() : status);
 }
 
 std::vector<std::string> IndexRunner::Lines() const {

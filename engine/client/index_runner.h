@@ -57,6 +57,7 @@ class IndexRunner final {
   OpId op_;
   Done done_;
   std::size_t open_ = 0;  // groups that have not finished
+  bool found_ = false;    // a group has carried out the order
   // The indexes of each group.
   absl::btree_map<GroupId, std::vector<query::Index>> indexes_;
 };

@@ -29,6 +29,9 @@ struct Operation {
   Nanos called = 0;
   NodeId node{};          // the first node to ask; 0: the client chooses
   bool to_group = false;  // see ShardedClient::SubmitTo
+  // It has several keys, and a move may put them into different groups. So it
+  // is not routed again by a newer table; the caller gets the refusal.
+  bool several_keys = false;
   std::optional<std::int64_t> time{};  // see wire::Command
   // How often it was sent to groups that did not own its key.
   std::uint32_t refused_attempts = 0;

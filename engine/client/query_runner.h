@@ -32,6 +32,8 @@ class QueryGroups {
   virtual ~QueryGroups() = default;
   // The newest shard table. Valid until the next call.
   virtual const shard::Table& Table() = 0;
+  // All groups, even those that own no keys. Empty: Table() names all of them.
+  virtual std::vector<GroupId> Groups() { return {}; }
   // Sends `operation` to `group`. Pass the completion to the runner, in a later
   // event.
   virtual void SubmitTo(GroupId group, Operation operation) = 0;

@@ -72,6 +72,12 @@ const shard::Table& ShardedClient::Table() const {
   return sharded() ? directory_->known().table() : options_.born;
 }
 
+std::vector<GroupId> ShardedClient::Groups() const {
+  std::vector<GroupId> groups;
+  for (const GroupNodes& one : options_.groups) groups.push_back(one.group);
+  return groups;
+}
+
 void ShardedClient::Submit(Operation operation) {
   if (!sharded()) return lanes_.begin()->second->Submit(std::move(operation));
   ToRoutingKeys(Table().placement(), &operation);
@@ -140,8 +146,10 @@ void ShardedClient::OnTimer(std::uint64_t cookie) {
 void ShardedClient::SendRefused() {
   const Nanos now = env_->clock->Monotonic();
   for (Completion& refused : std::exchange(refused_, {})) {
-    if (now + PauseForMove(refused.attempts) >=
-        refused.called + options_.client.deadline) {
+    const bool may_be_divided = refused.operation.several_keys &&
+                                refused.operation.epoch < Table().epoch();
+    if (may_be_divided || now + PauseForMove(refused.attempts) >=
+                              refused.called + options_.client.deadline) {
       refused.returned = now;
       Return(refused);
       continue;

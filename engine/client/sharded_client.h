@@ -69,6 +69,8 @@ class ShardedClient final : public env::MessageReceiver,
   void SetNodes(const std::vector<NodeId>& nodes);
   // The newest known table of shards. Valid until the next event.
   const shard::Table& Table() const;
+  // Includes the groups that own no keys.
+  std::vector<GroupId> Groups() const;
   // There are several groups, and a directory that says which keys they own.
   bool sharded() const { return directory_ != nullptr; }
   // REQUIRES: sharded().

@@ -73,6 +73,7 @@ void SpreadClient::SubmitBatch(Operation operation) {
   for (const txn::Expect& expect : batch.expects) keys.push_back(expect.key);
   for (const txn::Op& op : batch.ops) keys.push_back(op.key);
   if (!valid || keys.empty() || !IsSpread(keys)) {
+    operation.several_keys = keys.size() > 1;
     if (!keys.empty()) operation.key = std::move(keys.front());
     return client_.Submit(std::move(operation));
   }
@@ -101,6 +102,7 @@ void SpreadClient::SubmitRead(Operation operation) {
   if (IsSpread(read.keys)) {
     return ReadKeys(std::move(operation), std::move(read.keys));
   }
+  operation.several_keys = read.keys.size() > 1;
   operation.key = std::move(read.keys.front());
   client_.Submit(std::move(operation));
 }
@@ -131,7 +133,11 @@ void SpreadClient::ReadKeys(Operation operation,
         completion.node = done.node;
         completion.attempts = done.attempts;
         MultiReadResult result;
+        std::size_t bytes = 0;
         for (const std::string& key : wanted) {
+          // A key may be named many times. The caller asks again for the rest.
+          result.more = bytes >= txn::kMostAnswerBytes;
+          if (result.more) break;
           const auto at = std::lower_bound(keys.begin(), keys.end(), key);
           const txn::Version& version =
               done.read[static_cast<std::size_t>(at - keys.begin())];
@@ -140,6 +146,7 @@ void SpreadClient::ReadKeys(Operation operation,
                                   .value = version.value.value_or(""),
                                   .is_record = version.is_record,
                                   .expires = version.expires});
+          bytes += result.items.back().value.size();
         }
         txn::EncodeMultiReadResult(result, &completion.reply.value);
         Finish(std::move(operation), called, std::move(completion));
@@ -192,7 +199,18 @@ void SpreadClient::Finish(Operation operation, Nanos called,
 }
 
 void SpreadClient::OnCompleted(Completion& completion) {
-  if (!completion.operation.to_group) return sink_->OnCompleted(completion);
+  Operation& operation = completion.operation;
+  const bool moved = completion.fate == Fate::kFailed &&
+                     completion.reason == wire::Outcome::kWrongShard &&
+                     operation.several_keys &&
+                     operation.epoch < Table().epoch();
+  if (moved &&
+      completion.returned < completion.called + options_.client.deadline) {
+    operation.called = completion.called;
+    operation.refused_attempts = completion.attempts;
+    return Submit(std::move(operation));
+  }
+  if (!operation.to_group) return sink_->OnCompleted(completion);
   if (sent_.erase(completion.op) > 0) return sink_->OnCompleted(completion);
   const auto scan = scans_.find(completion.op);
   if (scan != scans_.end()) return scan->second->OnCompleted(completion);

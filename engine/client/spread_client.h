@@ -46,6 +46,7 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   // ShardedClient::SubmitTo.
   void SendTo(GroupId group, Operation operation);
   const shard::Table& Table() override { return client_.Table(); }
+  std::vector<GroupId> Groups() override { return client_.Groups(); }
 
  private:
   void SubmitTo(GroupId group, Operation operation) override {

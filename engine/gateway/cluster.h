@@ -48,6 +48,8 @@ class Cluster {
   virtual const shard::Table& Table(std::uint64_t /*spread*/) {
     return one_group_;
   }
+  // See client::QueryGroups::Groups.
+  virtual std::vector<GroupId> Groups() { return {}; }
   // Like Submit, but for one group: see client::ShardedClient::SubmitTo.
   virtual void SubmitTo(std::uint64_t spread, GroupId /*group*/,
                         client::Operation operation, OperationSink* sink) {

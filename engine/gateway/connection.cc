@@ -48,11 +48,15 @@ Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
       address_(std::move(address)),
       is_operator_(is_operator),
       since_(gateway->env->clock->Monotonic()),
-      trusted_(IsFree()),
       read_level_(gateway->options.read_level),
       write_level_(gateway->options.write_level) {
-  if (!trusted_) parser_.set_limits(kBeforePassword);
+  Distrust();
   gateway_->connections.emplace(id_, this);
+}
+
+void Connection::Distrust() {
+  trusted_ = IsFree();
+  if (!trusted_) parser_.set_limits(kBeforePassword);
 }
 
 Connection::~Connection() {
@@ -221,7 +225,8 @@ bool Connection::Begin() {
   if (!refusal.empty()) {
     if (transaction_) transaction_->broken = true;
     ReplyError(refusal);
-  } else if (command->access == Access::kTransaction) {
+  } else if (command->access == Access::kTransaction &&
+             !(transaction_ && command->id == CommandId::kUnwatch)) {
     ControlTransaction(*command);
   } else if (transaction_ && command->id != CommandId::kQuit &&
              command->id != CommandId::kReset) {
@@ -374,7 +379,7 @@ void Connection::ControlTransaction(const CommandInfo& command) {
   }
   if (command.id == CommandId::kWatch) return Watch();
   if (command.id == CommandId::kUnwatch) {
-    if (!transaction_) watched_ = nullptr;
+    watched_ = nullptr;
     return Reply("+OK\r\n");
   }
   if (!transaction_) {
@@ -444,6 +449,8 @@ std::string Connection::Enqueue(const CommandInfo& command) {
                      command.id == CommandId::kTime;
   if (known) {
     run.AddReply(Answer(command));
+  } else if (command.id == CommandId::kUnwatch) {
+    run.AddReply("+OK\r\n");  // EXEC ends the watch anyway
   } else if (command.access == Access::kConnection ||
              (command.access == Access::kKeyspace && !IsUpdate(command.id) &&
               !IsRename(command.id)) ||

@@ -172,6 +172,8 @@ class Connection final : private TaskOwner {
   // The user with this name and password; nothing if there is none.
   std::optional<User> Login(Slice name, Slice password) const;
   void Become(const User& user);
+  // Asks for a password again, if the node has one.
+  void Distrust();
   // The error if the user may not use the keys of the command, else empty.
   // commands/key_rights.cc
   std::string WhyNoKeys(const resp::CommandInfo& command) const;
@@ -189,7 +191,7 @@ class Connection final : private TaskOwner {
   std::string library_;
   std::string library_version_;
   int protocol_ = 2;
-  bool trusted_;  // has given the password, or needs none
+  bool trusted_ = false;  // has given the password, or needs none
   std::string user_ = "default";
   bool may_write_ = true;
   std::vector<std::string> prefixes_;  // see User

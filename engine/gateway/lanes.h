@@ -35,6 +35,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
   const shard::Table& Table(std::uint64_t spread) override {
     return clients_[spread % clients_.size()]->Table();
   }
+  std::vector<GroupId> Groups() override { return clients_.front()->Groups(); }
   void SubmitTo(std::uint64_t spread, GroupId group,
                 client::Operation operation, OperationSink* sink) override;
   // Replaces the nodes of the cluster.

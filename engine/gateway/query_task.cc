@@ -38,6 +38,7 @@ class Pages final : public client::QueryGroups, private OperationSink {
   const shard::Table& Table() override {
     return gateway_->cluster->Table(spread_);
   }
+  std::vector<GroupId> Groups() override { return gateway_->cluster->Groups(); }
   void SubmitTo(GroupId group, client::Operation operation) override {
     ++open_;
     gateway_->cluster->SubmitTo(spread_, group, std::move(operation), this);

@@ -71,6 +71,9 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
     case wire::Outcome::kNoSpace:
       return "MISCONF not executed: a disk of the cluster is almost full; "
              "deletions and reads still work";
+    case wire::Outcome::kLocked:
+      return absl::StrCat(
+          "TRYAGAIN not executed: transactions have locked a key for ", waited);
     case wire::Outcome::kUnsupported:
       return "ERR not executed: too large, or not offered by this cluster; "
              "during "

@@ -36,6 +36,10 @@ class WatchTask final : public Task, private OperationSink {
       std::string reply;
       resp::Writer(caller_.protocol, &reply)
           .Error(FailureText(*gateway_, completion));
+      // Many clients ignore this error. No version has this tag, so EXEC fails.
+      for (; next_ < keys_.size(); ++next_) {
+        watched_->try_emplace(keys_[next_], OpId{~std::uint64_t{0}});
+      }
       return Finish(reply);
     }
     const absl::StatusOr<txn::MultiReadResult> result =

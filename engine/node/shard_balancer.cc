@@ -1,5 +1,6 @@
 #include "engine/node/shard_balancer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -19,16 +20,15 @@ void ShardBalancer::Look() {
   const shard::Directory& directory = client_->directory().known();
   const Nanos now = env_->clock->Monotonic();
   const bool busy = directory.tasks().size() >= shard::kMovesAtOnce;
-  if (now < next_look_ || directory.paused() || busy) return;
+  if (now < next_look_ || open_ > 0 || directory.paused() || busy) return;
   next_look_ = now + options_.every;
   directory_ = directory;
   found_.clear();
-  ++survey_;
   absl::btree_map<GroupId, std::vector<shard::KeyRange>> ranges;
   for (const shard::Row& row : directory_.table().rows()) {
     ranges[row.group].push_back(row.keys);
   }
-  missing_ = ranges.size();
+  open_ = missing_ = ranges.size();
   for (auto& [group, keys] : ranges) Ask(group, std::move(keys));
 }
 
@@ -36,7 +36,6 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
   client::Operation operation;
   operation.kind = wire::OpKind::kMeasure;
   operation.read_level = {wire::ReadLevelKind::kLeader, 0};
-  operation.cookie = survey_;
   shard::EncodeRanges(ranges, &operation.value);
   client_->SubmitTo(group, std::move(operation));
 }
@@ -44,10 +43,12 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
 // If a group does not answer, the survey ends without a decision, because that
 // needs the loads of all groups.
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
-  if (completion.operation.cookie != survey_ ||
-      completion.fate != client::Fate::kOk) {
-    return;
-  }
+  --open_;
+  // A leader scans all its data for a survey. It should do that for at most a
+  // quarter of the time.
+  const Nanos took = completion.returned - completion.called;
+  next_look_ = std::max(next_look_, completion.returned + 3 * took);
+  if (completion.fate != client::Fate::kOk) return;
   std::vector<shard::KeyRange> ranges;
   std::vector<shard::Load> loads;
   if (!shard::DecodeRanges(completion.operation.value, &ranges).ok() ||
@@ -101,7 +102,7 @@ void ShardBalancer::Order(const shard::Order& order, Nanos now) {
     shards_[order.key].rests_until = now + options_.rest;
   }
   // The next shard can be moved as soon as this order is carried out.
-  next_look_ = now + options_.every;
+  next_look_ = std::max(next_look_, now + options_.every);
   if (env_->trace->on(env::Component::kMembership)) {
     env_->trace->Log(env::Component::kMembership, "shard.balance",
                      shard::OrderText(order, directory_.table().placement()));

@@ -48,8 +48,8 @@ class ShardBalancer {
   client::ShardedClient* const client_;
 
   Nanos next_look_ = 0;
-  std::uint64_t survey_ = 0;    // answers to earlier ones are dropped
-  std::size_t missing_ = 0;     // answers to the present one
+  std::size_t open_ = 0;        // requests of the survey that have not ended
+  std::size_t missing_ = 0;     // groups whose loads are not known yet
   shard::Directory directory_;  // as the survey began
   absl::btree_map<std::string, shard::Load> found_;  // by first key
   absl::btree_map<std::string, Shard> shards_;       // by first key

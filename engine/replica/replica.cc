@@ -22,13 +22,32 @@ using wire::FrameKind;
 
 namespace {
 
-bool OnlyDeletes(Slice bytes) {
-  txn::Batch batch;
-  return txn::DecodeBatch(bytes, &batch).ok() &&
-         std::all_of(batch.ops.begin(), batch.ops.end(), [](const txn::Op& op) {
-           return op.kind == txn::Op::Kind::kDelete ||
-                  op.kind == txn::Op::Kind::kDropFields;
-         });
+bool OnlyDeletes(const txn::Batch& batch) {
+  return std::all_of(batch.ops.begin(), batch.ops.end(), [](const txn::Op& op) {
+    return op.kind == txn::Op::Kind::kDelete ||
+           op.kind == txn::Op::Kind::kDropFields;
+  });
+}
+
+// True for commands that a nearly full disk must not stop: deletions and shards
+// that leave make room, and transactions must end to unlock their keys.
+bool MayUseReserve(const wire::Command& command) {
+  txn::Step step;
+  switch (command.kind) {
+    case wire::OpKind::kRegisterSession:
+    case wire::OpKind::kDelete:
+      return true;
+    case wire::OpKind::kBatch:
+      return txn::DecodeBatch(command.value, &step.part).ok() &&
+             OnlyDeletes(step.part);
+    case wire::OpKind::kTxn:
+      return txn::DecodeStep(command.value, &step).ok() &&
+             step.kind != txn::Step::Kind::kIndex && OnlyDeletes(step.part);
+    case wire::OpKind::kShard:
+      return !shard::IsImport(command.value);
+    default:
+      return false;
+  }
 }
 
 }  // namespace
@@ -337,12 +356,7 @@ bool Replica::LacksSpace(const wire::Command& command) {
   }
   const std::uint64_t reserve = 4 * parts_.options.checkpoint_bytes;
   if (free_bytes_ >= reserve) return false;
-  // Deletions make room, so they may use a part of the reserve.
-  const bool small =
-      command.kind == wire::OpKind::kRegisterSession ||
-      command.kind == wire::OpKind::kDelete ||
-      (command.kind == wire::OpKind::kBatch && OnlyDeletes(command.value));
-  return !small || free_bytes_ < reserve / 4;
+  return !MayUseReserve(command) || free_bytes_ < reserve / 4;
 }
 
 // Raft only: with other models, the config service appoints another leader. The
@@ -359,7 +373,9 @@ void Replica::HandOverFullDisk() {
   hand_over_at_ = now + kHandOverEvery;
   std::rotate(voters.begin(), self, voters.end());
   for (std::size_t i = 1; i < voters.size(); ++i) {
-    if (TransferLeadership(voters[i]).empty()) return;
+    // If this node still leads next time, that voter may be down.
+    const NodeId to = voters[1 + hand_overs_++ % (voters.size() - 1)];
+    if (TransferLeadership(to).empty()) return;
   }
 }
 

@@ -153,6 +153,7 @@ class Replica {
   bool recovered_ = false;        // or halted during recovery
   std::uint64_t free_bytes_ = 0;  // of the disk, at the last look
   Nanos look_at_ = 0;             // when to look again
+  std::size_t hand_overs_ = 0;    // attempts so far
   Nanos hand_over_at_ = 0;        // not before this time
 };
 

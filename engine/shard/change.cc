@@ -113,6 +113,10 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
                    : absl::InvalidArgumentError("malformed change of a shard");
 }
 
+bool IsImport(Slice change) {
+  return Reader(change).U8() == std::uint8_t(Change::Kind::kImport);
+}
+
 void EncodeChangeResult(const ChangeResult& result, std::string* out) {
   Writer writer(out);
   writer.U8(std::uint8_t(result.status));

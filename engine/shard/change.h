@@ -104,6 +104,8 @@ struct ChangeResult {
 // Decoding returns kInvalidArgument for anything else.
 void EncodeChange(const Change& change, std::string* out);
 absl::Status DecodeChange(Slice bytes, Change* change);
+// Looks only at the kind of an encoded change.
+bool IsImport(Slice change);
 void EncodeChangeResult(const ChangeResult& result, std::string* out);
 absl::Status DecodeChangeResult(Slice bytes, ChangeResult* result);
 

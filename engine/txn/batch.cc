@@ -112,6 +112,23 @@ class Execution {
     return result;
   }
 
+  // Call after each expectation and operation. Counts the bytes of the key's
+  // value. Drops it from memory if it is unchanged and the batch holds too
+  // much.
+  void Account(const std::string& key) {
+    const auto it = keys_.find(key);
+    if (it == keys_.end()) return;
+    Held& held = it->second;
+    const std::size_t size = held.now.value ? held.now.value->size() : 0;
+    if (held.changed) {
+      written_ = written_ - std::exchange(held.written, size) + size;
+    } else if (!held.kept) {
+      held.kept = kept_ + size <= kMostWrittenBytes;
+      held.kept ? void(kept_ += size) : void(keys_.erase(it));
+    }
+  }
+  std::size_t written() const { return written_; }
+
   void Write(absl::FunctionRef<void(Slice, const Version&)> write) const {
     for (const auto& [key, held] : keys_) {
       if (held.changed) write(key, held.now);
@@ -122,6 +139,8 @@ class Execution {
   struct Held {
     Version now;
     bool changed = false;
+    bool kept = false;        // counted in `kept_`
+    std::size_t written = 0;  // its share of `written_`
   };
 
   static bool Holds(Op::When when, const Held& held) {
@@ -346,6 +365,8 @@ class Execution {
   absl::btree_map<std::string, Held> keys_;
   Held stored_;  // only for the planted bug
   std::size_t returned_ = 0;
+  std::size_t written_ = 0;  // bytes of the changed values
+  std::size_t kept_ = 0;     // bytes of the values that were read and kept
 };
 
 bool Writes(const Batch& batch, Slice key) {
@@ -363,6 +384,7 @@ absl::StatusOr<BatchResult> Execute(
   BatchResult result;
   for (std::size_t i = 0; i < batch.expects.size(); ++i) {
     WR_ASSIGN_OR_RETURN(const bool holds, execution.Holds(batch.expects[i]));
+    execution.Account(batch.expects[i].key);
     const bool unseen = WR_PLANTED(kTxnChecksOnlyWrites) &&
                         !Writes(batch, batch.expects[i].key);
     if (holds || unseen) continue;
@@ -372,6 +394,10 @@ absl::StatusOr<BatchResult> Execute(
   for (const Op& op : batch.ops) {
     WR_ASSIGN_OR_RETURN(OpResult done, execution.Do(op));
     result.results.push_back(std::move(done));
+    execution.Account(op.key);
+    if (execution.written() > kMostWrittenBytes && batch.format >= 3) {
+      return BatchResult{.failed = {}, .results = {}, .too_large = true};
+    }
   }
   execution.Write(write);
   return result;

@@ -40,6 +40,9 @@ inline constexpr std::size_t kMostValueBytes = 1 << 20;
 // Limit for all values that one batch returns, because the session keeps them
 // for retries.
 inline constexpr std::size_t kMostReturnedBytes = 1 << 20;
+// Limit for all values that one batch writes. A short operation can write a
+// long value, and all of them are in memory until the batch ends.
+inline constexpr std::size_t kMostWrittenBytes = 64 << 20;
 
 struct Expect {
   enum class Kind : std::uint8_t {
@@ -126,6 +129,7 @@ struct Batch {
   // The time of the log entry, in ms since 1970. It is no part of the encoded
   // batch: see wire::Command::time.
   std::int64_t now = 0;
+  Format format = kNewestFormat;  // of the log; not encoded either
   bool operator==(const Batch&) const = default;
 };
 
@@ -160,6 +164,8 @@ struct OpResult {
 struct BatchResult {
   std::optional<std::size_t> failed;  // the first expectation that did not hold
   std::vector<OpResult> results;      // one per operation; none if `failed`
+  // Not encoded. True if nothing was executed, because of kMostWrittenBytes.
+  bool too_large = false;
   bool operator==(const BatchResult&) const = default;
 };
 
@@ -172,9 +178,9 @@ struct Version {
   bool operator==(const Version&) const = default;
 };
 
-// Calls `read` at most once for each key, and `write` once for each changed
-// key, in key order and after all reads. Fails only if `read` does; then
-// nothing is written.
+// Calls `read` once for each key (again only if the values read exceed
+// kMostWrittenBytes), and `write` once for each changed key, in key order and
+// after all reads. Fails only if `read` does; then nothing is written.
 absl::StatusOr<BatchResult> Execute(
     const Batch& batch, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
     absl::FunctionRef<void(Slice key, const Version&)> write);

@@ -174,6 +174,7 @@ void AppendBlindPut(OpId op, Slice key, Slice value, std::string* out) {
 absl::Status DecodeBatch(Slice bytes, Batch* batch, Format format) {
   Reader in(bytes);
   *batch = {};
+  batch->format = format;
   for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
     batch->expects.push_back(DecodeExpect(in));
   }

@@ -22,6 +22,11 @@ std::string CopyOf(Slice bytes) {
   return std::string(bytes.data(), bytes.size());
 }
 
+bool IsPin(const Batch& part) {
+  return part.ops.empty() && part.expects.size() == 1 &&
+         part.expects.front().kind == Expect::Kind::kNoWriter;
+}
+
 }  // namespace
 
 bool MayExecute(const Batch& batch, const LockTable& locks) {
@@ -59,6 +64,10 @@ absl::StatusOr<StepResult> Participant::Execute(
   if (known != records_.end()) {
     const bool aborted = known->second.state == State::kAborted;
     if (aborted && step.kind == Step::Kind::kPrepare) WR_MARK(kTxnRefusedLate);
+    if (step.kind == Step::Kind::kPrepare && known->second.reads_all &&
+        !MayExecute(step.part, locks_)) {
+      return StepResult{.vote = Vote::kLocked};  // the pin still waits
+    }
     return StepResult{.vote = aborted ? Vote::kNo : Vote::kYes};
   }
   if (step.kind == Step::Kind::kPrepare) return Prepare(step, read, changes);
@@ -71,8 +80,12 @@ absl::StatusOr<StepResult> Participant::Execute(
 absl::StatusOr<StepResult> Participant::Prepare(
     const Step& step, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
     Changes* changes) const {
-  if (!MayExecute(step.part, locks_)) return StepResult{.vote = Vote::kLocked};
   TxnRecord record{.state = State::kPrepared, .groups = step.groups};
+  if (!MayExecute(step.part, locks_)) {
+    record.reads_all = IsPin(step.part) && step.part.format >= 3;
+    if (record.reads_all) changes->records[step.txn()] = std::move(record);
+    return StepResult{.vote = Vote::kLocked};
+  }
   absl::btree_set<std::string> reads;
   WR_ASSIGN_OR_RETURN(
       BatchResult result,
@@ -80,7 +93,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
                    [&record](Slice key, const Version& version) {
                      record.writes.push_back({CopyOf(key), version});
                    }));
-  if (result.failed.has_value()) {
+  if (result.failed.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }
   for (const Expect& expect : step.part.expects) {

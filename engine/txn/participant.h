@@ -6,7 +6,7 @@
 //                            prepare, refused  unknown           no
 //                            prepare           prepared          yes
 //                            vote              aborted           no
-//                            decide(abort)     aborted           yes
+//                            decide(abort)     aborted           no
 //   prepared                 vote              prepared          yes
 //                            decide            committed/aborted yes
 //   committed                vote, prepare     committed         yes
@@ -14,7 +14,9 @@
 //   aborted                  vote, prepare     aborted           no
 //                            decide            aborted           no
 //
-// The answer to a decision only says whether it was the first one.
+// The answer to a decision only says whether it has ended a prepared part. A
+// pin that meets locks is prepared anyway, but gets kLocked until they are
+// gone.
 //
 // All other steps change nothing. "refused": an expectation does not hold.
 //

@@ -2,13 +2,23 @@
 
 namespace wringer::txn {
 
+// Each ask takes one replicated round, and a transaction needs two. Writes are
+// refused meanwhile, so the pin does not wait for a client that has died.
+constexpr std::size_t kAsksPerGroup = 8;
+
 Pin::Pin(OpId txn, std::vector<GroupId> groups)
-    : txn_(txn), groups_(std::move(groups)) {
-  Send({.kind = Step::Kind::kPrepare,
-        .txns = {txn_},
-        .groups = groups_,
-        .part = {.expects = {{.kind = Expect::Kind::kNoWriter, .key = {}}},
-                 .ops = {}}});
+    : txn_(txn),
+      groups_(std::move(groups)),
+      asks_left_(kAsksPerGroup * groups_.size()) {
+  Send(Prepare());
+}
+
+Step Pin::Prepare() const {
+  return {.kind = Step::Kind::kPrepare,
+          .txns = {txn_},
+          .groups = groups_,
+          .part = {.expects = {{.kind = Expect::Kind::kNoWriter, .key = {}}},
+                   .ops = {}}};
 }
 
 void Pin::Send(const Step& step) {
@@ -32,8 +42,15 @@ void Pin::Release() {
 void Pin::OnAnswer(GroupId group, const StepResult* result) {
   if (open_ == 0) return;
   const bool yes = result != nullptr && result->vote == StepResult::Vote::kYes;
+  const bool locked =
+      result != nullptr && result->vote == StepResult::Vote::kLocked;
+  if (locked && state_ == State::kAsking && all_yes_ && asks_left_ > 0) {
+    --asks_left_;
+    steps_.emplace_back(group, Prepare());
+    return;
+  }
   all_yes_ &= yes;
-  if (result != nullptr && !yes) std::erase(groups_, group);
+  if (result != nullptr && !yes && !locked) std::erase(groups_, group);
   if (--open_ > 0) return;
   if (state_ == State::kReleasing) {
     state_ = all_yes_ ? State::kReleased : State::kBroken;

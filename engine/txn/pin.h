@@ -6,6 +6,10 @@
 // caller reads the first page of each group, which keeps that state for the
 // next pages, and releases the pin. That takes some milliseconds.
 //
+// Under load a group is never free of transactions. So it refuses new writers
+// as soon as the pin arrives, and the pin asks again until the old ones have
+// ended.
+//
 // If the caller dies, the leaders of the groups end the pin after a second,
 // like any transaction. A group tells the caller if that has happened before
 // the release: then a write may have come in between, and nothing is certain.
@@ -48,6 +52,7 @@ class Pin {
   void Release();
 
  private:
+  Step Prepare() const;
   void Send(const Step& step);
 
   const OpId txn_;
@@ -55,6 +60,7 @@ class Pin {
   State state_ = State::kAsking;
   std::size_t open_ = 0;  // answers that are missing
   bool all_yes_ = true;
+  std::size_t asks_left_;  // of groups that still have writers
   std::vector<std::pair<GroupId, Step>> steps_;
 };
 

@@ -42,7 +42,8 @@ absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
       if (!step->groups.empty() && group <= step->groups.back()) in.Fail();
       step->groups.push_back(group);
     }
-    if (step->groups.empty() || step->groups.size() > kMostGroups) in.Fail();
+    if (step->groups.empty() || (format < 3 && step->groups.size() > 16))
+      in.Fail();
     const Slice part = in.Bytes();
     if (in.ok() && !DecodeBatch(part, &step->part, format).ok()) in.Fail();
   } else if (step->kind == Step::Kind::kDecide) {

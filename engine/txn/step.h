@@ -29,8 +29,6 @@
 
 namespace wringer::txn {
 
-inline constexpr std::size_t kMostGroups = 16;
-
 struct Step {
   enum class Kind : std::uint8_t {
     kPrepare = 0,

@@ -221,7 +221,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.engine.journal = !DesignOf(scenario).facts().has_log;
   options.scrub = scenario.storage.scrub;
   options.keep_log = scenario.replication.keep_log;
-  if (scenario.cluster.upgrade) options.born_format = kNewestFormat - 1;
+  if (scenario.cluster.upgrade) options.born_format = kFirstFormat;
   options.checkpoint_entries = DesignOf(scenario).CheckpointEntries(scenario);
   if (IsConfigNode(self)) {
     // A member of the config group is a normal node with another state

@@ -86,6 +86,7 @@ class SimClient final : private client::CompletionSink,
  private:
   void OnCompleted(client::Completion& completion) override;
   const shard::Table& Table() override { return client_.Table(); }
+  std::vector<GroupId> Groups() override { return client_.Groups(); }
   void SubmitTo(GroupId group, client::Operation operation) override {
     client_.SubmitTo(group, std::move(operation));
   }

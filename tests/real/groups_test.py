@@ -4,6 +4,8 @@ do not notice it.
     groups_test.py WRINGERD
 """
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -14,7 +16,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Node  # noqa: E402
+from real_cluster import Client, Node  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -24,11 +26,14 @@ class GroupsTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = folder.name + "/node"
+        self.create("m t")
+
+    def create(self, split_at):
         subprocess.run([WRINGERD, "format", "--data", self.folder], check=True,
                        capture_output=True, timeout=100)
         file = pathlib.Path(self.folder, "node.toml")
         text = file.read_text(encoding="utf-8")
-        file.write_text(text.replace('split_at = ""', 'split_at = "m t"'),
+        file.write_text(text.replace('split_at = ""', f'split_at = "{split_at}"'),
                         encoding="utf-8")
         self.node = self.start()
 
@@ -83,6 +88,55 @@ class GroupsTest(unittest.TestCase):
                          ["OK", "OK", "OK", "QUEUED", "QUEUED",
                           "OK", "OK", "QUEUED", "QUEUED", "OK", "OK"])
         self.assertEqual(self.node.cli("MGET", "a", "n"), "2\n2")
+
+    def connect(self):
+        client = Client(int(self.node.port))
+        self.addCleanup(client.close)
+        return client
+
+    def restart_with(self, old, new):
+        self.node.end(signal.SIGKILL)
+        file = pathlib.Path(self.folder, "node.toml")
+        text, count = re.subn(old, new, file.read_text(encoding="utf-8"))
+        self.assertEqual(count, 1)
+        file.write_text(text, encoding="utf-8")
+        self.node = self.start()
+
+    def test_a_transaction_that_would_write_gigabytes_is_refused(self):
+        client = self.connect()
+        for last in ("b", "z"):  # in one group, and in two
+            client.ask("MULTI")
+            for i in range(2000):
+                client.ask("SETRANGE", f"a{i}", "1048575", "x")
+            client.ask("SET", last, "v")
+            self.assertIn("too large", str(client.ask("EXEC")))
+        self.assertEqual(client.ask("MGET", "a0", "b", "z"), [None] * 3)
+
+    def test_a_key_that_is_named_many_times_is_answered_in_parts(self):
+        client = self.connect()
+        value = "v" * 1000000
+        client.ask("MSET", "a", value, "z", "1")
+        self.assertEqual(client.ask("MGET", *["a"] * 30, "z"), [value] * 30 + ["1"])
+
+    def test_keys_of_several_groups_are_deleted_on_a_full_disk(self):
+        self.assertEqual(self.node.cli("MSET", "a", "1", "z", "1"), "OK")
+        # A node keeps four times this much free.
+        half = shutil.disk_usage(self.folder).free >> 21
+        self.restart_with(r"\Z", f'[storage.memory]\ncheckpoint_every = "{half}MiB"\n')
+        self.assertIn("MISCONF", self.node.cli("SET", "b", "1"))
+        self.assertEqual(self.node.cli("DEL", "a", "z"), "2")
+
+    def test_a_transaction_may_have_more_than_16_groups(self):
+        keys = "abcdefghijklmnopq"
+        self.node.end(signal.SIGKILL)
+        self.folder += "-many"
+        self.create(" ".join(keys[1:]))
+        words = [word for key in keys for word in (key, "v")]
+        for _ in range(100):  # until each group has raised its format
+            if self.node.cli("MSET", *words) == "OK":
+                return
+            time.sleep(0.1)
+        self.fail(self.node.cli("MSET", *words))
 
     def test_a_transaction_survives_kill_as_a_whole(self):
         for value in map(str, range(8)):

@@ -1,6 +1,7 @@
 // Commands about the connection and the server. They return true information or
 // an error, never an invented value.
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -105,7 +106,7 @@ std::string Connection::Answer(const CommandInfo& command) {
     case CommandId::kReset:
       protocol_ = 2;
       name_.clear();
-      trusted_ = IsFree();
+      Distrust();
       user_ = "default";
       may_write_ = true;
       prefixes_.clear();
@@ -445,7 +446,10 @@ void Connection::SetConfig(Writer& out) {
           "restart");
     }
     if (!value || *value < (least ? -1 : 0)) return out.Error(kNotInteger);
-    least ? gateway_->slow.set_least(*value * kMicrosecond)
+    least ? gateway_->slow.set_least(
+                std::min(*value,
+                         std::numeric_limits<Nanos>::max() / kMicrosecond) *
+                kMicrosecond)
           : gateway_->slow.set_most(std::size_t(*value));
     gateway_->options.config[name] = absl::StrCat(*value);
   }

@@ -116,8 +116,10 @@ void Applier::Run() {
     if (install_.has_value()) {
       ArrivedSnapshot snapshot = std::move(*install_);
       install_.reset();
+      installing_ = true;
       const absl::Status status = RunInstall(std::move(snapshot));
       if (!status.ok()) return host_->OnStateFailed(status);
+      installing_ = false;
       continue;
     }
     if (applied_.index >= commit_) {
@@ -467,6 +469,7 @@ absl::Status Applier::RunInstall(ArrivedSnapshot snapshot) {
   WR_RETURN_IF_ERROR(status);
   if (stopped_) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Load());
+  ++installs_;
   if (applied_ != at) {
     return absl::DataLossError("an installed snapshot lacks its cursor");
   }

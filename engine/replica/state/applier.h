@@ -103,6 +103,16 @@ class Applier {
   // How many orders to delete ended values were executed.
   std::uint64_t expiries() const { return expiries_; }
 
+  // A replica snapshot replaces the engine's contents first, and then Load
+  // reads ownership, locks and indexes from them. In between they do not match.
+  // So a read notes installs() before it begins, and is invalid if
+  // ReplacedSince(installs) is true after it.
+  std::uint64_t installs() const { return installs_; }
+  bool ReplacedSince(std::uint64_t installs) const {
+    return installs != installs_ ||
+           (installing_ && engine_->last_sequence() != applied_sequence_);
+  }
+
   // The position whose effects are in the engine at `sequence`.
   // REQUIRES: `sequence` is the engine's last sequence number now.
   LogPosition PositionAt(SequenceNumber sequence) const;
@@ -167,6 +177,8 @@ class Applier {
   std::uint64_t expiries_ = 0;
 
   std::optional<ArrivedSnapshot> install_;
+  bool installing_ = false;
+  std::uint64_t installs_ = 0;
   env::WaitQueue work_;
 
   // Data of the entries being executed; members to reuse their memory.

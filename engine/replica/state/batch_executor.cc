@@ -141,6 +141,10 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
           [&state](Slice key, const txn::Version& version) {
             state.Write(key, version);
           }));
+  if (done.too_large) {
+    result->outcome = wire::Outcome::kUnsupported;
+    return absl::OkStatus();
+  }
   SetResult(command, done, result);
   return absl::OkStatus();
 }
@@ -179,16 +183,14 @@ absl::Status DeleteExpired(const wire::CommandView& command,
   BatchState state(engine, position, effects, delta);
   std::string record;
   for (const EndedValue& value : values) {
-    if (!owned.Owns(value.key, command.epoch) || !locks.MayWrite(value.key)) {
-      continue;
-    }
+    if (!locks.MayWrite(value.key)) continue;
     MakeEndKey(value.end, value.key, &record);
     WR_ASSIGN_OR_RETURN(const txn::Version held, state.Read(value.key));
-    // Otherwise the value was replaced, and only its record is left.
-    if (held.value.has_value() && held.expires == value.end) {
-      state.Write(value.key, {.tag = wire::ExpiredTag(held.tag)});
-    } else {
+    if (!held.value.has_value() || held.expires != value.end) {
+      // The value was replaced, or its shard has moved away.
       effects->Delete(record);
+    } else if (owned.Owns(value.key, command.epoch)) {
+      state.Write(value.key, {.tag = wire::ExpiredTag(held.tag)});
     }
   }
   return absl::OkStatus();

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
@@ -44,6 +45,12 @@ void KeyReader::Submit(ReadJob job) {
 }
 
 void KeyReader::Begin(ReadJob job) {
+  if (job.kind == wire::OpKind::kMeasure) {
+    measures_.push_back(std::move(job));
+    if (measures_.size() > 1) return;
+    env_->fibers->Spawn("measure", [this] { RunMeasures(); });
+    return;
+  }
   if (job.kind != wire::OpKind::kQuery) return ready_.Push(std::move(job));
   queries_.Submit({.ticket = job.ticket,
                    .page = std::move(job.read),
@@ -63,6 +70,26 @@ void KeyReader::Run() {
     const ReadJob job = ready_.Pop();
     env_->cpu->Charge(options_.cpu.per_read);
     host_->OnRead(job.ticket, Answer(job));
+  }
+}
+
+// A measurement reads all data, so it must not occupy the fibers for reads. A
+// request that is repeated during the scan gets the result of that scan.
+void KeyReader::RunMeasures() {
+  while (!stopped_ && !measures_.empty()) {
+    const std::string ranges = measures_.front().read;
+    env_->cpu->Charge(options_.cpu.per_read);
+    const absl::StatusOr<ReadAnswer> answer = Measure(ranges);
+    std::vector<replication::Ticket> answered;
+    for (const ReadJob& job : measures_) {
+      if (job.read == ranges) answered.push_back(job.ticket);
+    }
+    for (const replication::Ticket ticket : answered) {
+      host_->OnRead(ticket, answer);
+    }
+    std::erase_if(measures_, [&](const ReadJob& job) {
+      return absl::c_linear_search(answered, job.ticket);
+    });
   }
 }
 
@@ -95,7 +122,6 @@ absl::Status NotOwned() {
 // the keys before and after the read under the epoch of the request, it owned
 // them all the time: a range that came back would have a later epoch.
 absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
-  if (job.kind == wire::OpKind::kMeasure) return Measure(job.read);
   txn::MultiRead many;
   if (job.kind == wire::OpKind::kRead) {
     WR_RETURN_IF_ERROR(txn::DecodeMultiRead(job.read, &many));
@@ -111,8 +137,10 @@ absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
   const bool one = job.kind != wire::OpKind::kRead;
   if (one && refuses_locked && !applier_->locks().MayRead(job.key))
     return Locked();
+  const std::uint64_t installs = applier_->installs();
   absl::StatusOr<ReadAnswer> answer =
       one ? Read(job.key) : ReadAll(many, refuses_locked);
+  if (answer.ok() && applier_->ReplacedSince(installs)) return Replaced();
   if (!owns()) return NotOwned();
   return answer;
 }

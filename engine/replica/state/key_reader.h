@@ -55,6 +55,7 @@ class KeyReader {
 
  private:
   void Run();
+  void RunMeasures();
   // Call when the log is executed as far as `job` needs.
   void Begin(ReadJob job);
   // kFailedPrecondition if the group does not own what is to be read, kAborted
@@ -75,6 +76,7 @@ class KeyReader {
   bool stopped_ = false;
   std::deque<ReadJob> waiting_;  // by at_least
   env::Mailbox<ReadJob> ready_;
+  std::deque<ReadJob> measures_;  // a fiber works on the first one
   QueryReader queries_;
   // Of ReadNow.
   std::string data_key_;

@@ -49,6 +49,10 @@ void Enter(const shard::KeyRange& range, bool backward,
 
 }  // namespace
 
+absl::Status Replaced() {
+  return absl::UnavailableError("a snapshot has replaced the data");
+}
+
 absl::Status Locked() {
   WR_MARK(kTxnLockMet);
   return absl::AbortedError("a transaction has locked the key");
@@ -101,6 +105,7 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
   const Nanos began = env_->clock->Monotonic();
   ReadAnswer answer;
   answer.found = true;
+  const std::uint64_t installs = applier_->installs();
   const View view = Open(page, &answer.position);
   if (first && job.refuses_locked && MeetsLock(applier_->locks(), page)) {
     return Locked();
@@ -109,6 +114,7 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
   if (view != nullptr) {
     WR_RETURN_IF_ERROR(Read(page, answer.position.index, *view, &result));
   }
+  if (applier_->ReplacedSince(installs)) return Replaced();
   if (result.more && !stopped_) {
     Keep(answer.position, view,
          began + (page.within > 0 ? page.within : kKeptFor));

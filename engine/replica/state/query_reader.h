@@ -41,6 +41,8 @@ struct QueryJob {
 
 // The answer to a read that meets the lock of a transaction.
 absl::Status Locked();
+// The answer to a read during which a replica snapshot was installed.
+absl::Status Replaced();
 
 class QueryReader final : private env::TimerTarget {
  public:

@@ -82,6 +82,10 @@ absl::Status TxnState::Execute(const wire::CommandView& command, Format format,
         participant_.Execute(
             step, [&state](Slice key) { return state.Read(key); }, &changes_));
   }
+  if (done.result.too_large) {
+    result->outcome = wire::Outcome::kUnsupported;
+    return absl::OkStatus();
+  }
   for (const txn::Written& written : changes_.writes) {
     // The digest needs the old version.
     if (delta != nullptr) {

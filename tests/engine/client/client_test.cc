@@ -27,6 +27,36 @@ TEST_F(ClientTest, OpensASessionBeforeItsFirstOperation) {
   EXPECT_GT(put.request.command.seq, registration.request.command.seq);
 }
 
+TEST_F(ClientTest, AnOperationThatIsLateAlreadyFailsInALaterEvent) {
+  client_ = std::make_unique<Client>(options_, node_.env(), this);
+  client_->Start();
+  Wait(options_.deadline + kSecond);
+  Operation late;
+  late.called = 1;
+  client_->Submit(late);
+  EXPECT_TRUE(done_.empty());
+  Wait(kMillisecond);
+  EXPECT_EQ(done_.size(), 1u);
+}
+
+TEST_F(ClientTest, AWriteThatWaitsLongForALockGetsANewSequenceNumber) {
+  Start();
+  Submit(1);
+  const Sent locked = Take();
+  Sent later = locked;
+  for (std::uint64_t op = 2; op < 200; ++op) {
+    Submit(op);
+    Answer(later = Take());
+  }
+  Answer(locked, Outcome::kLocked);
+  while (sent_.empty()) Wait(kMillisecond);
+  const Sent again = Take();
+  EXPECT_GT(again.request.command.seq, later.request.command.seq);
+  Answer(again);
+  EXPECT_EQ(done_.back().op, OpId{1});
+  EXPECT_EQ(done_.back().fate, Fate::kOk);
+}
+
 TEST_F(ClientTest, AnAnsweredOperationIsOk) {
   Start();
   Submit(7);

@@ -183,6 +183,15 @@ TEST(Run, ClientsLearnTheOutcomeOfEachCommand) {
             "-TRYAGAIN not executed: no leader for 3 s\r\n");
 }
 
+TEST(Run, ATransactionDoesNothingAfterAFailedWatch) {
+  FakeClient client;
+  client.connection.Feed(Encode({"WATCH", "a"}));
+  client.cluster.Step(Fate::kFailed);
+  client.Ask({"MULTI"});
+  client.Ask({"SET", "a", "1"});
+  EXPECT_EQ(client.Ask({"EXEC"}), "*-1\r\n");
+}
+
 TEST(Run, EachPlainSetHasItsPlaceAmongOtherCommands) {
   FakeClient client;
   const std::string pipeline =
@@ -594,6 +603,7 @@ TEST(Transaction, DoesNothingIfAWatchedKeyHasChanged) {
   client.Ask({"SET", "a", "7"});
   EXPECT_EQ(client.Ask({"UNWATCH"}), "+OK\r\n");
   EXPECT_EQ(transaction({"GET", "a"}), "*1\r\n$1\r\n7\r\n");
+  EXPECT_EQ(transaction({"UNWATCH"}), "*1\r\n+OK\r\n");
 }
 
 // The cursor in the reply to SCAN.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/replica/state/keyspace.h"
+#include "engine/shard/change.h"
 #include "tests/engine/replica/test_cluster.h"
 
 namespace wringer::replica {
@@ -97,6 +98,29 @@ TEST_P(Expiry, SurvivesARestart) {
 
 INSTANTIATE_TEST_SUITE_P(LogModels, Expiry,
                          ::testing::Values("single", "primary_backup", "raft"));
+
+TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
+  TestClusterOptions options;
+  options.adjust = [](ReplicaOptions* node) {
+    node->born_with = {{shard::KeyRange{}}};
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  cluster.Batch({.expects = {}, .ops = {PutFor(901, "a", 300)}});
+  ASSERT_EQ(EndsOn(cluster, NodeId{1}), 1u);
+  for (const auto kind :
+       {shard::Change::Kind::kFreeze, shard::Change::Kind::kDrop}) {
+    std::string change;
+    shard::EncodeChange(
+        {.kind = kind, .keys = {}, .epoch = ShardEpoch{2}, .to = GroupId{3}},
+        &change);
+    cluster.Start(wire::OpKind::kShard, "", change);
+    cluster.Run(50 * kMillisecond);
+  }
+  cluster.Run(2 * kSecond);
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
+  EXPECT_LT(cluster.recorder().applies.size(), 20u);
+}
 
 TEST(Expiry, WithoutALeaderEveryOwnerDeletesTheValue) {
   TestCluster cluster({.model = "quorum", .nodes = 3});

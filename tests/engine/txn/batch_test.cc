@@ -70,6 +70,25 @@ TEST(Batch, EachOperationSeesWhatThoseBeforeItLeft) {
   EXPECT_EQ(run.writes["k"], 1);
 }
 
+TEST(Batch, ShortOperationsCannotWriteWithoutLimit) {
+  Batch batch;
+  for (std::uint64_t i = 0; i <= kMostWrittenBytes / kMostValueBytes; ++i) {
+    batch.ops.push_back(Make(Op::Kind::kPutPart, i + 1, std::to_string(i), "x",
+                             kMostValueBytes - 1));
+  }
+  Store store;
+  EXPECT_TRUE(Executor(&store)(batch).too_large);
+  EXPECT_TRUE(store.empty());
+  batch.format = 2;  // an old log must give the same result as before
+  EXPECT_FALSE(Executor(&store)(batch).too_large);
+  // The limit does not hold for values that are read or deleted.
+  batch.format = kNewestFormat;
+  for (const Op::Kind kind : {Op::Kind::kLength, Op::Kind::kDelete}) {
+    for (Op& op : batch.ops) op.kind = kind;
+    EXPECT_TRUE(Executor(&store)(batch).results.back().found);
+  }
+}
+
 TEST(Batch, ABlindPutReadsNothing) {
   Store store{{"k", {OpId{1}, "old"}}};
   Executor run(&store);

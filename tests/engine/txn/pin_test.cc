@@ -61,14 +61,28 @@ TEST(Pin, StopsWritersUntilItIsReleased) {
   EXPECT_EQ(groups.participants[GroupId{3}].records().size(), 0u);
 }
 
-TEST(Pin, GivesWayToATransaction) {
+TEST(Pin, GivesWayToATransactionThatDoesNotEnd) {
+  Groups groups;
+  EXPECT_EQ(groups.Write(GroupId{3}, 5), Vote::kYes);
+  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  for (int i = 0; i < 20; ++i) groups.Serve(&pin);
+  EXPECT_EQ(pin.state(), State::kRefused);
+  EXPECT_TRUE(groups.participants[GroupId{2}].locks().empty());
+  EXPECT_TRUE(groups.participants[GroupId{3}].locks().MayWrite("other"));
+}
+
+TEST(Pin, KeepsNewWritersAwayWhileItWaitsForOldOnes) {
   Groups groups;
   EXPECT_EQ(groups.Write(GroupId{3}, 5), Vote::kYes);
   Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
   groups.Serve(&pin);
-  EXPECT_EQ(pin.state(), State::kRefused);
   groups.Serve(&pin);
-  EXPECT_TRUE(groups.participants[GroupId{2}].locks().empty());
+  EXPECT_EQ(pin.state(), State::kAsking);
+  groups.Do(GroupId{3},
+            {.kind = Step::Kind::kDecide, .txns = {OpId{5}}, .commit = true});
+  EXPECT_EQ(groups.Write(GroupId{3}, 6), Vote::kLocked);
+  groups.Serve(&pin);
+  EXPECT_EQ(pin.state(), State::kHolds);
 }
 
 TEST(Pin, ProvesNothingIfAnotherHasEndedIt) {

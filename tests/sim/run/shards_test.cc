@@ -4,7 +4,9 @@
 #include <set>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/query/parser.h"
 #include "tests/sim/run/scenarios.h"
 
@@ -223,6 +225,37 @@ std::size_t BusiestGroup(Scenario scenario) {
 TEST(Shards, HashPlacementSpreadsKeysThatAreWrittenInOrder) {
   EXPECT_EQ(BusiestGroup(Sharded()), 100u);
   EXPECT_LT(BusiestGroup(Hashed(Sharded())), 40u);
+}
+
+TEST(Shards, AShardLeavesAGroupWhoseDisksAreNearlyFull) {
+  Scenario scenario = Moving();
+  scenario.cluster.nodes = 6;
+  scenario.workload.preload = true;
+  FaultSpec full = At("full", FaultKind::kDiskFull, kMoveAt / 2,
+                      {Target::Node(NodeId{1}), Target::Node(NodeId{2}),
+                       Target::Node(NodeId{3})},
+                      10 * kSecond);
+  full.spare = 3 << 20;
+  FaultSpec granted = At("granted", FaultKind::kPause, 0,
+                         {Target::Node(NodeId{6})}, kMillisecond);
+  granted.trigger.kind = FaultTrigger::Kind::kEvent;
+  granted.trigger.event = FaultEvent::kShardGranted;
+  scenario.faults.timeline.insert(scenario.faults.timeline.end(),
+                                  {full, granted});
+  EXPECT_EQ(MustRun(scenario).ledger.entries()[2].verdict(),
+            FaultVerdict::kEffective);
+}
+
+TEST(Shards, AGroupWithoutKeysGetsAnIndexToo) {
+  Scenario scenario = Moving();
+  scenario.cluster.shards = 1;
+  scenario.workload.records = true;
+  scenario.workload.index_at = kMoveAt / 3;
+  RunOptions options;
+  options.query = *query::Parse("explain count k* where color = 'red'");
+  const RunResult result = MustRun(scenario, options);
+  EXPECT_TRUE(absl::StrContains(absl::StrJoin((*result.answer)->plan, "\n"),
+                                "by_color in group 3"));
 }
 
 query::Answer AnswerOf(Scenario scenario, const char* text) {
