@@ -210,7 +210,7 @@ bool Socket::Decrypt(Slice arrived) {
   const absl::Status taken = tls_->Take(arrived, [this](Slice plain) {
     if (!closing_) user_->OnBytes(plain);
   });
-  if (taken.ok() && !tls_->ended()) {
+  if (taken.ok() && (!tls_->ended() || user_->OnEnd())) {
     Flush();  // steps of the handshake, and what waited for its end
     return true;
   }

@@ -6,6 +6,8 @@ certificate.
 Everything is on 127.0.0.1 and in a temporary folder.
 """
 import pathlib
+import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -88,6 +90,29 @@ class TlsTest(unittest.TestCase):
         self.assertEqual(self.ask(1, "SET", "k", value), "OK")
         self.assertEqual(self.ask(2, "GET", "k"), value)
         self.assertEqual(self.cli(3, "PING", tls=False), "")
+
+    def test_a_client_that_has_closed_its_side_gets_its_replies(self):
+        for number in (1, 2):
+            self.start(number)
+        self.assertEqual(self.ask(1, "SET", "k", "v"), "OK")
+        arrived, to_send = ssl.MemoryBIO(), ssl.MemoryBIO()
+        context = ssl.create_default_context(cafile=self.place / "ca.pem")
+        context.check_hostname = False
+        tls = context.wrap_bio(arrived, to_send)
+        with socket.create_connection(("127.0.0.1", self.base + 1), 100) as line:
+            def finish(step):
+                while True:
+                    try:
+                        return step()
+                    except ssl.SSLWantReadError:
+                        line.sendall(to_send.read())
+                        got = line.recv(65536)
+                        self.assertTrue(got)
+                        arrived.write(got)
+            finish(tls.do_handshake)
+            tls.write(b"INCR n\r\n")
+            self.assertRaises(ssl.SSLWantReadError, tls.unwrap)  # close_notify
+            self.assertEqual(finish(tls.read), b":1\r\n")
 
     def test_a_node_with_a_foreign_certificate_is_no_member(self):
         self.make_authority("other")

@@ -480,6 +480,10 @@ absl::Status SqliteEngine::SwitchTo(SequenceNumber seq, std::uint64_t keys) {
   }
   if (executed_ > 0) Rollback();  // these batches are about to be replaced
   const DatabaseState state{.sequence = seq, .keys = keys};
+  // A view that is made during the commit can only read after it. So it must
+  // have the new sequence number.
+  snapshots_.Forget();
+  const SequenceNumber before = std::exchange(newest_, seq);
   absl::Status status = PrepareStage();
   if (status.ok()) {
     status = Run([&] {
@@ -489,13 +493,14 @@ absl::Status SqliteEngine::SwitchTo(SequenceNumber seq, std::uint64_t keys) {
   }
   if (!status.ok()) {
     Rollback();
+    newest_ = before;
+    snapshots_.FallBackTo(before);
     return Failed(status);
   }
   pending_.clear();
   committed_ = state;
   keys_ = keys;
-  last_ = newest_ = durable_ = seq;
-  snapshots_.Forget();
+  last_ = durable_ = seq;
   stage_ready_ = false;
   return absl::OkStatus();
 }

@@ -171,10 +171,10 @@ void CheckDown(const Scenario& s, const FaultLimits& limits,
   const std::uint32_t most =
       limits.down.minority ? (s.cluster.nodes - 1) / 2 : limits.down.count;
   for (const Outage& at : outages) {
-    if (IsClient(at.node)) continue;
+    if (!IsReplica(at.node)) continue;
     std::vector<NodeId> down;
     for (const Outage& other : outages) {
-      if (!IsClient(other.node) && other.begin <= at.begin &&
+      if (IsReplica(other.node) && other.begin <= at.begin &&
           at.begin < other.end && !absl::c_linear_search(down, other.node)) {
         down.push_back(other.node);
       }

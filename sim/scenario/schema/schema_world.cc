@@ -16,7 +16,8 @@ void FinishLink(const DocValue& table, void* object, DiagnosticLog* log) {
     log->Error(Locate(table, "between").span,
                "`between` takes exactly two targets",
                "write between = [\"zone:east\", \"zone:west\"]");
-  } else if (link.between.empty() == !one_way) {
+  } else if (link.between.empty() ? !one_way
+                                  : !link.from.empty() || !link.to.empty()) {
     log->Error(table.span, "a link needs either `between`, or `from` and `to`",
                "write `between = [a, b]` for both ways, or `from = a, to = b`");
   }
