@@ -5,6 +5,13 @@ wringer_library(
   DEPS engine_base engine_settings absl::status
   PRIVATE_DEPS absl::strings)
 
+# For `deploy rescue`, which reads what `wringerd export` prints.
+wringer_library(
+  engine_export_summary
+  SOURCES export_summary.cc
+  DEPS engine_base absl::btree
+  PRIVATE_DEPS absl::strings)
+
 wringer_library(
   engine_daemon
   SOURCES
@@ -22,6 +29,7 @@ wringer_library(
     status_server.cc
   DEPS
     engine_base
+    engine_export_summary
     engine_gateway
     engine_posix
     engine_node

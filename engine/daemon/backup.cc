@@ -114,7 +114,8 @@ absl::Status WriteFiles(
                      "\nplace = ", PlaceText(place), "\n",
                      after.entries.empty()
                          ? ""
-                         : absl::StrCat("after = ", PlaceText(after), "\n"))));
+                         : absl::StrCat("after = ", PlaceText(after), "\n"),
+                     IndexLines(written.indexes))));
     return Sync(folder);
   });
 }

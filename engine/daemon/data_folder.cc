@@ -56,10 +56,6 @@ std::string OriginOf(const std::string& folder) {
                       info.stx_btime.tv_nsec, "\n");
 }
 
-std::string ExportedPath(const std::string& folder) {
-  return folder + "/exported";
-}
-
 absl::Status WriteCopy(int fd, const Identity& identity) {
   const std::string bytes = EncodeIdentity(identity);
   const off_t at = off_t(identity.version % 2) * kCopyDistance;
@@ -400,13 +396,13 @@ LogPosition ReadCommitted(const std::string& folder, GroupId group) {
   return committed;
 }
 
-absl::Status DataFolder::SetExported() const {
-  WR_RETURN_IF_ERROR(WriteNew(ExportedPath(path_), ""));
-  return SyncFolder(path_);
+absl::Status CreateMark(const std::string& folder, Slice name) {
+  WR_RETURN_IF_ERROR(WriteNew(absl::StrCat(folder, "/", name), ""));
+  return SyncFolder(folder);
 }
 
-bool DataFolder::IsExported(const std::string& path) {
-  return ::access(ExportedPath(path).c_str(), F_OK) == 0;
+bool HasMark(const std::string& folder, Slice name) {
+  return ::access(absl::StrCat(folder, "/", name).c_str(), F_OK) == 0;
 }
 
 absl::Status DataFolder::Write() {

@@ -13,6 +13,7 @@
 //               group may trust its empty log
 //   origin      which file node.id was at the last start, see NoticeCopy
 //   split_at    how the keys are divided among groups, see KeepSplit
+//   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group
 //
 // A copy of node.id, little-endian, at 0 and at 4096:
@@ -57,6 +58,11 @@ std::string EncodeIdentity(const Identity& identity);
 // Returns kDataLoss if the bytes are damaged, and kFailedPrecondition if a
 // newer wringerd wrote them.
 absl::StatusOr<Identity> DecodeIdentity(Slice bytes);
+
+// A mark is an empty file in the folder of a node. It is durable when
+// CreateMark returns.
+absl::Status CreateMark(const std::string& folder, Slice name);
+bool HasMark(const std::string& folder, Slice name);
 
 // What the folder of a new node contains.
 struct NewNode {
@@ -114,8 +120,10 @@ class DataFolder {
 
   // The data was exported together with log entries that the other nodes of the
   // cluster may never have committed. The node must not join them again.
-  absl::Status SetExported() const;
-  static bool IsExported(const std::string& path);
+  absl::Status SetExported() const { return CreateMark(path_, "exported"); }
+  static bool IsExported(const std::string& path) {
+    return HasMark(path, "exported");
+  }
 
  private:
   DataFolder(std::string path, int lock, const Identity& identity)

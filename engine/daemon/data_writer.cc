@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
+#include "engine/query/index.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
 #include "engine/resp/reply.h"
@@ -38,6 +39,18 @@ void AppendValue(Slice key, const replica::StoredValue& stored,
   if (stored.expires != 0) resp::AppendCommand({"PEXPIREAT", key, end}, out);
 }
 
+absl::Status ReadIndexes(storage::Iterator* it, IndexOrders* indexes) {
+  for (it->Seek(replica::kIndexPrefix);
+       it->Valid() && replica::IsIndexKey(it->key()); it->Next()) {
+    query::Index index;
+    if (!query::DecodeIndex(it->value(), &index)) {
+      return absl::DataLossError("the description of an index cannot be read");
+    }
+    indexes->insert(query::OrderToCreate(index.spec));
+  }
+  return it->status();
+}
+
 }  // namespace
 
 void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
@@ -66,6 +79,7 @@ absl::Status WriteData(storage::StorageEngine* engine,
     return done;
   };
   const auto it = engine->NewIterator(view);
+  WR_RETURN_IF_ERROR(ReadIndexes(it.get(), &written->indexes));
   std::uint64_t seen = 0;
   for (it->Seek(Slice(&replica::kDataPrefix, 1));
        it->Valid() && replica::IsDataKey(it->key()); it->Next()) {

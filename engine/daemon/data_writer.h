@@ -9,6 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/base/slice.h"
+#include "engine/daemon/export_summary.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/txn/batch.h"
 
@@ -18,6 +19,8 @@ struct WrittenData {
   std::uint64_t keys = 0;  // deleted ones included
   std::uint64_t bytes = 0;
   std::uint32_t crc = 0;  // CRC-32C of these bytes
+  // All indexes. They are not among the commands, because Redis has none.
+  IndexOrders indexes{};
 };
 
 // Writes the state in `view`, while the replica goes on, and adds to

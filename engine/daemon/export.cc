@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <string>
 #include <utility>
@@ -19,6 +18,20 @@
 
 namespace wringer::daemon {
 namespace {
+
+absl::btree_map<OpId, YesVote> VotesOf(const replica::Replica& replica) {
+  absl::btree_map<OpId, YesVote> votes;
+  if (replica.transactions() == nullptr) return votes;
+  for (const auto& [txn, record] : *replica.transactions()) {
+    if (record.state == txn::TxnRecord::State::kAborted) continue;
+    YesVote& vote = votes[txn];
+    vote.groups = record.groups;
+    for (const txn::Written& written : record.writes) {
+      AppendVersion(written.key, written.version, &vote.commands);
+    }
+  }
+  return votes;
+}
 
 // A node without network that only reads its own disk.
 class Exporter final : private replica::ReplicaObserver {
@@ -52,11 +65,6 @@ class Exporter final : private replica::ReplicaObserver {
         while (replica->applied().index < replica->status()->commit) {
           world_->loop().Sleep(kMillisecond);
         }
-        const LogPosition applied = replica->applied();
-        exported_.upto.term =
-            Term{exported_.upto.term.value() + applied.term.value()};
-        exported_.upto.index =
-            LogIndex{exported_.upto.index.value() + applied.index.value()};
       }
       End(WriteAll());
     });
@@ -74,41 +82,22 @@ class Exporter final : private replica::ReplicaObserver {
     for (const auto& replica : node_->replicas()) {
       if (replica->group() == kClusterGroup) continue;
       const auto view = replica->engine()->NewReadView();
+      const WrittenData before = written;
       WR_RETURN_IF_ERROR(WriteData(
           replica->engine(), view.get(), LogIndex{0},
           [this](Slice bytes) { return Put(bytes); }, [] {}, &written));
+      exported_.groups[replica->group()] = {
+          .upto = replica->applied(),
+          .keys = written.keys - before.keys,
+          .offset = before.bytes,
+          .bytes = written.bytes - before.bytes,
+          .votes = VotesOf(*replica)};
     }
     exported_.keys = written.keys;
-    WR_RETURN_IF_ERROR(Put(Undecided()));
+    exported_.indexes = written.indexes;
+    WR_RETURN_IF_ERROR(Put(CommittedWrites(exported_.groups)));
     return ::fsync(file_) == 0 ? absl::OkStatus()
                                : posix::ErrorOf(errno, "sync");
-  }
-
-  // What transactions over several groups write that are committed, although
-  // not all groups of this node know that: all of them have voted yes.
-  std::string Undecided() const {
-    std::string commands;
-    for (const auto& replica : node_->replicas()) {
-      if (replica->transactions() == nullptr) continue;
-      for (const auto& [txn, record] : *replica->transactions()) {
-        const bool committed =
-            record.state == txn::TxnRecord::State::kPrepared &&
-            std::all_of(record.groups.begin(), record.groups.end(),
-                        [&](GroupId group) { return HasVotedYes(group, txn); });
-        if (!committed) continue;
-        for (const txn::Written& written : record.writes) {
-          AppendVersion(written.key, written.version, &commands);
-        }
-      }
-    }
-    return commands;
-  }
-  bool HasVotedYes(GroupId group, OpId txn) const {
-    const replica::Replica* const replica = node_->Find(group);
-    if (replica == nullptr || replica->transactions() == nullptr) return false;
-    const auto record = replica->transactions()->find(txn);
-    return record != replica->transactions()->end() &&
-           record->second.state != txn::TxnRecord::State::kAborted;
   }
 
   absl::Status Put(Slice commands) const {

@@ -18,17 +18,16 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/base/types.h"
 #include "engine/daemon/data_folder.h"
+#include "engine/daemon/export_summary.h"
 #include "engine/daemon/node_file.h"
 
 namespace wringer::daemon {
 
 struct Exported {
   std::uint64_t keys = 0;
-  // The state that was written: with several groups, the sum over them. Of two
-  // nodes, the one with the later log has more of the data.
-  LogPosition upto;
+  IndexOrders indexes{};  // not in the file, because Redis has none
+  ExportedGroups groups{};
   bool retired = false;  // the node must not run again
 };
 

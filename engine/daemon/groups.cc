@@ -1,10 +1,6 @@
 #include "engine/daemon/groups.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <functional>
 #include <utility>
 
@@ -12,24 +8,8 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
 #include "engine/daemon/data_folder.h"
-#include "engine/posix/errors.h"
 
 namespace wringer::daemon {
-namespace {
-
-// Creates an empty file. Durable when it returns.
-absl::Status CreateMark(const std::string& folder, const std::string& path) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  const int parent = ::open(folder.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool done =
-      file >= 0 && parent >= 0 && ::fsync(file) == 0 && ::fsync(parent) == 0;
-  const int error = errno;
-  if (file >= 0) ::close(file);
-  if (parent >= 0) ::close(parent);
-  return done ? absl::OkStatus() : posix::ErrorOf(error, path);
-}
-
-}  // namespace
 
 // Remembers, in a file, that a replica may have promised something. Until then,
 // an empty log is expected; afterwards it means that the data is lost.
@@ -37,9 +17,8 @@ class Groups::Watch final : public replica::ReplicaObserver {
  public:
   Watch(GroupId group, const std::string& folder, const HaltHandler* on_halted)
       : folder_(folder),
-        mark_(absl::StrCat(folder, "/g", group.value(), "-served")),
-        served_(::access(mark_.c_str(), F_OK) == 0 ||
-                ::access(absl::StrCat(folder, "/lost").c_str(), F_OK) == 0),
+        mark_(absl::StrCat("g", group.value(), "-served")),
+        served_(HasMark(folder, mark_) || HasMark(folder, "lost")),
         on_halted_(on_halted) {}
 
   bool served() const { return served_; }

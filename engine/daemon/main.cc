@@ -189,6 +189,27 @@ struct Opened {
   NodeFile options;
 };
 
+// A witness has the log of a full replica, but no data. If it ever served as a
+// replica, all keys would be missing. So its folder gets a mark.
+absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
+                          const Identity& identity) {
+  WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
+  const bool witness = file.model() == "raft" &&
+                       file.replication.raft.witness && members.size() >= 3 &&
+                       members.rbegin()->first == identity.node;
+  if (!HasMark(line.data, "witness")) {
+    if (witness) WR_RETURN_IF_ERROR(CreateMark(line.data, "witness"));
+  } else if (!witness) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        line.data,
+        " belongs to a witness and has no data. Keep it the witness, or "
+        "replace the folder by an empty one (`wringerd format --lost`)"));
+  }
+  if (!witness || line.to.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      line.data, " belongs to a witness: it has no data to export"));
+}
+
 int Open(const CommandLine& line, Opened* opened) {
   absl::StatusOr<std::unique_ptr<DataFolder>> folder =
       DataFolder::Open(line.data);
@@ -200,6 +221,8 @@ int Open(const CommandLine& line, Opened* opened) {
     return Complain(kExitMistake,
                     absl::StrCat(FileOf(line), ": ", usable.message()));
   }
+  const absl::Status role = CheckWitness(line, *options, (*folder)->identity());
+  if (!role.ok()) return Complain(kExitMistake, role.message());
   *opened = {*std::move(folder), *std::move(options)};
   return 0;
 }
@@ -310,11 +333,12 @@ int ExportNode(const CommandLine& line) {
         absl::IsDataLoss(exported.status()) ? kExitDiskFailed : kExitMistake,
         exported.status().message());
   }
-  std::printf("keys = %llu\nterm = %llu\nentry = %llu\n",
-              static_cast<unsigned long long>(exported->keys),
-              static_cast<unsigned long long>(exported->upto.term.value()),
-              static_cast<unsigned long long>(exported->upto.index.value()));
-  if (::isatty(STDOUT_FILENO) == 0) return 0;  // programs need no hints
+  const bool for_person = ::isatty(STDOUT_FILENO) != 0;
+  const std::string summary = absl::StrCat(
+      "keys = ", exported->keys, "\n", IndexLines(exported->indexes),
+      for_person ? "" : GroupLines(exported->groups));
+  std::fputs(summary.c_str(), stdout);
+  if (!for_person) return 0;
   std::fprintf(stderr, "To import them: redis-cli -p PORT --pipe < %s\n",
                line.to.c_str());
   if (exported->retired) {

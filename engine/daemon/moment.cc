@@ -90,7 +90,7 @@ class Stop final : private gateway::OperationSink {
     const bool answered =
         completion.fate == client::Fate::kOk &&
         txn::DecodeStepResult(completion.reply.value, &result).ok();
-    if (answered) {
+    if (answered && result.vote == txn::StepResult::Vote::kYes) {
       ends_.try_emplace(group, completion.reply.position.index);
     }
     pin_.OnAnswer(group, answered ? &result : nullptr);

@@ -320,6 +320,8 @@ void Process::TakeMembers(Members members) {
 std::string Process::ChangeMembers(std::vector<NodeId> voters,
                                    std::vector<NodeId> learners) {
   if (!HasLeader()) return "has fixed members: only model raft changes them";
+  if (options_.replication.raft.witness)
+    return "has a witness, so its members are fixed";
   for (const std::vector<NodeId>* nodes : {&voters, &learners}) {
     for (const NodeId node : *nodes) {
       if (members_.contains(node)) continue;

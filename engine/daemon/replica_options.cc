@@ -161,6 +161,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   for (const auto& [node, address] : members) {
     options.replication.members.push_back(node);
   }
+  options.replication.members_are_current = true;
   options.replication.random_key = RandomKey(
       identity.cluster, Purpose("replication"), identity.node.value());
   options.replication.bootstrap = !identity.born;

@@ -33,6 +33,7 @@ wringer_library(
   DEPS
     engine_base
     engine_deployment_spec
+    engine_export_summary
     engine_node_file
     absl::btree
     absl::status

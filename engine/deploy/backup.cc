@@ -32,12 +32,14 @@ struct Manifest {
   std::uint64_t crc32c = 0;
   std::string place;  // of the backup in the logs of the cluster
   std::string after;  // that of the earlier backup which it continues, if any
+  daemon::IndexOrders indexes;
 };
 
 absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
   const absl::StatusOr<std::string> text = ReadFile(folder + "/backup.toml");
   if (!text.ok()) return text.status();
   Manifest manifest;
+  manifest.indexes = daemon::ReadIndexLines(*text);
   for (const Slice line : absl::StrSplit(*text, '\n')) {
     const std::pair<Slice, Slice> parts = absl::StrSplit(line, " = ");
     std::uint64_t* const number = parts.first == "format"   ? &manifest.format
@@ -183,7 +185,9 @@ std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
       return {};
     }
     place = manifest->place;
-    files.push_back({.file = folder + "/data.resp", .keys = manifest->keys});
+    files.push_back({.file = folder + "/data.resp",
+                     .keys = manifest->keys,
+                     .indexes = manifest->indexes});
     const absl::Status intact = CheckData(files.back().file, *manifest);
     if (intact.ok()) continue;
     order.Complain(intact.message(), "use another backup");

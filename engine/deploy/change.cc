@@ -313,6 +313,12 @@ Outcome ChangeNodes(const Order& order) {
                      "` creates it again. For other nodes, use model = "
                      "\"raft\""));
   }
+  if (order.settings.replication.raft.witness) {
+    return order.Refuse(
+        "the members of a cluster with a witness are fixed",
+        absl::StrCat("for a node that has lost its data, delete its folder: `",
+                     order.CommandFor("up"), "` creates it again"));
+  }
   const std::string& folder = order.spec.folder;
   Roster roster = order.roster;
   std::optional<Refusal> refusal = Begin(*order.change, &roster);

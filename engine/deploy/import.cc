@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
@@ -30,6 +31,19 @@ absl::Status Import(const Deployment& deployment, const DeployedNode& node,
       "only ", executed, " of ", Counted(commands.keys, "key"), " imported"));
 }
 
+// Call before the import: without data, an index is complete at once. A failure
+// is only a warning, because the data matters more.
+void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
+  for (const std::string& index : indexes) {
+    const absl::StatusOr<std::string> reply = order.deployment.Do(
+        order.deployment.nodes.front(), "order",
+        {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")});
+    const bool done = reply.ok() && reply->starts_with("*");
+    order.say(absl::StrCat(done ? "  " : "  warning: this has failed: ", index,
+                           "\n"));
+  }
+}
+
 }  // namespace
 
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
@@ -39,6 +53,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
   fresh.chosen.resize(fresh.deployment.nodes.size());
   std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
   const bool up = Up(fresh) == Outcome::kDone;
+  if (up) CreateIndexes(fresh, files.back().indexes);
   for (const Commands& commands : files) {
     const absl::Status done =
         up ? Import(fresh.deployment, fresh.deployment.nodes.front(), commands)

@@ -7,17 +7,20 @@
 #include <string>
 #include <vector>
 
+#include "engine/daemon/export_summary.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {
 
 struct Commands {
   std::string file;
-  std::uint64_t keys = 0;  // that they create or change
+  std::uint64_t keys = 0;         // that they create or change
+  daemon::IndexOrders indexes{};  // all that the cluster had at that time
 };
 
 // Creates the nodes with which the deployment began, and imports the files in
-// this order. REQUIRES: the folders of the nodes do not exist.
+// this order. The cluster gets the indexes of the last file. REQUIRES: the
+// folders of the nodes do not exist.
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files);
 
 }  // namespace wringer::deploy

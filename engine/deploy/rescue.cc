@@ -2,80 +2,118 @@
 // has lost most of its disks.
 //
 //   1. Each node that has data writes it to a file (`wringerd export`). It can
-//      not run again afterwards. The file with the latest log is used.
-//   2. The folder of the deployment gets another name. Nothing is deleted.
-//   3. `up` creates a new cluster, and the file is imported.
+//      not run again afterwards.
+//   2. These files are merged into one. Each group comes from the node that has
+//      the latest log of it.
+//   3. The folder of the deployment gets another name. Nothing is deleted.
+//   4. `up` creates a new cluster, and the file is imported.
 //
 // Writes that were answered can be missing if only the lost disks had them. So
 // the command refuses while a majority is left.
 #include <algorithm>
-#include <numeric>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
 #include <optional>
 #include <tuple>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
+#include "engine/daemon/export_summary.h"
 #include "engine/deploy/import.h"
 #include "engine/deploy/order.h"
+#include "engine/deploy/processes.h"
 #include "engine/deploy/tasks.h"
+#include "engine/deploy/text_file.h"
 
 namespace wringer::deploy {
 namespace {
 
-struct Saved {
-  std::string name;    // of the node
-  std::string host{};  // its machine
-  std::string file;
-  std::uint64_t keys = 0;
-  std::uint64_t term = 0;
-  std::uint64_t entry = 0;
+// The latest state of each group, and the node that has it.
+struct Latest {
+  daemon::ExportedGroups groups;
+  absl::btree_map<GroupId, const DeployedNode*> nodes;
+  absl::btree_map<const DeployedNode*, daemon::IndexOrders> indexes;
+
+  void Add(const DeployedNode& node, GroupId id,
+           const daemon::ExportedGroup& group) {
+    const auto known = groups.find(id);
+    if (known != groups.end() &&
+        std::tie(known->second.upto.term, known->second.upto.index) >=
+            std::tie(group.upto.term, group.upto.index)) {
+      return;
+    }
+    groups[id] = group;
+    nodes[id] = &node;
+  }
 };
 
-// Reads "keys = 17", lines that `wringerd export` prints.
-void ReadSaved(Slice text, Saved* saved) {
-  for (const Slice line : absl::StrSplit(text, '\n')) {
-    const std::pair<Slice, Slice> parts = absl::StrSplit(line, " = ");
-    std::uint64_t* const number = parts.first == "keys"    ? &saved->keys
-                                  : parts.first == "term"  ? &saved->term
-                                  : parts.first == "entry" ? &saved->entry
-                                                           : nullptr;
-    if (number != nullptr && !absl::SimpleAtoi(parts.second, number)) {
-      *number = 0;
-    }
-  }
-}
-
-// The data of the node that has executed most. Nothing, after a complaint, if a
-// node cannot be stopped or none can be read.
-std::optional<Saved> Save(const Order& order,
-                          const std::vector<NodeState>& states) {
+// Stops the nodes that have data, and lets each one write its file.
+absl::StatusOr<Latest> ExportAll(const Order& order,
+                                 const std::vector<NodeState>& states) {
   const Deployment& deployment = order.deployment;
-  std::optional<Saved> best;
+  Latest latest;
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (!states[i].served) continue;
     const DeployedNode& node = deployment.nodes[i];
-    const absl::Status stopped = Stop(deployment, node);
-    if (!stopped.ok()) {
-      order.Complain(stopped.message());
-      return {};
+    WR_RETURN_IF_ERROR(Stop(deployment, node));
+    const absl::StatusOr<std::string> summary = deployment.Do(node, "export");
+    const auto groups =
+        summary.ok() ? daemon::ReadGroupLines(*summary) : std::nullopt;
+    if (!groups || groups->empty()) {
+      order.say(absl::StrCat("  warning: ", node.name, " cannot be read\n"));
+      continue;
     }
-    Saved saved{.name = node.name, .file = node.folder + "/saved.resp"};
-    const absl::StatusOr<std::string> exported = deployment.Do(node, "export");
-    if (!exported.ok()) continue;
-    ReadSaved(*exported, &saved);
-    order.say(absl::StrCat("  ", node.name, " has ", Counted(saved.keys, "key"),
-                           ", from the log up to entry ", saved.entry, "\n"));
-    const bool better = !best || std::tie(saved.term, saved.entry) >
-                                     std::tie(best->term, best->entry);
-    if (better) {
-      saved.host = node.host;
-      best = std::move(saved);
-    }
+    for (const auto& [id, group] : *groups) latest.Add(node, id, group);
+    latest.indexes[&node] = daemon::ReadIndexLines(*summary);
   }
-  if (!best) order.Complain("no node has data that can be read");
-  return best;
+  if (!latest.groups.empty()) return latest;
+  return absl::DataLossError("no node has data that can be read");
+}
+
+// Appends the commands of one group. They are in the file of `node`.
+absl::Status CopyGroup(const DeployedNode& node,
+                       const daemon::ExportedGroup& group,
+                       const std::string& scratch, std::ofstream* out) {
+  const std::string file = node.folder + "/saved.resp";
+  if (!node.host.empty())
+    WR_RETURN_IF_ERROR(deploy::Fetch(node.host, file, scratch));
+  std::ifstream in(node.host.empty() ? file : scratch, std::ios::binary);
+  std::remove(scratch.c_str());
+  in.seekg(std::streamoff(group.offset));
+  std::string part;
+  for (std::uint64_t left = group.bytes; left > 0 && in; left -= part.size()) {
+    part.resize(std::min<std::uint64_t>(left, 1 << 20));
+    if (in.read(part.data(), std::streamsize(part.size()))) *out << part;
+  }
+  return in ? absl::OkStatus()
+            : absl::DataLossError(absl::StrCat(file, " cannot be read"));
+}
+
+absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
+                               const std::string& file) {
+  Commands commands{.file = file};
+  WR_RETURN_IF_ERROR(ReplaceFile(file, ""));  // only the owner may read it
+  std::ofstream out(file, std::ios::binary);
+  for (const auto& [id, group] : latest.groups) {
+    const DeployedNode* const node = latest.nodes.at(id);
+    order.say(absl::StrCat(
+        "  ",
+        latest.groups.size() > 1 ? absl::StrCat("group ", id.value(), ": ")
+                                 : "",
+        node->name, " has the latest log, up to entry ",
+        group.upto.index.value(), ", with ", Counted(group.keys, "key"), "\n"));
+    WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
+    commands.keys += group.keys;
+    const daemon::IndexOrders& indexes = latest.indexes.at(node);
+    commands.indexes.insert(indexes.begin(), indexes.end());
+  }
+  out << daemon::CommittedWrites(latest.groups);
+  out.close();
+  if (!out) return absl::UnavailableError("cannot write " + file);
+  WR_RETURN_IF_ERROR(SyncFile(file));
+  return commands;
 }
 
 }  // namespace
@@ -107,32 +145,28 @@ Outcome Rescue(const Order& order) {
                                      " nodes have their data: that is enough"),
                         absl::StrCat("use ", order.CommandFor("up")));
   }
-  const std::optional<Saved> saved = Save(order, states);
-  if (!saved) return Outcome::kUnhealthy;
+  const absl::StatusOr<Latest> latest = ExportAll(order, states);
+  if (!latest.ok()) return order.Fail(latest.status());
   const std::string& folder = order.spec.folder;
-  const std::string fetched = folder + ".saved.resp";
-  if (!saved->host.empty()) {
-    const absl::Status done = Fetch(saved->host, saved->file, fetched);
-    if (!done.ok()) return order.Fail(done);
-  }
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  absl::StatusOr<Commands> commands =
+      Merge(order, *latest, folder + "/rescued.resp");
+  if (!commands.ok()) return order.Fail(commands.status());
   const absl::StatusOr<std::string> moved =
       MoveAway(order.deployment, folder, "lost");
   if (!moved.ok()) {
     return order.Fail(absl::UnavailableError(absl::StrCat(
-        moved.status().message(), "; the data is in ", saved->file)));
+        moved.status().message(), "; the data is in ", commands->file)));
   }
   order.say(absl::StrCat("  the old cluster is now in ", *moved, "\n"));
-  if (!order.spec.split_at.empty()) {
-    order.say(absl::StrCat(
-        "  warning: all groups are taken from ", saved->name,
-        ". Another node may have had later writes of a group, and the last "
-        "transactions over several groups may be incomplete\n"));
+  if (latest->groups.size() > 1) {
+    order.say(
+        "  warning: if only the lost disks had a part of a transaction over "
+        "several groups, that transaction is incomplete\n");
   }
-  const std::string file =
-      saved->host.empty()
-          ? absl::StrCat(*moved, "/", saved->name, "/saved.resp")
-          : fetched;
-  return BeginWith(order, {{.file = file, .keys = saved->keys}});
+  commands->file = *moved + "/rescued.resp";
+  return BeginWith(order, {*commands});
 }
 
 }  // namespace wringer::deploy

@@ -85,6 +85,8 @@ struct IndexAnswer {
 bool IsIndexOrder(Slice text);
 // create index NAME on KEYS field FIELD · drop index NAME · indexes
 absl::StatusOr<IndexOrder> ParseIndexOrder(Slice text);
+// The text of the order that creates this index.
+std::string OrderToCreate(const IndexSpec& spec);
 
 // spec:    name bytes · prefix bytes · field bytes · placement u8
 // index:   spec · complete varint · built_to bytes

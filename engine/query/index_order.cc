@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/query/index.h"
 #include "engine/query/tokens.h"
+#include "engine/query/words.h"
 
 namespace wringer::query {
 namespace {
@@ -85,6 +86,12 @@ bool IsIndexOrder(Slice text) {
 
 absl::StatusOr<IndexOrder> ParseIndexOrder(Slice text) {
   return OrderParser(text).Run();
+}
+
+std::string OrderToCreate(const IndexSpec& spec) {
+  return absl::StrCat("create index ", WordText(spec.name), " on ",
+                      spec.prefix.empty() ? "" : WordText(spec.prefix),
+                      "* field ", WordText(spec.field));
 }
 
 }  // namespace wringer::query

@@ -10,24 +10,6 @@ namespace {
 
 using Kind = Condition::Kind;
 
-std::string Quoted(Slice text) {
-  std::string quoted = "'";
-  for (const char c : text) {
-    if (c == '\'') quoted += c;
-    quoted += c;
-  }
-  return quoted + "'";
-}
-
-// The text of a key, a prefix or a field. Quoted only if the parser would read
-// the bare word as something else.
-std::string WordText(Slice text) {
-  const bool bare = !text.empty() &&
-                    std::all_of(text.begin(), text.end(), IsWordLetter) &&
-                    text != "key" && text != "value" && text != "not";
-  return bare ? std::string(text) : Quoted(text);
-}
-
 std::string LiteralText(const Literal& literal) {
   return literal.number ? ToText(*literal.number) : Quoted(literal.text);
 }

@@ -261,6 +261,7 @@ class DeployTest(RealTest):
         for i in range(100):
             self.assertEqual(self.ask("n1", "SET", f"k{i}", f"v{i}"), "OK")
         self.assertEqual(self.ask("n1", "HSET", "h", "f", "1", "g", "2"), 2)
+        self.ask("n1", "QUERY", "create index 'by f' on h* field f")
         self.assertEqual(cluster.deploy("rescue", check=False)[0], 2)
         for name in ("n2", "n3"):
             cluster.kill(name)
@@ -274,6 +275,8 @@ class DeployTest(RealTest):
         for name in cluster.names:
             self.assertEqual(self.ask(name, "GET", "k99"), "v99")
             self.assertEqual(self.ask(name, "HMGET", "h", "f", "g"), ["1", "2"])
+        self.assertEqual(self.ask("n1", "QUERY", "indexes"),
+                         ["by f on h* field f   complete"])
         # The old node could have writes that its old cluster never had.
         done = subprocess.run(
             [WRINGERD, "run", "--data", f"{cluster.folder}.lost-1/n1"],
@@ -306,6 +309,42 @@ class DeployTest(RealTest):
             shutil.rmtree(f"{self.cluster.folder}/{name}")
             shutil.copytree(f"{self.cluster.folder}.copy/{name}",
                             f"{self.cluster.folder}/{name}")
+
+    def test_a_copy_from_a_smaller_cluster_does_not_lead(self):
+        cluster = self.cluster
+        cluster.settings.append("cluster.nodes=1")
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "SET", "k", "old"), "OK")
+        cluster.deploy("down")
+        self.back_up("n1")
+        for verb in ("up", "add", "add"):
+            cluster.deploy(verb)
+        self.assertEqual(self.ask("n1", "SET", "k", "new"), "OK")
+        cluster.deploy("down")
+        shutil.rmtree(f"{cluster.folder}/n1")
+        shutil.copytree(f"{cluster.folder}.copy/n1", f"{cluster.folder}/n1")
+        cluster.deploy("up", "n1", check=False)
+        alone = Client(cluster.port_of("n1"))
+        self.assertIsInstance(alone.ask("GET", "k"), Client.Error)
+        alone.close()
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "GET", "k"), "new")
+
+    def test_a_witness_never_serves_as_a_replica(self):
+        cluster = self.cluster
+        cluster.settings.append("replication.raft.witness=true")
+        cluster.deploy("up")
+        self.assertIn("are fixed", cluster.deploy("add", check=False)[1])
+        cluster.deploy("down")
+        cluster.settings.pop()
+        self.assertIn("belongs to a witness", cluster.deploy("up", check=False)[1])
+        cluster.deploy("down")
+        cluster.settings.append("replication.raft.witness=true")
+        for name in ("n1", "n2"):
+            shutil.rmtree(f"{cluster.folder}/{name}")
+        code, text = cluster.deploy("rescue", check=False)
+        self.assertNotEqual(code, 0)
+        self.assertIn("no node has data", text)
 
     def test_a_restored_folder_does_no_harm(self):
         cluster = self.cluster
@@ -759,6 +798,39 @@ class GroupsTest(RealTest):
         cluster.deploy("down")
         self.assertIn("3 keys imported", cluster.deploy("restore", saved[-1])[1])
         self.expect(values[0], "n1", "n2", "n3")
+
+    def test_a_backup_has_the_indexes(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        self.ask("n1", "QUERY", "create index a on * field 'it''s \"f\"'")
+        indexes = self.ask("n1", "QUERY", "indexes")
+        cluster.deploy("backup", cluster.folder + ".saved")
+        cluster.deploy("down")
+        cluster.deploy("restore", cluster.folder + ".saved")
+        self.assertEqual(self.ask("n2", "QUERY", "indexes"), indexes)
+        self.assertEqual(len(indexes), 1)
+
+    def test_a_rescue_takes_each_group_from_the_node_with_its_latest_log(self):
+        cluster = self.cluster
+        cluster.settings += ["cluster.nodes=4", "cluster.copies=4"]
+        folder = cluster.folder
+        for value in ("old", "new"):
+            cluster.deploy("up")
+            self.assertEqual(
+                self.ask("n1", "MSET", "a", value, "n", value, "z", value), "OK")
+            time.sleep(0.5)  # until all nodes have it
+            cluster.deploy("down")
+            if value == "old":
+                shutil.copytree(folder, folder + ".old",
+                                ignore=shutil.ignore_patterns("*.sock"))
+        # n1 lags in one group, n2 in the others.
+        for part in ("n1/g2", "n2/g3", "n2/g4"):
+            shutil.rmtree(f"{folder}/{part}")
+            shutil.copytree(f"{folder}.old/{part}", f"{folder}/{part}")
+        for name in ("n3", "n4"):
+            shutil.rmtree(f"{folder}/{name}")
+        self.assertIn("group 2: n2 has the latest log", cluster.deploy("rescue")[1])
+        self.expect("new", "n1")
 
     def test_nodes_of_groups_are_lost_added_and_removed(self):
         cluster = self.cluster

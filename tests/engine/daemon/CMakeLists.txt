@@ -1,4 +1,4 @@
 wringer_test(
   engine_daemon_test
-  SOURCES client_server_test.cc data_folder_test.cc
+  SOURCES client_server_test.cc data_folder_test.cc export_summary_test.cc
   DEPS engine_daemon)

@@ -1,0 +1,62 @@
+// Describes the file that `wringerd export` has written: where the commands of
+// each group are, and how the groups have voted in transactions. With the
+// summaries of several nodes, `deploy rescue` takes each group from the node
+// that has the latest log of it.
+//
+//   keys = 17
+//   index = ORDER                           see IndexLines
+//   group = ID TERM ENTRY KEYS OFFSET BYTES
+//   vote = TXN GROUP,GROUP COMMANDS         of the group above; COMMANDS in hex
+#ifndef WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
+#define WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "engine/base/group.h"
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::daemon {
+
+// Orders that create indexes, such as "create index a on user:* field city".
+using IndexOrders = absl::btree_set<std::string>;
+
+// One line `index = ORDER` for each, with the escapes of C. Backups have these
+// lines, too.
+std::string IndexLines(const IndexOrders& indexes);
+// Ignores all other lines of the text.
+IndexOrders ReadIndexLines(Slice text);
+
+// A group has voted yes in a transaction over several groups.
+struct YesVote {
+  std::vector<GroupId> groups{};  // all that take part
+  // Its writes, if the group has not learned the result yet.
+  std::string commands{};
+};
+
+struct ExportedGroup {
+  LogPosition upto{};  // the last log entry that was executed
+  std::uint64_t keys = 0;
+  std::uint64_t offset = 0;  // of its commands in the file
+  std::uint64_t bytes = 0;
+  absl::btree_map<OpId, YesVote> votes{};
+};
+using ExportedGroups = absl::btree_map<GroupId, ExportedGroup>;
+
+// The writes of transactions in which all groups have voted yes. These are
+// committed, even if some groups have not learned the result. The commands
+// belong behind those of all groups.
+std::string CommittedWrites(const ExportedGroups& groups);
+
+std::string GroupLines(const ExportedGroups& groups);
+// Ignores lines of other kinds. Returns nothing if a line is damaged.
+std::optional<ExportedGroups> ReadGroupLines(Slice text);
+
+}  // namespace wringer::daemon
+
+#endif  // WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
