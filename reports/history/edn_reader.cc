@@ -1,11 +1,14 @@
 #include "reports/history/edn_reader.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -345,13 +348,23 @@ class EdnStream::Parser {
 
 namespace {
 
+// Sets and maps have no order, so their members are sorted. Short ones come
+// first, which keeps numbers in their usual order.
 std::string Joined(const Edn& value, Slice open, Slice close) {
-  std::string text(open);
-  for (std::size_t i = 0; i < value.items.size(); ++i) {
-    if (i > 0) text.push_back(' ');
-    text.append(EdnText(value.items[i]));
+  const std::size_t step = value.type == Edn::Type::kMap ? 2 : 1;
+  std::vector<std::pair<std::size_t, std::string>> members;
+  for (std::size_t i = 0; i + step <= value.items.size(); i += step) {
+    std::string text = EdnText(value.items[i]);
+    const std::size_t size = text.size();
+    if (step == 2) absl::StrAppend(&text, " ", EdnText(value.items[i + 1]));
+    members.emplace_back(size, std::move(text));
   }
-  text.append(close.data(), close.size());
+  if (!value.IsSequence()) std::sort(members.begin(), members.end());
+  std::string text(open);
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    absl::StrAppend(&text, i == 0 ? "" : " ", members[i].second);
+  }
+  absl::StrAppend(&text, close);
   return text;
 }
 
@@ -392,11 +405,13 @@ std::string EdnText(const Edn& value) {
     case Edn::Type::kInteger:
       return absl::StrCat(value.integer);
     case Edn::Type::kString:
-      return absl::StrCat("\"", value.text, "\"");
+      return absl::StrCat(
+          "\"",
+          absl::StrReplaceAll(value.text, {{"\\", "\\\\"}, {"\"", "\\\""}}),
+          "\"");
     case Edn::Type::kKeyword:
       return absl::StrCat(":", value.text);
-    case Edn::Type::kList:
-      return Joined(value, "(", ")");
+    case Edn::Type::kList:  // equal to the vector of the same items
     case Edn::Type::kVector:
       return Joined(value, "[", "]");
     case Edn::Type::kSet:

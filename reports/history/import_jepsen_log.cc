@@ -99,7 +99,8 @@ class LogImporter {
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kOk && read) call->value = op->value;
     if (type != EventType::kFail) return added;
-    if (op->kind == ForeignKind::kCas && value != ":timed-out") {
+    // A cas that failed with an error did not compare anything.
+    if (op->kind == ForeignKind::kCas && Arguments(value, op)) {
       call->kind = ForeignKind::kRefusedCas;
     } else {
       pairing_.Drop(call, &history_.left_out.failed);

@@ -61,6 +61,13 @@ TEST(JepsenEdn, EventsMayStandAloneOrInAVector) {
   EXPECT_EQ(OfEdn("(" + events + ")"), kLegal);
 }
 
+TEST(JepsenEdn, EqualValuesHaveOneSpelling) {
+  const auto text = [](Slice edn) { return EdnText(ParseEdn(edn)->front()); };
+  EXPECT_EQ(text("{:b 1, :a (2 1)}"), "{:a [2 1] :b 1}");
+  EXPECT_EQ(text("#{10 9 1}"), "#{1 9 10}");
+  EXPECT_NE(text(R"(["a" "b"])"), text(R"(["a\" \"b"])"));
+}
+
 TEST(JepsenEdn, AFailedCompareAndSetTellsNothing) {
   EXPECT_EQ(OfEdn("{:process 0 :type :invoke :f :cas :value [0 1]}"
                   "{:process 0 :type :fail :f :cas :value [0 1]}"),
@@ -337,6 +344,16 @@ TEST(JepsenLog, AFailedCompareAndSetSawSomethingElse) {
   EXPECT_EQ(Log("0 :invoke :write 1\n0 :ok :write 1\n"
                 "1 :invoke :cas [3 2]\n1 :fail :cas [3 2]"),
             kLegal);
+}
+
+TEST(JepsenLog, ACompareAndSetThatFailedWithAnErrorSawNothing) {
+  for (const char* error : {"[1 2] :connection-refused", ":no-leader"}) {
+    EXPECT_EQ(Log(absl::StrCat("0 :invoke :write 1\n0 :ok :write 1\n"
+                               "0 :invoke :read nil\n0 :ok :read 1\n"
+                               "1 :invoke :cas [1 2]\n1 :fail :cas ",
+                               error)),
+              kLegal);
+  }
 }
 
 TEST(JepsenLog, TimeoutsAreUnknownAndFailedReadsNothing) {
