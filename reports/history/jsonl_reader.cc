@@ -356,6 +356,11 @@ class Reader {
     if (const Json* level = fields->Take("level"); level != nullptr) {
       if (!Level(*level, op)) fields->Wrong("level", "[asked, given]");
     }
+    if (op->kind == OpKind::kGet && fields->Take("write_asked") != nullptr &&
+        !ParseWriteLevel(fields->Text("write_asked", true), &op->write_asked,
+                         &op->copies_asked)) {
+      fields->Wrong("write_asked", "a write level");
+    }
     const Json* witness = fields->Take("witness");
     if (witness == nullptr) return;
     std::uint64_t term = 0;

@@ -97,6 +97,10 @@ class LineWriter {
                 op.read_given != ReadLevel::kNone,
             std::string(ReadLevelName(op.read_asked)),
             std::string(ReadLevelName(op.read_given)));
+      if (op.write_asked != WriteLevel::kNone) {
+        json_.Field("write_asked",
+                    WriteLevelName(op.write_asked, op.copies_asked));
+      }
     } else {
       Level(op.write_asked != WriteLevel::kNone ||
                 op.write_given != WriteLevel::kNone,

@@ -58,6 +58,18 @@ TEST(History, JsonlRoundTripsByteForByte) {
   }
 }
 
+TEST(History, ADeletionThatFoundNothingKeepsItsLevel) {
+  Sketch s;
+  const OpIndex deletion = s.Get("k", kInitialTag, 1, 2);
+  s[deletion].write_asked = WriteLevel::kCopies;
+  s[deletion].copies_asked = 2;
+  s.history.Seal();
+  const absl::StatusOr<History> back = ReadJsonl(WriteJsonl(s.history));
+  ASSERT_TRUE(back.ok()) << back.status();
+  EXPECT_TRUE(back->op(deletion).WasRefused());
+  EXPECT_EQ(back->op(deletion).copies_asked, 2);
+}
+
 TEST(History, OwnersNeedVersionTwo) {
   History history = Everything();
   history.final_state().recorded = true;
