@@ -61,7 +61,6 @@ class LinearizableChecker {
     result_.coverage += zones.constrained;
     if (zones.conflicts > 0) {
       result_.Add(ExplainConflict(index_, key, ops, zones.first));
-      conflicts_ += zones.conflicts;
     } else if (witness == WitnessVerdict::kRefuted) {
       ++wrong_claims_;
       if (first_wrong_claim_.empty()) {
@@ -219,7 +218,6 @@ class LinearizableChecker {
   std::uint64_t by_witness_ = 0;
   std::uint64_t by_zones_ = 0;
   std::uint64_t by_search_ = 0;
-  std::uint64_t conflicts_ = 0;
   std::uint64_t wrong_claims_ = 0;
   std::string first_wrong_claim_;
 };
