@@ -121,10 +121,10 @@ class CollectionChecker {
 
   absl::Status Set() {
     const ForeignCall* last = nullptr;
-    std::map<std::string, const ForeignCall*> added;
+    std::map<std::string, std::vector<const ForeignCall*>> added;
     for (const ForeignCall& call : calls_) {
       if (call.f == "add") {
-        added.emplace(EdnText(call.value), &call);
+        added[EdnText(call.value)].push_back(&call);
       } else if (call.f != "read") {
         return Unknown(call);
       } else if (call.outcome == Outcome::kOk) {
@@ -138,19 +138,25 @@ class CollectionChecker {
     std::map<std::string, bool> found;
     for (const Edn& item : last->value.items)
       found.emplace(EdnText(item), true);
-    for (const auto& [element, call] : added) {
-      const bool sure = call->outcome == Outcome::kOk && call->ret < last->call;
-      if (!sure || found.contains(element)) continue;
-      Add("lost-ack", call, "The last read of the set does not have it.",
+    const auto sure = [last](const ForeignCall* add) {
+      return add->outcome == Outcome::kOk && add->ret < last->call;
+    };
+    const auto possible = [last](const ForeignCall* add) {
+      return add->outcome != Outcome::kFail && add->call < last->ret;
+    };
+    for (const auto& [element, adds] : added) {
+      const auto add = absl::c_find_if(adds, sure);
+      if (add == adds.end() || found.contains(element)) continue;
+      Add("lost-ack", *add, "The last read of the set does not have it.",
           "an element that was added stays");
     }
     for (const auto& [element, unused] : found) {
-      const auto call = added.find(element);
-      const bool possible =
-          call != added.end() && call->second->outcome != Outcome::kFail;
-      if (possible) continue;
+      const auto adds = added.find(element);
+      if (adds != added.end() && absl::c_any_of(adds->second, possible))
+        continue;
       Add("phantom", last,
-          absl::StrCat("Nobody added ", PrintableText(element), "."),
+          absl::StrCat("Nobody added ", PrintableText(element),
+                       " before this read returned."),
           "the set has only what was added");
     }
     result_.summary = absl::StrCat(added.size(), " elements added, ",
@@ -160,7 +166,8 @@ class CollectionChecker {
 
   // ---- counter ----
 
-  // Each event moves the least or the greatest sum that a read may return.
+  // A read must count each :add that returned before its call. It may count
+  // any other :add that was called before its return.
   absl::Status Counter() {
     struct Event {
       std::uint64_t at;
@@ -181,28 +188,28 @@ class CollectionChecker {
     }
     absl::c_stable_sort(
         events, [](const Event& a, const Event& b) { return a.at < b.at; });
-    std::int64_t least = 0;
-    std::int64_t most = 0;
-    std::map<const ForeignCall*, std::int64_t> least_at_call;
-    std::map<const ForeignCall*, std::int64_t> most_at_call;
+    struct Sums {
+      std::int64_t up = 0;    // of the positive numbers
+      std::int64_t down = 0;  // of the negative numbers
+    };
+    Sums called;
+    Sums returned;
+    std::map<const ForeignCall*, Sums> returned_at_call;
     std::size_t reads = 0;
     for (const auto& [at, call, returns] : events) {
       const std::int64_t number = call->value.integer;
       if (call->f == "add") {
-        // An :add may count from its call on, and must count from its return
-        // on.
-        if ((number >= 0) == returns) least += number;
-        if ((number >= 0) != returns) most += number;
+        Sums& sums = returns ? returned : called;
+        (number >= 0 ? sums.up : sums.down) += number;
         continue;
       }
       if (!returns) {
-        least_at_call[call] = least;
-        most_at_call[call] = most;
+        returned_at_call[call] = returned;
         continue;
       }
       ++reads;
-      const std::int64_t low = std::min(least_at_call[call], least);
-      const std::int64_t high = std::max(most_at_call[call], most);
+      const std::int64_t low = returned_at_call[call].up + called.down;
+      const std::int64_t high = returned_at_call[call].down + called.up;
       if (number >= low && number <= high) continue;
       Add("stale-read", call,
           absl::StrCat("It must be from ", low, " to ", high, "."),
@@ -216,61 +223,108 @@ class CollectionChecker {
 
   // ---- queue ----
 
+  struct Element {
+    std::size_t tried = 0;
+    std::size_t enqueued = 0;  // before the last drain began
+    std::size_t dequeued = 0;
+    std::uint64_t first_in = ForeignCall::kNever;   // call of an enqueue
+    std::uint64_t first_out = ForeignCall::kNever;  // return of a dequeue
+  };
+  using Elements = std::map<std::string, Element>;
+
   absl::Status Queue() {
-    struct Element {
-      std::size_t tried = 0;
-      std::size_t enqueued = 0;
-      std::size_t dequeued = 0;
-    };
-    std::map<std::string, Element> elements;
-    bool drained = false;
+    const ForeignCall* drain = nullptr;  // the last one that was answered
+    for (const ForeignCall& call : calls_) {
+      if (call.f == "drain" && call.outcome == Outcome::kOk) drain = &call;
+    }
+    Elements elements;
     std::size_t out = 0;
-    const auto take = [&](const Edn& value) {
-      ++elements[EdnText(value)].dequeued;
-      ++out;
-    };
     for (const ForeignCall& call : calls_) {
       const bool ok = call.outcome == Outcome::kOk;
+      const auto take = [&](const Edn& value) {
+        Element& element = elements[EdnText(value)];
+        ++element.dequeued;
+        element.first_out = std::min(element.first_out, call.ret);
+        ++out;
+      };
       if (call.f == "enqueue") {
+        if (call.outcome == Outcome::kFail) continue;
         Element& element = elements[EdnText(call.value)];
-        element.tried += call.outcome != Outcome::kFail;
-        element.enqueued += ok;
+        ++element.tried;
+        element.enqueued += ok && drain != nullptr && call.ret < drain->call;
+        element.first_in = std::min(element.first_in, call.call);
       } else if (call.f == "dequeue") {
         if (ok) take(call.value);
       } else if (call.f == "drain") {
-        for (const Edn& item : call.value.items) {
-          if (ok) take(item);
-        }
-        drained |= ok;
+        if (ok) absl::c_for_each(call.value.items, take);
       } else {
         return Unknown(call);
       }
     }
+    if (drain != nullptr) FindLost(elements, *drain);
+    FindExtra(elements);
+    result_.summary = absl::StrCat(out, " elements dequeued");
+    if (drain == nullptr) {
+      result_.notes.push_back(
+          "no drain in this file, so nothing is known about lost elements");
+    }
+    if (out == 0) SetUntested("nothing was dequeued", &result_);
+    return absl::OkStatus();
+  }
+
+  void FindExtra(const Elements& elements) {
     for (const auto& [value, element] : elements) {
       const std::string text = PrintableText(value);
-      if (element.tried == 0 && element.dequeued > 0) {
+      if (element.first_out < element.first_in) {
         Add("phantom", nullptr,
-            absl::StrCat(text, " was dequeued, and nobody enqueued it."),
+            absl::StrCat(text, " was dequeued, and nobody had enqueued it."),
             "a queue has only what was enqueued");
-      } else if (drained && element.dequeued < element.enqueued) {
-        Add("lost-ack", nullptr,
-            absl::StrCat(text,
-                         " was enqueued, and never dequeued, although the "
-                         "queue was drained."),
-            "what was enqueued comes out again");
       } else if (element.dequeued > element.tried) {
         result_.notes.push_back(
             absl::StrCat(text, " was enqueued ", element.tried,
                          " times and dequeued ", element.dequeued, " times"));
       }
     }
-    result_.summary = absl::StrCat(out, " elements dequeued");
-    if (!drained) {
-      result_.notes.push_back(
-          "no drain in this file, so nothing is known about lost elements");
+  }
+
+  // A dequeue without an answer may have taken one element, and a drain without
+  // an answer any number of them.
+  void FindLost(const Elements& elements, const ForeignCall& drain) {
+    std::size_t missing = 0;
+    for (const auto& [value, element] : elements) {
+      missing +=
+          element.enqueued - std::min(element.enqueued, element.dequeued);
     }
-    if (out == 0) SetUntested("nothing was dequeued", &result_);
-    return absl::OkStatus();
+    if (missing == 0) return;
+    const auto unanswered = [&](Slice f) {
+      return std::size_t(absl::c_count_if(calls_, [&](const ForeignCall& call) {
+        return call.f == f && call.outcome == Outcome::kUnknown &&
+               call.call < drain.ret;
+      }));
+    };
+    const std::size_t dequeues = unanswered("dequeue");
+    if (dequeues > 0) {
+      result_.notes.push_back(absl::StrCat(
+          "missing elements: ", missing,
+          "; dequeues without an answer, which may have taken one each: ",
+          dequeues));
+    }
+    if (missing <= dequeues) return;
+    if (unanswered("drain") > 0) {
+      result_.status = CheckStatus::kInconclusive;
+      result_.notes.push_back(
+          "elements are missing, but a drain without an answer may have taken "
+          "them");
+      return;
+    }
+    for (const auto& [value, element] : elements) {
+      if (element.dequeued >= element.enqueued) continue;
+      Add("lost-ack", nullptr,
+          absl::StrCat(PrintableText(value),
+                       " was enqueued, and never dequeued, although the "
+                       "queue was drained."),
+          "what was enqueued comes out again");
+    }
   }
 
   const std::vector<ForeignCall>& calls_;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/op_pairing.h"
 #include "reports/history/utf8.h"
@@ -54,7 +55,10 @@ class TxnImporter {
   }
 
   ForeignTxns Finish() {
-    if (!history_.lists) AddWriters();
+    const bool only_reads = absl::c_all_of(
+        history_.steps,
+        [](const TxnStep& step) { return step.kind == TxnStep::Kind::kRead; });
+    if (!history_.lists && only_reads) AddWriters();
     return std::move(history_);
   }
 
@@ -63,10 +67,6 @@ class TxnImporter {
     std::set<std::pair<std::uint32_t, std::uint32_t>> seen;
     for (const TxnStep& step : history_.steps) {
       if (step.value != 0) seen.emplace(step.key, step.value);
-    }
-    for (const TxnStep& step : history_.steps) {
-      if (step.kind == TxnStep::Kind::kWrite)
-        seen.erase({step.key, step.value});
     }
     const std::uint32_t process = history_.processes.Intern("");
     for (const auto& [key, value] : seen) {

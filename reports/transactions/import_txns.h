@@ -5,7 +5,7 @@
 //   {:process 0, :type :ok, :f :txn, :value [[:w :x 1] [:r :y nil]]}
 //
 // Some files contain only reads, such as those of Jepsen's long-fork test. For
-// each value that no transaction of the file wrote, the import adds a
+// each value of a register in such a file, the import adds a
 // transaction that wrote it. Its outcome is unknown, and it has no line.
 //
 // Read from EDN or JSON. A completion without a call is accepted, as in Elle's

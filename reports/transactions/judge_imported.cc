@@ -2,14 +2,17 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/types/span.h"
 #include "reports/history/utf8.h"
 #include "reports/transactions/dependency_graph.h"
 #include "reports/transactions/explain_cycle.h"
@@ -19,13 +22,17 @@ namespace {
 
 constexpr std::uint32_t kNobody = ~std::uint32_t{0};
 constexpr std::uint64_t kMostEdges = 50'000'000;
-// A version whose successor is not known comes before all versions that were
-// never read. At most this many of them are considered.
-constexpr std::size_t kMostUnread = 64;
+// Where the order of versions is not known, one read gets an edge to each of
+// many writes. The budget for these edges is kSpareEdges, plus kFewEdges for
+// each read. When it is spent, a read gets only kFewEdges of them.
+constexpr std::size_t kSpareEdges = 4'000'000;
+constexpr std::size_t kFewEdges = 16;
 
 // Who wrote a value of a key.
 struct Writer {
   std::uint32_t txn = kNobody;
+  std::uint32_t step = 0;            // in ForeignTxns::steps
+  std::uint32_t previous = kNobody;  // its step that wrote the key before
   bool last = true;  // the transaction wrote no other value to the key later
 };
 
@@ -33,63 +40,74 @@ std::uint64_t PairOf(std::uint32_t key, std::uint32_t value) {
   return std::uint64_t{key} << 32 | value;
 }
 
-// The writes of a register, by the time of their transactions.
+using Txns = absl::Span<const std::uint32_t>;
+
+// The writes of a register, by the time of their transactions. A write is done
+// when its transaction has returned, or when a read that saw it has.
 class WritesInTime {
  public:
-  void Add(std::uint32_t txn, const ForeignTxn& times) {
-    by_call_.push_back({txn, times.call, times.ret});
+  void Add(std::uint32_t txn, std::uint64_t call, std::uint64_t done) {
+    by_call_.push_back({txn, call, done});
   }
 
   // After the last Add.
   void Sort() {
-    by_return_ = by_call_;
-    std::sort(by_call_.begin(), by_call_.end(),
-              [](const Write& a, const Write& b) { return a.call < b.call; });
-    std::sort(by_return_.begin(), by_return_.end(),
-              [](const Write& a, const Write& b) { return a.ret < b.ret; });
-    // Each place gets the best write from there to the end, or to the
-    // beginning.
-    first_return_ = by_call_;
+    by_done_ = by_call_;
+    absl::c_stable_sort(by_call_, [](const Write& a, const Write& b) {
+      return a.call < b.call;
+    });
+    absl::c_stable_sort(by_done_, [](const Write& a, const Write& b) {
+      return a.done < b.done;
+    });
+    for (const Write& write : by_call_) txns_by_call_.push_back(write.txn);
+    for (const Write& write : by_done_) txns_by_done_.push_back(write.txn);
     for (std::size_t i = by_call_.size(); i-- > 1;) {
-      Write& before = first_return_[i - 1];
-      if (first_return_[i].ret < before.ret) before = first_return_[i];
+      by_call_[i - 1].done = std::min(by_call_[i - 1].done, by_call_[i].done);
     }
-    last_call_ = by_return_;
-    for (std::size_t i = 1; i < last_call_.size(); ++i) {
-      const Write& before = last_call_[i - 1];
-      if (before.call > last_call_[i].call) last_call_[i] = before;
+    for (std::size_t i = 1; i < by_done_.size(); ++i) {
+      by_done_[i].call = std::max(by_done_[i].call, by_done_[i - 1].call);
     }
   }
 
-  // Of those called after `time`, the one that returned first, or kNobody.
-  std::uint32_t FirstAfter(std::uint64_t time) const {
-    const auto at = std::upper_bound(
-        by_call_.begin(), by_call_.end(), time,
-        [](std::uint64_t t, const Write& write) { return t < write.call; });
-    return at == by_call_.end()
-               ? kNobody
-               : first_return_[std::size_t(at - by_call_.begin())].txn;
+  // The writes called after `time`. Leaves out those that were called after one
+  // of them was done, because the graph already has a path to them.
+  Txns FirstAfter(std::uint64_t time) const {
+    const std::size_t begin = CalledUntil(time);
+    if (begin == by_call_.size()) return {};
+    const std::size_t end = std::max(begin, CalledUntil(by_call_[begin].done));
+    return Txns(txns_by_call_).subspan(begin, end - begin);
   }
-  // Of those that returned before `time`, the one that was called last.
-  std::uint32_t LastBefore(std::uint64_t time) const {
-    const auto at = std::lower_bound(
-        by_return_.begin(), by_return_.end(), time,
-        [](const Write& write, std::uint64_t t) { return write.ret < t; });
-    return at == by_return_.begin()
-               ? kNobody
-               : last_call_[std::size_t(at - by_return_.begin()) - 1].txn;
+  // The writes done before `time`. Leaves out those that were done before one
+  // of them was called, because the graph already has a path from them.
+  Txns LastBefore(std::uint64_t time) const {
+    const std::size_t end = DoneBefore(time);
+    if (end == 0) return {};
+    const std::size_t begin = std::min(end, DoneBefore(by_done_[end - 1].call));
+    return Txns(txns_by_done_).subspan(begin, end - begin);
   }
 
  private:
   struct Write {
     std::uint32_t txn = 0;
     std::uint64_t call = 0;
-    std::uint64_t ret = 0;
+    std::uint64_t done = 0;
   };
-  std::vector<Write> by_call_;
-  std::vector<Write> by_return_;
-  std::vector<Write> first_return_;
-  std::vector<Write> last_call_;
+
+  std::size_t CalledUntil(std::uint64_t time) const {
+    const auto called = [time](const Write& one) { return one.call <= time; };
+    return std::size_t(absl::c_partition_point(by_call_, called) -
+                       by_call_.begin());
+  }
+  std::size_t DoneBefore(std::uint64_t time) const {
+    const auto done = [time](const Write& one) { return one.done < time; };
+    return std::size_t(absl::c_partition_point(by_done_, done) -
+                       by_done_.begin());
+  }
+
+  std::vector<Write> by_call_;  // `done`: the earliest from here to the end
+  std::vector<Write> by_done_;  // `call`: the latest from the start to here
+  std::vector<std::uint32_t> txns_by_call_;
+  std::vector<std::uint32_t> txns_by_done_;
 };
 
 class ForeignTxnChecker {
@@ -103,8 +121,10 @@ class ForeignTxnChecker {
 
   absl::StatusOr<CheckResult> Run() {
     if (absl::Status status = FindWriters(); !status.ok()) return status;
+    if (!history_.lists) FindInitialValues();
     FindReads();
     FindCommitted();
+    spare_edges_ = kSpareEdges + kFewEdges * reads_.size();
     std::vector<TxnTimes> times;
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
       const ForeignTxn& txn = history_.txns[i];
@@ -117,37 +137,37 @@ class ForeignTxnChecker {
     }
     DependencyGraph graph(std::move(times));
     history_.lists ? LinkLists(&graph) : LinkRegisters(&graph);
-    bool all_tried = true;
-    for (const Cycle& cycle : graph.FindCycles(kMostEdges, &all_tried)) {
-      AddCycle(cycle);
-    }
-    if (!all_tried && result_.holds()) {
-      result_.status = CheckStatus::kInconclusive;
-      result_.notes.push_back(
-          "there are cycles, and the search for the simplest ones ended early");
-    }
-    Summarise(graph.edges());
+    const bool dependent = graph.edges() > 0;
+    AddCycles(&graph);
+    result_.steps = graph.edges();
+    Summarise(dependent);
     return std::move(result_);
   }
 
  private:
-  // The first read of a key in a transaction, without what it wrote itself.
+  // A read of a key in a transaction, without what it wrote itself.
   struct Read {
     std::uint32_t txn = 0;
     std::uint32_t key = 0;
     std::uint32_t value = 0;  // register; list: the last element; 0: nothing
     std::uint32_t first = 0;  // list
     std::uint32_t count = 0;
+    // It contradicts an earlier step of its transaction. That breaks every
+    // level above read committed, so the read needs no rw edges.
+    bool internal = false;
   };
   // What a transaction knows of a key while its steps are followed.
   struct Known {
     std::uint32_t key = 0;
-    bool read = false;
-    std::uint32_t first = 0;
-    std::uint32_t count = 0;
+    std::optional<Read> read{};        // the first one
     std::uint32_t value = 0;           // register
     std::vector<std::uint32_t> own{};  // appended since
     bool wrote = false;
+  };
+  // Why the check cannot say that `from` and the levels above it hold.
+  struct Doubt {
+    TxnLevel from = TxnLevel::kReadUncommitted;
+    Slice why;
   };
 
   absl::Status FindWriters() {
@@ -156,15 +176,22 @@ class ForeignTxnChecker {
       for (std::uint32_t j = 0; j < txn.count; ++j) {
         const TxnStep& step = history_.steps[txn.first + j];
         if (step.kind == TxnStep::Kind::kRead) continue;
+        if (step.value == 0 && !history_.lists) {
+          return absl::InvalidArgumentError(absl::StrCat(
+              "line ", txn.line, ": nil was written to ",
+              PrintableText(history_.keys.Text(step.key)),
+              ", so nobody can tell whether a read of nil saw this write"));
+        }
+        Writer writer{.txn = i, .step = txn.first + j};
         for (std::uint32_t k = 0; k < j; ++k) {
           const TxnStep& earlier = history_.steps[txn.first + k];
           if (earlier.kind != TxnStep::Kind::kRead && earlier.key == step.key) {
             writers_[PairOf(earlier.key, earlier.value)].last = false;
+            writer.previous = txn.first + k;
           }
         }
         const bool is_new =
-            writers_.try_emplace(PairOf(step.key, step.value), Writer{i})
-                .second;
+            writers_.try_emplace(PairOf(step.key, step.value), writer).second;
         if (is_new) continue;
         return absl::InvalidArgumentError(absl::StrCat(
             "line ", txn.line, ": ",
@@ -182,6 +209,20 @@ class ForeignTxnChecker {
   }
   bool Aborted(std::uint32_t txn) const {
     return history_.txns[txn].outcome == Outcome::kFail;
+  }
+
+  // A register starts as nil. But if no read returns nil, the first value that
+  // nobody wrote may be its initial value, as in Elle's examples.
+  void FindInitialValues() {
+    initial_.assign(history_.keys.size(), kNobody);
+    for (const TxnStep& step : history_.steps) {
+      if (step.kind != TxnStep::Kind::kRead || !step.known) continue;
+      std::uint32_t& initial = initial_[step.key];
+      if (step.value == 0 || (initial == kNobody &&
+                              WriterOf(step.key, step.value).txn == kNobody)) {
+        initial = step.value;
+      }
+    }
   }
 
   void FindReads() {
@@ -209,18 +250,38 @@ class ForeignTxnChecker {
           ReadRegister(i, step, &*at);
         }
       }
+      for (const Known& one : known) {
+        if (one.read && one.wrote) NoteUpdate(*one.read);
+      }
     }
   }
 
+  // Looks for two transactions that read the same version and then wrote the
+  // key. The graph may show a write skew instead, which breaks fewer levels.
+  void NoteUpdate(const Read& read) {
+    if (lost_update_) return;
+    const auto [other, is_first] =
+        updates_.try_emplace(PairOf(read.key, read.value), read);
+    if (is_first || other->second.count != read.count) return;
+    lost_update_ = Cycle{Anomaly::kLostUpdate,
+                         {{other->second.txn, EdgeKind::kRw, read.key},
+                          {read.txn, EdgeKind::kRw, read.key}}};
+  }
+
   void ReadRegister(std::uint32_t txn, const TxnStep& step, Known* known) {
-    if (known->read || known->wrote) {
-      if (step.value != known->value)
-        AddRead(Anomaly::kInternal, txn, step, "");
-      return;
+    const bool again = known->read || known->wrote;
+    if (again && step.value == known->value) return;
+    reads_.push_back(
+        {.txn = txn,
+         .key = step.key,
+         .value = step.value == initial_[step.key] ? 0 : step.value,
+         .internal = again});
+    if (again) {
+      AddRead(Anomaly::kInternal, txn, step, "");
+    } else {
+      known->read = reads_.back();
+      known->value = step.value;
     }
-    known->read = true;
-    known->value = step.value;
-    reads_.push_back({.txn = txn, .key = step.key, .value = step.value});
     if (step.value != 0) CheckSource(txn, step, step.value, /*newest=*/true);
   }
 
@@ -233,28 +294,26 @@ class ForeignTxnChecker {
                                         list + step.count - own);
     const std::uint32_t before = ends_with_own ? step.count - own : step.count;
     const bool same =
-        !known->read || (before == known->count &&
-                         std::equal(list, list + before,
-                                    history_.elements.data() + known->first));
-    if (!ends_with_own || !same) {
-      AddRead(Anomaly::kInternal, txn, step, "");
-      NoteList(txn, step);  // it still shows the order of the elements
-      return;
-    }
-    if (known->read && own == 0) return;  // the same list again
+        !known->read ||
+        (before == known->read->count &&
+         std::equal(list, list + before,
+                    history_.elements.data() + known->read->first));
+    const bool internal = !ends_with_own || !same;
+    if (internal) AddRead(Anomaly::kInternal, txn, step, "");
+    const bool repeated = known->read && !internal;
+    if (repeated && own == 0) return;  // the same list again
     const std::uint32_t checked = NoteList(txn, step);
-    if (known->read) return;
-    known->read = true;
-    known->first = step.first;
-    known->count = before;
+    if (repeated) return;
     reads_.push_back({.txn = txn,
                       .key = step.key,
                       .value = before == 0 ? 0 : list[before - 1],
                       .first = step.first,
-                      .count = before});
+                      .count = before,
+                      .internal = internal});
+    if (!internal) known->read = reads_.back();
     if (before == 0) return;
     for (std::uint32_t i = std::min(checked, before - 1); i < before; ++i) {
-      if (!CheckSource(txn, step, list[i], i + 1 == before)) break;
+      CheckSource(txn, step, list[i], i + 1 == before);
     }
   }
 
@@ -282,6 +341,14 @@ class ForeignTxnChecker {
       twice = absl::c_adjacent_find(sorted) != sorted.end();
     }
     if (twice) AddRead(Anomaly::kDuplicate, txn, step, "");
+    if (step.count > longest.count && !continues) {
+      for (std::uint32_t i = 0; i < longest.count; ++i) {
+        place_.erase(PairOf(step.key, list[longest.first + i]));
+      }
+      for (std::uint32_t i = 0; i < step.count; ++i) {
+        place_.emplace(PairOf(step.key, list[step.first + i]), i);
+      }
+    }
     if (step.count > longest.count) {
       longest = {.txn = txn,
                  .key = step.key,
@@ -291,28 +358,37 @@ class ForeignTxnChecker {
     return known;
   }
 
-  // False if the value must not have been seen.
-  bool CheckSource(std::uint32_t txn, const TxnStep& step, std::uint32_t value,
+  // Reports the read `step` if it must not have seen `value`.
+  void CheckSource(std::uint32_t txn, const TxnStep& step, std::uint32_t value,
                    bool newest) {
     const Writer writer = WriterOf(step.key, value);
-    if (writer.txn == kNobody || history_.txns[writer.txn].line == 0) {
+    const auto report = [&](Anomaly anomaly, Slice why) {
+      AddRead(
+          anomaly, txn, step,
+          absl::StrCat(PrintableText(history_.values.Text(value)), why, "."));
+    };
+    if (writer.txn == kNobody &&
+        (history_.lists || value != initial_[step.key])) {
+      report(Anomaly::kGarbage, " was written by no transaction of the file");
+    } else if (writer.txn == kNobody) {
       ++unknown_sources_;
-      return true;
+      AddDoubt(TxnLevel::kReadUncommitted,
+               "a value that nobody wrote was taken as the initial value of "
+               "its key");
+    } else if (history_.txns[writer.txn].line == 0) {
+      ++unknown_sources_;
+    } else if (Aborted(writer.txn)) {
+      report(Anomaly::kG1a, absl::StrCat(" was written by ", TextOf(writer.txn),
+                                         ", which failed"));
+    } else if (writer.txn == txn) {
+      if (&history_.steps[writer.step] > &step) {
+        report(Anomaly::kFutureRead, " is written by a later step of T1");
+      }
+    } else if (newest && !writer.last) {
+      report(Anomaly::kG1b,
+             absl::StrCat(" was replaced by the same transaction: ",
+                          TextOf(writer.txn)));
     }
-    const std::string text = PrintableText(history_.values.Text(value));
-    if (Aborted(writer.txn)) {
-      AddRead(Anomaly::kG1a, txn, step,
-              absl::StrCat(text, " was written by ", TextOf(writer.txn),
-                           ", which failed."));
-      return false;
-    }
-    if (newest && !writer.last && writer.txn != txn) {
-      AddRead(Anomaly::kG1b, txn, step,
-              absl::StrCat(text, " was replaced by the same transaction: ",
-                           TextOf(writer.txn), "."));
-      return false;
-    }
-    return true;
   }
 
   // A transaction without an answer took effect if somebody saw it.
@@ -345,9 +421,35 @@ class ForeignTxnChecker {
     return sorted;
   }
 
+  // The part of `txns` for which the budget has edges. Without the others, the
+  // check cannot decide the level `needed` or one above it.
+  Txns Afford(Txns txns, TxnLevel needed) {
+    // A lost update already breaks all levels that need these edges.
+    if (!lost_update_ && txns.size() <= spare_edges_) {
+      spare_edges_ -= txns.size();
+      return txns;
+    }
+    if (txns.size() > kFewEdges) {
+      AddDoubt(needed,
+               "too many writes have no known order, so some of their "
+               "dependencies were not checked");
+    }
+    return txns.subspan(0, kFewEdges);
+  }
+
+  // `writers` wrote newer versions than the one that `read` saw.
+  void LinkMissed(const Read& read, Txns writers, bool by_time,
+                  DependencyGraph* graph) {
+    const TxnLevel needed =
+        by_time ? TxnLevel::kStrict : TxnLevel::kRepeatableRead;
+    for (const std::uint32_t txn : Afford(writers, needed)) {
+      graph->Add(read.txn, txn, EdgeKind::kRw, read.key, by_time);
+    }
+  }
+
   // ---- lists ----
 
-  // Committed writes to each key that no read shows, up to kMostUnread.
+  // Committed writes to each key that no read shows.
   std::vector<std::vector<std::uint32_t>> Unread() const {
     std::vector<std::vector<std::uint32_t>> unread(history_.keys.size());
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
@@ -356,8 +458,7 @@ class ForeignTxnChecker {
       for (std::uint32_t j = 0; j < txn.count; ++j) {
         const TxnStep& step = history_.steps[txn.first + j];
         if (step.kind == TxnStep::Kind::kRead ||
-            place_.contains(PairOf(step.key, step.value)) ||
-            unread[step.key].size() == kMostUnread) {
+            place_.contains(PairOf(step.key, step.value))) {
           continue;
         }
         std::vector<std::uint32_t>& of_key = unread[step.key];
@@ -374,11 +475,12 @@ class ForeignTxnChecker {
       for (std::uint32_t i = 0; i < read.count; ++i) {
         const std::uint32_t value = history_.elements[read.first + i];
         place_.emplace(PairOf(key, value), i);
-        const std::uint32_t writer = WriterOf(key, value).txn;
-        if (before != kNobody && writer != kNobody) {
-          graph->Add(before, writer, EdgeKind::kWw, key);
-        }
-        before = writer;
+        const Writer writer = WriterOf(key, value);
+        if (writer.txn == kNobody) continue;
+        CheckOrder(read, writer);
+        if (before != kNobody)
+          graph->Add(before, writer.txn, EdgeKind::kWw, key);
+        before = writer.txn;
       }
     }
     const std::vector<std::vector<std::uint32_t>> unread = Unread();
@@ -392,6 +494,24 @@ class ForeignTxnChecker {
       }
     }
     for (const Read& read : reads_) LinkRead(read, unread[read.key], graph);
+  }
+
+  // A list has the appends of one transaction in the order of its steps.
+  // REQUIRES: `place_` has the elements up to that of `writer`, and no later
+  // one.
+  void CheckOrder(const Read& read, const Writer& writer) {
+    if (writer.previous == kNobody) return;
+    const std::uint32_t previous = history_.steps[writer.previous].value;
+    if (place_.contains(PairOf(read.key, previous))) return;
+    AddRead(
+        Anomaly::kIncompatibleOrder, read.txn,
+        {.key = read.key, .first = read.first, .count = read.count},
+        absl::StrCat("The list does not have ",
+                     PrintableText(history_.values.Text(previous)), " before ",
+                     PrintableText(history_.values.Text(
+                         history_.steps[writer.step].value)),
+                     ", although one transaction appended them in this order: ",
+                     TextOf(writer.txn), "."));
   }
 
   void LinkRead(const Read& read, const std::vector<std::uint32_t>& unread,
@@ -411,6 +531,7 @@ class ForeignTxnChecker {
     if (writer != kNobody) {
       graph->Add(writer, read.txn, EdgeKind::kWr, read.key);
     }
+    if (read.internal) return;
     if (read.count < longest.count) {
       const std::uint32_t next =
           WriterOf(read.key, history_.elements[longest.first + read.count]).txn;
@@ -420,9 +541,7 @@ class ForeignTxnChecker {
       }
       return;
     }
-    for (const std::uint32_t txn : unread) {
-      graph->Add(read.txn, txn, EdgeKind::kRw, read.key);
-    }
+    LinkMissed(read, unread, /*by_time=*/false, graph);
   }
 
   // ---- registers ----
@@ -430,11 +549,11 @@ class ForeignTxnChecker {
   void LinkRegisters(DependencyGraph* graph) {
     // Which transactions have replaced a version: by key and value.
     absl::flat_hash_map<std::uint64_t, std::vector<std::uint32_t>> after;
-    std::vector<std::vector<std::uint32_t>> first(history_.keys.size());
     std::vector<WritesInTime> in_time(history_.keys.size());
+    const std::vector<std::uint64_t> done = DoneTimes();
     absl::flat_hash_map<std::uint64_t, std::uint32_t> read_by;  // txn, key
     for (const Read& read : reads_) {
-      read_by[PairOf(read.txn, read.key)] = read.value;
+      if (!read.internal) read_by[PairOf(read.txn, read.key)] = read.value;
     }
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
       if (!committed_[i]) continue;
@@ -445,72 +564,72 @@ class ForeignTxnChecker {
             !WriterOf(step.key, step.value).last) {
           continue;
         }
-        in_time[step.key].Add(i, txn);
+        in_time[step.key].Add(i, txn.call, done[i]);
+        // Without a read, it is only known that nil comes before it.
         const auto read = read_by.find(PairOf(i, step.key));
-        if (read != read_by.end() && read->second != 0) {
-          after[PairOf(step.key, read->second)].push_back(i);
-        } else if (first[step.key].size() < kMostUnread) {
-          first[step.key].push_back(i);  // nil comes before it
-        }
+        const std::uint32_t old = read == read_by.end() ? 0 : read->second;
+        after[PairOf(step.key, old)].push_back(i);
+        const std::uint32_t writer = WriterOf(step.key, old).txn;
+        if (writer != kNobody) graph->Add(writer, i, EdgeKind::kWw, step.key);
       }
     }
-    LinkByTime(&in_time, graph);
     for (const Read& read : reads_) {
-      if (read.value == 0) {
-        for (const std::uint32_t txn : first[read.key]) {
-          graph->Add(read.txn, txn, EdgeKind::kRw, read.key);
-        }
-        continue;
-      }
       const std::uint32_t writer = WriterOf(read.key, read.value).txn;
       if (writer != kNobody) {
         graph->Add(writer, read.txn, EdgeKind::kWr, read.key);
       }
       const auto next = after.find(PairOf(read.key, read.value));
-      if (next == after.end()) continue;
-      for (const std::uint32_t txn : next->second) {
-        graph->Add(read.txn, txn, EdgeKind::kRw, read.key);
-        if (writer != kNobody) graph->Add(writer, txn, EdgeKind::kWw, read.key);
-      }
+      if (read.internal || next == after.end()) continue;
+      LinkMissed(read, next->second, /*by_time=*/false, graph);
     }
+    for (WritesInTime& of_key : in_time) of_key.Sort();
+    LinkByTime(in_time, done, graph);
+  }
+
+  // For each transaction: when it or the first reader of its writes returned.
+  std::vector<std::uint64_t> DoneTimes() const {
+    std::vector<std::uint64_t> done;
+    for (const ForeignTxn& txn : history_.txns) done.push_back(txn.ret);
+    for (const Read& read : reads_) {
+      const std::uint32_t writer = WriterOf(read.key, read.value).txn;
+      if (writer == kNobody) continue;
+      done[writer] = std::min(done[writer], history_.txns[read.txn].ret);
+    }
+    return done;
   }
 
   // A write that began when a version was known replaced it, or something
   // newer. One that had ended when a version was read came before it.
-  void LinkByTime(std::vector<WritesInTime>* writes,
-                  DependencyGraph* graph) const {
-    struct Newer {
-      std::uint32_t txn = kNobody;
-      std::uint64_t seen = ForeignTxn::kNever;
-    };
-    absl::flat_hash_map<std::uint64_t, Newer> newer;  // by writer and key
-    absl::flat_hash_map<std::uint64_t, std::uint64_t> known;  // by key, value
-    for (WritesInTime& of_key : *writes) of_key.Sort();
-    for (const Read& read : reads_) {
-      const std::uint32_t writer = WriterOf(read.key, read.value).txn;
-      if (read.value == 0 || writer == kNobody) continue;
-      const ForeignTxn& reader = history_.txns[read.txn];
-      std::uint64_t& since =
-          known.try_emplace(PairOf(read.key, read.value), reader.ret)
-              .first->second;
-      since = std::min({since, reader.ret, history_.txns[writer].ret});
-      const std::uint32_t before = (*writes)[read.key].LastBefore(reader.call);
-      if (before == kNobody || before == writer) continue;
-      graph->Add(before, writer, EdgeKind::kWw, read.key, /*by_time=*/true);
-      Newer& next = newer[PairOf(before, read.key)];
-      if (reader.ret < next.seen) next = {writer, reader.ret};
+  void LinkByTime(const std::vector<WritesInTime>& writes,
+                  const std::vector<std::uint64_t>& done,
+                  DependencyGraph* graph) {
+    // Both are by writer and key.
+    absl::flat_hash_set<std::uint64_t> linked;
+    absl::flat_hash_map<std::uint64_t, std::vector<std::uint32_t>> newer;
+    // `reads_` is in the order of calls. The last read of a version shows all
+    // that its earlier reads show.
+    for (auto read = reads_.rbegin(); read != reads_.rend(); ++read) {
+      const std::uint32_t writer = WriterOf(read->key, read->value).txn;
+      if (read->internal || writer == kNobody ||
+          !linked.insert(PairOf(writer, read->key)).second) {
+        continue;
+      }
+      const Txns older =
+          writes[read->key].LastBefore(history_.txns[read->txn].call);
+      for (const std::uint32_t before : Afford(older, TxnLevel::kStrict)) {
+        if (before == writer) continue;
+        graph->Add(before, writer, EdgeKind::kWw, read->key, /*by_time=*/true);
+        newer[PairOf(before, read->key)].push_back(writer);
+      }
     }
     for (const Read& read : reads_) {
-      const auto since = known.find(PairOf(read.key, read.value));
-      if (since == known.end()) continue;
-      const auto next =
-          newer.find(PairOf(WriterOf(read.key, read.value).txn, read.key));
-      for (const std::uint32_t txn :
-           {(*writes)[read.key].FirstAfter(since->second),
-            next == newer.end() ? kNobody : next->second.txn}) {
-        if (txn == kNobody) continue;
-        graph->Add(read.txn, txn, EdgeKind::kRw, read.key, /*by_time=*/true);
-      }
+      const std::uint32_t writer = WriterOf(read.key, read.value).txn;
+      if (read.internal || writer == kNobody) continue;
+      LinkMissed(read, writes[read.key].FirstAfter(done[writer]),
+                 /*by_time=*/true, graph);
+      const auto next = newer.find(PairOf(writer, read.key));
+      if (next == newer.end()) continue;
+      LinkMissed(read, next->second, /*by_time=*/true, graph);
     }
   }
 
@@ -531,6 +650,23 @@ class ForeignTxnChecker {
                      AnomalyName(anomaly), ": ", AnomalyText(anomaly), "."));
     finding.at_ns = static_cast<std::int64_t>(history_.txns[txn].line);
     Add(anomaly, std::move(finding));
+  }
+
+  void AddCycles(DependencyGraph* graph) {
+    bool all_tried = true;
+    std::vector<Cycle> cycles = graph->FindCycles(kMostEdges, &all_tried);
+    const auto at = absl::c_find_if(cycles, [](const Cycle& cycle) {
+      return cycle.anomaly >= Anomaly::kLostUpdate;
+    });
+    if (lost_update_ &&
+        (at == cycles.end() || at->anomaly != Anomaly::kLostUpdate)) {
+      cycles.insert(at, *lost_update_);
+    }
+    for (const Cycle& cycle : cycles) AddCycle(cycle);
+    if (all_tried) return;
+    AddDoubt(
+        TxnLevel::kReadUncommitted,
+        "there are cycles, and the search for the simplest ones ended early");
   }
 
   void AddCycle(const Cycle& cycle) {
@@ -558,8 +694,32 @@ class ForeignTxnChecker {
     result_.AddOfMany(std::move(finding));
   }
 
-  void Summarise(std::size_t edges) {
-    result_.steps = edges;
+  // Keeps the doubt that concerns the most levels.
+  void AddDoubt(TxnLevel from, Slice why) {
+    if (!doubt_ || from < doubt_->from) doubt_ = Doubt{from, why};
+  }
+
+  void NoteLevels() {
+    std::vector<Slice> hold;
+    std::vector<Slice> undecided;
+    for (const TxnLevel one : LevelsThatHold(found_)) {
+      const bool sure = !doubt_ || one < doubt_->from;
+      (sure ? hold : undecided).push_back(TxnLevelName(one));
+      if (!sure && one == level_) result_.status = CheckStatus::kInconclusive;
+    }
+    std::vector<std::string>& notes = result_.notes;
+    if (hold.empty() && undecided.empty()) notes.push_back("no level holds");
+    if (!hold.empty()) {
+      notes.push_back(
+          absl::StrCat("levels that hold: ", absl::StrJoin(hold, ", ")));
+    }
+    if (undecided.empty()) return;
+    notes.push_back(
+        absl::StrCat("levels not decided: ", absl::StrJoin(undecided, ", ")));
+    notes.emplace(notes.begin(), doubt_->why);  // the first note says why
+  }
+
+  void Summarise(bool dependent) {
     result_.summary = absl::StrCat(result_.coverage, " transactions");
     std::vector<Slice> names;
     for (std::size_t i = 0; i < kAnomalyCount; ++i) {
@@ -567,17 +727,11 @@ class ForeignTxnChecker {
         names.push_back(AnomalyName(Anomaly(i)));
       }
     }
-    const std::vector<TxnLevel> hold = LevelsThatHold(found_);
     if (!names.empty()) {
       result_.notes.push_back(
           absl::StrCat("found: ", absl::StrJoin(names, ", ")));
     }
-    std::vector<Slice> levels;
-    for (const TxnLevel one : hold) levels.push_back(TxnLevelName(one));
-    result_.notes.push_back(
-        hold.empty()
-            ? std::string("no level holds")
-            : absl::StrCat("levels that hold: ", absl::StrJoin(levels, ", ")));
+    NoteLevels();
     if (unknown_sources_ > 0) {
       result_.notes.push_back(
           absl::StrCat(unknown_sources_ == 1
@@ -585,8 +739,9 @@ class ForeignTxnChecker {
                            : absl::StrCat(unknown_sources_, " values were"),
                        " read that no transaction of the file wrote"));
     }
-    if (edges == 0)
+    if (!dependent) {
       SetUntested("no transaction saw what another did", &result_);
+    }
     // The plainest cycle stays first, not the earliest.
     std::vector<Finding>& findings = result_.findings;
     findings.resize(std::min(findings.size(), CheckResult::kFindingsMost));
@@ -598,7 +753,12 @@ class ForeignTxnChecker {
   absl::flat_hash_map<std::uint64_t, Writer> writers_;
   absl::flat_hash_map<std::uint64_t, std::uint32_t> place_;  // in longest lists
   absl::flat_hash_map<std::uint32_t, Read> longest_;         // by key
+  absl::flat_hash_map<std::uint64_t, Read> updates_;  // by key and value read
+  std::vector<std::uint32_t> initial_;  // registers: the value, by key
   std::vector<Read> reads_;
+  std::optional<Cycle> lost_update_;
+  std::optional<Doubt> doubt_;
+  std::size_t spare_edges_ = 0;
   std::vector<bool> committed_;
   std::vector<Anomaly> found_;
   std::uint64_t unknown_sources_ = 0;

@@ -20,7 +20,7 @@
 namespace wringer::reports {
 
 // InvalidArgument if a value was written twice to one key: then nobody can tell
-// which of the two was read.
+// which of the two was read. The same holds for nil written to a register.
 absl::StatusOr<CheckResult> CheckForeignTxns(const ForeignTxns& history,
                                              TxnLevel level);
 

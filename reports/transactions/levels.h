@@ -35,6 +35,8 @@ enum class Anomaly : std::uint8_t {
   kInternal,           // a transaction does not see its own writes
   kDuplicate,          // a list has an element twice
   kIncompatibleOrder,  // reads of a list, none of which continues the other
+  kGarbage,            // a read of a value that nobody wrote
+  kFutureRead,         // a read of the transaction's own later write
   kLostUpdate,
   kGSingle,
   kGNonadjacent,
@@ -50,7 +52,7 @@ enum class Anomaly : std::uint8_t {
   kGNonadjacentRealtime,
   kG2Realtime,
 };
-inline constexpr std::size_t kAnomalyCount = 21;
+inline constexpr std::size_t kAnomalyCount = 23;
 
 // From weak to strong, except that snapshot isolation and repeatable read do
 // not imply each other.

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "reports/history/describe.h"
@@ -111,22 +112,30 @@ class TransactionChecker {
   void FindWriters() {
     writers_.reserve(txns_.size());
     for (std::uint32_t i = 0; i < txns_.size(); ++i) {
-      if (txns_[i].Writes()) writers_.emplace(txns_[i].op_id, i);
+      const Transaction& txn = txns_[i];
+      // The history has no keys of a transaction that was still running.
+      if (txn.outcome != Outcome::kUnknown || !txn.accesses.empty()) {
+        recorded_.insert(txn.op_id);
+      }
+      if (!txn.Writes()) continue;
+      for (const TxnAccess& access : txn.accesses) {
+        if (access.writes) writers_.emplace(KeyTag{access.key, txn.op_id}, i);
+      }
     }
   }
 
   // Gives numbers to the transactions that were committed.
   void Number() {
     std::vector<bool> seen(txns_.size(), false);
-    const auto see = [&](Tag tag) {
-      const auto writer = writers_.find(tag);
+    const auto see = [&](KeyId key, Tag tag) {
+      const auto writer = writers_.find({key, tag});
       if (writer != writers_.end()) seen[writer->second] = true;
     };
     for (const Transaction& txn : txns_) {
       if (txn.outcome != Outcome::kOk) continue;
       for (const TxnAccess& access : txn.accesses) {
-        if (access.reads) see(access.seen);
-        if (access.writes) see(access.replaced);
+        if (access.reads) see(access.key, access.seen);
+        if (access.writes) see(access.key, access.replaced);
       }
     }
     number_of_.assign(txns_.size(), kNoTxn);
@@ -141,8 +150,8 @@ class TransactionChecker {
     }
   }
 
-  std::uint32_t WriterOf(Tag tag) const {
-    const auto writer = writers_.find(tag);
+  std::uint32_t WriterOf(KeyId key, Tag tag) const {
+    const auto writer = writers_.find({key, tag});
     return writer == writers_.end() ? kNoTxn : number_of_[writer->second];
   }
 
@@ -153,13 +162,14 @@ class TransactionChecker {
       if (txn.outcome != Outcome::kOk) continue;
       const std::uint32_t self = number_of_[i];
       for (const TxnAccess& access : txn.accesses) {
+        if (access.writes) CheckReplaced(txn, access);
         if (!access.reads) continue;
-        const std::uint32_t writer = WriterOf(access.seen);
+        const std::uint32_t writer = WriterOf(access.key, access.seen);
         if (writer != kNoTxn) {
           graph->Add(writer, self, EdgeKind::kWr, access.key);
           dependent_ |= writer != self;
         } else if (access.seen != kInitialTag) {
-          NeverCommitted(txn, access);
+          NeverCommitted(txn, access.key, access.seen, "read");
         }
         const auto next = next_.find({access.key, access.seen});
         if (next != next_.end()) {
@@ -208,7 +218,7 @@ class TransactionChecker {
 
   void Link(DependencyGraph* graph, KeyId key, Tag replaced, std::uint32_t by) {
     const auto [next, is_first] = next_.try_emplace({key, replaced}, by);
-    const std::uint32_t writer = WriterOf(replaced);
+    const std::uint32_t writer = WriterOf(key, replaced);
     if (writer != kNoTxn) {
       graph->Add(writer, by, EdgeKind::kWw, key);
       dependent_ |= writer != by;
@@ -219,17 +229,27 @@ class TransactionChecker {
     graph->Add(by, next->second, EdgeKind::kWw, key);
   }
 
-  void NeverCommitted(const Transaction& txn, const TxnAccess& access) {
+  // Only tags of transactions are judged. Other tags may be those of plain
+  // writes.
+  void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
+    if (access.reads && access.seen == access.replaced) return;  // as a read
+    if (WriterOf(access.key, access.replaced) == kNoTxn &&
+        recorded_.contains(access.replaced)) {
+      NeverCommitted(txn, access.key, access.replaced, "replaced");
+    }
+  }
+
+  void NeverCommitted(const Transaction& txn, KeyId key, Tag tag, Slice verb) {
     found_.push_back(Anomaly::kG1a);
     if (!Forbids(level_, Anomaly::kG1a)) return;
     Finding finding{.kind = std::string(AnomalyName(Anomaly::kG1a)),
-                    .key = access.key};
+                    .key = key};
     Complete(history_, &finding);
     finding.at_ns = txn.return_ns;
     finding.explanation = {
-        absl::StrCat("T1: ", TransactionText(history_, txn, {access.key}), "."),
-        absl::StrCat("No committed transaction wrote ",
-                     VersionText(access.seen), " to ", finding.key_text, "."),
+        absl::StrCat("T1: ", TransactionText(history_, txn, {key}), "."),
+        absl::StrCat("No committed transaction wrote ", VersionText(tag),
+                     " to ", finding.key_text, ", which T1 ", verb, "."),
         "Rule broken: a transaction sees only what was committed."};
     result_.AddOfMany(std::move(finding));
   }
@@ -280,9 +300,10 @@ class TransactionChecker {
   const std::vector<Transaction>& txns_;
   const TxnLevel level_;
   // Hash tables are only looked up, never iterated.
-  absl::flat_hash_map<Tag, std::uint32_t> writers_;  // places in txns_
-  std::vector<std::uint32_t> number_of_;             // by place in txns_
-  std::vector<std::uint32_t> numbers_;               // places in txns_
+  absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // places in txns_
+  absl::flat_hash_set<Tag> recorded_;     // transactions whose writes are known
+  std::vector<std::uint32_t> number_of_;  // by place in txns_
+  std::vector<std::uint32_t> numbers_;    // places in txns_
   std::vector<TxnTimes> times_;
   absl::flat_hash_map<KeyTag, std::uint32_t> next_;  // who replaced a version
   std::vector<Anomaly> found_;

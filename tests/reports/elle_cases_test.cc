@@ -170,7 +170,13 @@ TEST(ElleCases, BreakTheSameLevels) {
 // is the order of versions. Here that counts for strict serializability.
 TEST(ElleCases, OfRegistersBreakTheSameLevels) {
   const Case cases[] = {
-      {"nothing has written 2", {{"wx1"}, {"rx2"}}, {}, {kStrict}, true},
+      // Elle accepts this one. But 2 can only be the initial value, and the
+      // write had replaced that before the read began.
+      {"nothing has written 2",
+       {{"wx1"}, {"rx2"}},
+       {kStrict},
+       {kSerializable},
+       true},
       {"and then the one before it",
        {{"wx1"}, {"rx2"}, {"rx1"}},
        {kStrict},

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "gtest/gtest.h"
 #include "reports/history/jsonl.h"
@@ -155,6 +156,118 @@ TEST(ForeignTransactions, ReadsAloneCanShowALongFork) {
   EXPECT_EQ(Registers({"[:r x 1] [:r y nil]", "[:r x 1] [:r y 1]"}), "");
 }
 
+TEST(ForeignTransactions, ASecondReadIsJudgedLikeTheFirst) {
+  const TxnLevel level = TxnLevel::kReadCommitted;
+  EXPECT_EQ(Registers({"fail [:w x 1]", "[:r x nil] [:r x 1]"}, level), "G1a");
+  EXPECT_EQ(Lists({"fail [:append x 1]", "[:append x 2]",
+                   "[:r x []] [:r x [1 2]]", "[:r x [1 2]]"},
+                  level),
+            "G1a");
+  EXPECT_EQ(
+      Registers({"[:w x 1] [:r y 1]", "[:r x nil] [:r x 1] [:w y 1]"}, level),
+      "G1c");
+  const std::vector<std::string> fuzzy = {"[:append x 1]",
+                                          "[:r x []] [:r x [1]]"};
+  EXPECT_EQ(Lists(fuzzy, level), "");
+  EXPECT_EQ(Lists(fuzzy, TxnLevel::kRepeatableRead), "G-single internal");
+}
+
+TEST(ForeignTransactions, AValueMustBeWrittenBeforeItIsRead) {
+  EXPECT_EQ(Lists({"[:append x 1]", "[:r x [1 99]]"}), "garbage-read");
+  EXPECT_EQ(Registers({"[:w x 1]", "[:r x 99]", "[:r x nil]"}), "garbage-read");
+  EXPECT_EQ(Registers({"[:w x 1]", "[:r x 98]", "[:r x 99]"}), "garbage-read");
+  // 99 may be the initial value.
+  EXPECT_EQ(Judge(Events({"[:w x 1]", "[:r x 99]"}), /*lists=*/false).status,
+            CheckStatus::kInconclusive);
+  EXPECT_EQ(Lists({"[:r x [1]] [:append x 1]"}), "future-read");
+  EXPECT_EQ(Registers({"[:r x 1] [:w x 1]"}), "future-read");
+}
+
+TEST(ForeignTransactions, AppendsOfOneTransactionKeepTheirOrder) {
+  const std::string appends = "[:append x 1] [:append x 2] [:append x 3]";
+  EXPECT_EQ(Lists({appends, "[:r x [2 1 3]]"}), "incompatible-order");
+  EXPECT_EQ(Lists({appends, "[:r x [1 3]]"}, TxnLevel::kReadCommitted),
+            "incompatible-order");
+}
+
+TEST(ForeignTransactions, AnotherOrderIsNoDuplicate) {
+  EXPECT_EQ(Lists({"[:append x 1]", "[:append x 2]", "[:append x 3]",
+                   "[:r x [1]]", "[:r x [2 3]]", "[:r x [2 3 1]]"},
+                  TxnLevel::kReadUncommitted),
+            "");
+}
+
+// A transaction that took no time.
+std::string Done(Slice steps) {
+  return absl::StrCat("{:type :ok :value [", steps, "]}\n");
+}
+
+TEST(ForeignTransactions, ConcurrentWritesHaveOneOrder) {
+  for (const std::string how : {"", "info "}) {
+    const std::string text =
+        Events({how + "[:w x 1]", how + "[:w x 2]", how + "[:w x 3]"}) +
+        Done("[:r x 1]");
+    EXPECT_TRUE(Judge(text + Done("[:r x 1]"), /*lists=*/false).holds());
+    const std::string flips = text + Done("[:r x 2]") + Done("[:r x 1]");
+    EXPECT_EQ(Judge(flips, false).status, CheckStatus::kViolated);
+    EXPECT_TRUE(Judge(flips, false, TxnLevel::kSerializable).holds());
+  }
+}
+
+// `count` transactions. Each makes `steps`, with its number in place of "#".
+std::string Many(int count, Slice steps) {
+  std::string text;
+  for (int i = 1; i <= count; ++i) {
+    text += Done(absl::StrReplaceAll(steps, {{"#", absl::StrCat(i)}}));
+  }
+  return text;
+}
+
+TEST(ForeignTransactions, ManyUnreadWritesHideNoWriteSkew) {
+  for (const bool lists : {false, true}) {
+    const std::string text = Many(100, "[:w x #]") +
+                             Done("[:r y nil] [:w x 0]") +
+                             Done("[:r x nil] [:w y 0]");
+    EXPECT_EQ(KindsOf(Judge(
+                  absl::StrReplaceAll(text, {{":w", lists ? ":append" : ":w"}}),
+                  lists, TxnLevel::kSerializable)),
+              "G2-item");
+  }
+}
+
+TEST(ForeignTransactions, ASpentBudgetIsInconclusive) {
+  const std::string text = Many(2100, "[:r x nil]") + Many(2100, "[:w x #]");
+  EXPECT_EQ(Judge(text, /*lists=*/false).status, CheckStatus::kInconclusive);
+  EXPECT_TRUE(Judge(text, false, TxnLevel::kReadCommitted).holds());
+}
+
+TEST(ForeignTransactions, ManyLostUpdatesNeedFewEdges) {
+  const CheckResult result =
+      Judge(Done("[:w x 0]") + Many(1000, "[:r x 0] [:w x #]"), /*lists=*/false,
+            TxnLevel::kSnapshot);
+  EXPECT_EQ(KindsOf(result), "lost-update");
+  EXPECT_LT(result.steps, 50'000u);
+}
+
+TEST(ForeignTransactions, AWriteSkewHidesNoLostUpdate) {
+  EXPECT_EQ(Registers({"[:r x nil] [:w y 1]", "[:r y nil] [:w x 1]",
+                       "[:r z nil] [:w z 1]", "[:r z nil] [:w z 2]"},
+                      TxnLevel::kSnapshot),
+            "lost-update");
+}
+
+TEST(ForeignTransactions, IndependentTransactionsProveNothing) {
+  EXPECT_EQ(Judge(Events({"[:append x 1]", "[:append y 1]"}), true).status,
+            CheckStatus::kNotApplicable);
+}
+
+TEST(ForeignTransactions, AWriteOfNilIsRefused) {
+  const auto history =
+      ImportTxns(Done("[:w x nil]"), EdnDialect::kEdn, /*lists=*/false);
+  ASSERT_TRUE(history.ok()) << history.status();
+  EXPECT_FALSE(CheckForeignTxns(*history, TxnLevel::kStrict).ok());
+}
+
 TEST(ForeignTransactions, MalformedFilesNameTheLine) {
   for (const char* text : {"{:type :ok :value [[:r x]]}", "{:type :ok}", "[1]",
                            "{:type :odd :value []}"}) {
@@ -223,6 +336,50 @@ TEST(Collections, Queue) {
   EXPECT_EQ(
       Collect(Collection::kQueue, in + "{:type :ok :f :dequeue :value 9}"),
       "phantom");
+}
+
+// An operation that took no time.
+std::string Op(Slice type, Slice f, Slice value) {
+  return absl::StrCat("{:type :", type, " :f :", f, " :value ", value, "}\n");
+}
+
+TEST(Collections, EveryAddOfAnElementCounts) {
+  const std::string add = Op("ok", "add", "1");
+  const std::string read = Op("ok", "read", "#{1}");
+  EXPECT_EQ(Collect(Collection::kSet, Op("fail", "add", "1") + add + read), "");
+  EXPECT_EQ(Collect(Collection::kSet,
+                    Op("info", "add", "1") + add + Op("ok", "read", "#{}")),
+            "lost-ack");
+  EXPECT_EQ(Collect(Collection::kSet, read + add), "phantom");
+}
+
+TEST(Collections, AReadMayCountAddsThatOverlapIt) {
+  const auto read = [](Slice value) {
+    return Collect(
+        Collection::kCounter,
+        absl::StrCat("{:process 1 :type :invoke :f :read}",
+                     Op("ok", "add", "-1"), Op("ok", "add", "1"),
+                     "{:process 1 :type :ok :f :read :value ", value, "}"));
+  };
+  EXPECT_EQ(read("-1"), "");
+  EXPECT_EQ(read("-2"), "stale-read");
+  EXPECT_EQ(read("2"), "stale-read");
+}
+
+TEST(Collections, AMissingElementIsNotAlwaysLost) {
+  const std::string one = Op("ok", "enqueue", "1");
+  const std::string two = Op("ok", "enqueue", "2");
+  const std::string maybe = Op("info", "dequeue", "nil");
+  const std::string drain = Op("ok", "drain", "[]");
+  const Collection queue = Collection::kQueue;
+  EXPECT_EQ(Collect(queue, drain + one), "");
+  EXPECT_EQ(Collect(queue, one + maybe + drain), "");
+  EXPECT_EQ(Collect(queue, one + drain + maybe), "lost-ack");
+  EXPECT_EQ(Collect(queue, one + two + maybe + drain), "lost-ack");
+  EXPECT_EQ(Collect(queue, Op("ok", "dequeue", "1") + one), "phantom");
+  const auto calls =
+      ImportCalls(one + Op("info", "drain", "nil") + drain, EdnDialect::kEdn);
+  EXPECT_EQ(CheckCollection(*calls, queue)->status, CheckStatus::kInconclusive);
 }
 
 // ---- our own histories ----
@@ -313,6 +470,22 @@ TEST(Transactions, KnownVersionsShowEachAnomaly) {
   aborted.Add({}, {{0, 0}}, Outcome::kFail);
   aborted.Add({{0, 1}}, {});
   EXPECT_EQ(aborted.Kinds(TxnLevel::kReadCommitted), "G1a");
+}
+
+TEST(Transactions, AVersionNeedsACommittedWriteOfItsKey) {
+  Txns aborted;
+  aborted.Add({}, {{0, aborted.Add({}, {{0, 0}}, Outcome::kFail)}});
+  EXPECT_EQ(aborted.Kinds(TxnLevel::kReadCommitted), "G1a");
+
+  Txns other_key;
+  other_key.Add({{1, other_key.Add({}, {{0, 0}})}}, {});
+  EXPECT_EQ(other_key.Kinds(TxnLevel::kReadCommitted), "G1a");
+
+  Txns fine;
+  fine.Add({}, {{0, fine.Add({}, {{0, 0}}, Outcome::kUnknown)}});
+  fine.Add({}, {{1, fine.Add({}, {}, Outcome::kUnknown)}});  // still running
+  fine.Add({}, {{2, 99}});  // the tag of a plain write
+  EXPECT_EQ(fine.Kinds(), "");
 }
 
 TEST(Transactions, AnUnknownOutcomeFillsTheGapThatItLeft) {
