@@ -19,6 +19,12 @@ using replication::StoreSpace;
 using replication::Version;
 using replication::Versioned;
 
+// A scan ends after this many bytes, so that the network accepts what is sent
+// of it. A page of data travels in one message. Hints travel one by one, and
+// only one page of them per `hint_replay`, so their pages are larger.
+constexpr std::size_t kDataPageBytes = 1 << 20;
+constexpr std::size_t kHintPageBytes = 8 << 20;
+
 absl::Status Unreadable() {
   return absl::DataLossError("a versioned value cannot be read");
 }
@@ -278,6 +284,9 @@ void MergeApplier::RunReader() {
 
 void MergeApplier::RunScanner() {
   while (!stopped_) {
+    // The answer to a page asks for the next one, and cached data is read
+    // without waiting. So yield here, or a long scan would stop the whole node.
+    if (!scans_.empty()) env_->fibers->Sleep(0);
     const StoreScan scan = scans_.Pop();
     env_->cpu->Charge(options_.cpu.per_read);
     const absl::Status status = Answer(scan);
@@ -329,13 +338,17 @@ absl::Status MergeApplier::Answer(const StoreScan& scan) {
     MakeDataKey(Slice(), &prefix);
   }
   replication::StoreScanDone done{.op = scan.op, .items = {}};
+  const std::size_t max_bytes =
+      scan.space == StoreSpace::kHint ? kHintPageBytes : kDataPageBytes;
+  std::size_t bytes = 0;
   const auto it = engine_->NewIterator();
   for (it->Seek(prefix + scan.from);
        it->Valid() && absl::StartsWith(it->key(), prefix); it->Next()) {
-    if (done.items.size() == scan.limit) {
+    if (done.items.size() == scan.limit || bytes >= max_bytes) {
       done.more = true;
       break;
     }
+    bytes += it->key().size() + it->value().size();
     const Slice key = it->key().substr(prefix.size());
     Versioned held;
     if (!DecodeVersioned(it->value(), &held)) return Unreadable();

@@ -281,6 +281,33 @@ TEST_F(MergeApplierTest, AScanStopsAtItsLimitAndSaysThatThereIsMore) {
   EXPECT_FALSE(rest.more);
 }
 
+TEST_F(MergeApplierTest, APageOfLargeValuesFitsIntoAMessage) {
+  Put("a", V(1), std::string(2 << 20, 'v'));
+  for (const char* key : {"b", "c", "d"}) {
+    Put(key, V(1), std::string(600 << 10, 'v'));
+  }
+  Settle();
+  const StoreScanDone first = Scan(StoreSpace::kData, {}, "", 128);
+  EXPECT_EQ(first.items.size(), 1u);  // a page is never empty
+  EXPECT_TRUE(first.more);
+  const StoreScanDone second = Scan(StoreSpace::kData, {}, "b", 128);
+  EXPECT_EQ(second.items.size(), 2u);
+  EXPECT_TRUE(second.more);
+}
+
+TEST_F(MergeApplierTest, OtherFibersRunBetweenTwoScans) {
+  constexpr std::size_t kScans = 10;
+  Settle();
+  for (std::size_t i = 0; i < kScans; ++i) {
+    applier_.Submit(replication::StoreScan{
+        .op = StoreOp{i + 1}, .owner = {}, .from = "", .limit = 1});
+  }
+  applier_.Submit(replication::StoreRead{.op = StoreOp{99}, .key = "k"});
+  Settle();
+  ASSERT_EQ(host_.steps.size(), kScans + 1);
+  EXPECT_TRUE(std::holds_alternative<StoreScanDone>(host_.steps.back()));
+}
+
 TEST_F(MergeApplierTest, WithoutSpaceNothingIsAppliedAndNothingPromised) {
   engine_.apply_status = absl::ResourceExhaustedError("full");
   const StoreOp op = Put("k", V(1), "v");
