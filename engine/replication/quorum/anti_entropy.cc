@@ -3,6 +3,12 @@
 // initiator sends its leaves. The peer builds its own tree, answers with the
 // differing leaves and sends its items of them. Then the initiator sends its
 // items. Both merge what they receive.
+//
+// Flow control: after kWindowBytes, a node sends one item as a WriteRequest and
+// waits for the WriteAck. The peer merges in order, so it has then also stored
+// the items before it. Otherwise a large difference would overflow the queue of
+// the connection in every exchange. If the WriteAck is lost, the exchange
+// becomes stale, and a later one sends the items.
 #include <algorithm>
 #include <utility>
 
@@ -16,6 +22,14 @@ namespace wringer::replication::quorum {
 
 namespace {
 constexpr std::size_t kMaxExchanges = 16;
+constexpr std::size_t kWindowBytes = 1 << 20;
+
+// Includes a fixed amount, which also limits the number of items in a window.
+std::size_t BytesOf(const Item& item) {
+  constexpr std::size_t kPerItem = 256;
+  return kPerItem + item.first.size() + item.second.value.size() +
+         item.second.dots.size();
+}
 }  // namespace
 
 // A slow disk may need longer for a scan than the time between two exchanges.
@@ -25,7 +39,7 @@ constexpr std::size_t kMaxExchanges = 16;
 void QuorumReplicator::DropStaleExchanges() {
   const Nanos limit = std::max(q_.anti_entropy * 4, scan_time_ * 8);
   std::erase_if(exchanges_, [&](const Exchange& exchange) {
-    const Nanos age = now_.monotonic - exchange.started_at;
+    const Nanos age = now_.monotonic - exchange.active_at;
     if (age <= limit) return false;
     if (!exchange.scanned) scan_time_ = std::max(scan_time_, age);
     return true;
@@ -41,11 +55,12 @@ void QuorumReplicator::StartExchange(Ready& ready) {
                   [](const Exchange& e) { return e.initiator && !e.scanned; });
   if (scans) return;
   const NodeId peer = NextPeer();
+  if (IsTransferringTo(peer)) return;
   Exchange& exchange = exchanges_.emplace_back();
   exchange.peer = peer;
   exchange.id = ++next_id_;
   exchange.initiator = true;
-  exchange.started_at = now_.monotonic;
+  exchange.started_at = exchange.active_at = now_.monotonic;
   Scan({StoreWork::Kind::kTreeScan, peer, exchange.id}, StoreSpace::kData,
        std::string(), ready);
 }
@@ -70,13 +85,13 @@ NodeId QuorumReplicator::NextPeer() {
 
 void QuorumReplicator::OnTreeOffer(NodeId from, TreeOffer offer, Ready& ready) {
   if (rebuilding() || offer.leaves.size() != kMerkleLeaves) return;
-  if (exchanges_.size() >= kMaxExchanges) return;
+  if (exchanges_.size() >= kMaxExchanges || IsTransferringTo(from)) return;
   if (FindExchange(from, offer.id) != nullptr) return;  // a repeated message
   Exchange& exchange = exchanges_.emplace_back();
   exchange.peer = from;
   exchange.id = offer.id;
   exchange.theirs = std::move(offer.leaves);
-  exchange.started_at = now_.monotonic;
+  exchange.started_at = exchange.active_at = now_.monotonic;
   Scan({StoreWork::Kind::kTreeScan, from, offer.id}, StoreSpace::kData,
        std::string(), ready);
 }
@@ -170,16 +185,61 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
     const bool wanted = exchange->leaves.contains(MerkleLeaf(item.first)) &&
                         ring_.Owns(options_.self, item.first) &&
                         ring_.Owns(exchange->peer, item.first);
-    if (wanted) items.items.push_back(item);
+    if (!wanted) continue;
+    items.items.push_back(item);
+    exchange->unconfirmed += BytesOf(item);
+  }
+  exchange->active_at = now_.monotonic;
+  const bool more = done.more && !done.items.empty();
+  if (more && exchange->unconfirmed >= kWindowBytes) {
+    exchange->next = done.items.back().first + '\0';
+    return SendAndWait(*exchange, std::move(items), ready);
   }
   if (!items.items.empty()) Send(work.peer, items, {}, ready);
-  if (done.more && !done.items.empty()) {
+  if (more) {
     NextPage(work, StoreSpace::kData, done, ready);
     return;
   }
   std::erase_if(exchanges_, [&](const Exchange& e) {
     return e.peer == work.peer && e.id == work.id;
   });
+}
+
+void QuorumReplicator::SendAndWait(Exchange& exchange, Items items,
+                                   Ready& ready) {
+  WR_CHECK(!items.items.empty());
+  Item last = std::move(items.items.back());
+  items.items.pop_back();
+  if (!items.items.empty()) Send(exchange.peer, std::move(items), {}, ready);
+  exchange.unconfirmed = 0;
+  exchange.awaited = ++next_id_;
+  Send(exchange.peer,
+       WriteRequest{*exchange.awaited, std::move(last.first),
+                    std::move(last.second)},
+       {}, ready);
+}
+
+bool QuorumReplicator::OnItemsStored(NodeId from, std::uint64_t id,
+                                     Ready& ready) {
+  for (Exchange& exchange : exchanges_) {
+    if (exchange.peer != from || exchange.awaited != id) continue;
+    exchange.awaited.reset();
+    exchange.confirmed = true;
+    Scan({StoreWork::Kind::kDiffScan, from, exchange.id}, StoreSpace::kData,
+         std::move(exchange.next), ready);
+    return true;
+  }
+  return false;
+}
+
+// A large transfer may take longer than the time between two exchanges. More
+// exchanges with that peer would send the same items again and slow it down.
+bool QuorumReplicator::IsTransferringTo(NodeId peer) const {
+  return std::any_of(exchanges_.begin(), exchanges_.end(),
+                     [&](const Exchange& e) {
+                       return e.peer == peer && e.confirmed &&
+                              now_.monotonic - e.active_at < q_.anti_entropy;
+                     });
 }
 
 void QuorumReplicator::OnItems(Items items, Ready& ready) {

@@ -157,6 +157,7 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
       self.OnWriteRequest(from, std::move(m), ready);
     }
     void operator()(WriteAck& m) const {
+      if (self.OnItemsStored(from, m.id, ready)) return;
       const auto hint = self.hint_writes_.find(m.id);
       if (hint == self.hint_writes_.end()) {
         self.OnStored(m.id, from, ready);

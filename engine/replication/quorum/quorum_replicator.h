@@ -141,6 +141,12 @@ class QuorumReplicator : public Replicator {
     MerkleTree tree;
     std::set<std::uint32_t> leaves;  // the leaves that differ
     Nanos started_at = 0;
+    Nanos active_at = 0;  // when it started, or last read a page to send
+    // Flow control: see anti_entropy.cc.
+    std::size_t unconfirmed = 0;  // bytes sent since the last confirmation
+    std::optional<std::uint64_t> awaited;  // id of the WriteAck it waits for
+    std::string next;                      // the key at which it then continues
+    bool confirmed = false;  // the peer has confirmed at least one window
   };
   // The scan of the hints for one owner.
   struct HintScan {
@@ -217,6 +223,11 @@ class QuorumReplicator : public Replicator {
   void OnItems(Items items, Ready& ready);
   void ScanTree(const StoreWork& work, const StoreScanDone& done, Ready& ready);
   void ScanDiff(const StoreWork& work, const StoreScanDone& done, Ready& ready);
+  // Sends `items`, and asks the peer to confirm them.
+  void SendAndWait(Exchange& exchange, Items items, Ready& ready);
+  // Continues the exchange that waits for this WriteAck. False if none does.
+  bool OnItemsStored(NodeId from, std::uint64_t id, Ready& ready);
+  bool IsTransferringTo(NodeId peer) const;
   // Requests the page after `done`.
   void NextPage(const StoreWork& work, StoreSpace space,
                 const StoreScanDone& done, Ready& ready);

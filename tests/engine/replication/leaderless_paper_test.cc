@@ -102,6 +102,20 @@ class QuorumPaper : public ::testing::Test {
     return scans;
   }
 
+  // Answers the scan in `asked` with two large items.
+  Ready LargePage(const Ready& asked, bool more) {
+    Versioned large = Value(1);
+    large.value.assign(600 << 10, 'v');
+    return Give(StoreScanDone{.op = asked.store_scans.at(0).op,
+                              .items = {{"a", large}, {"b", large}},
+                              .more = more});
+  }
+  // n2 offers a tree in which all leaves differ.
+  Ready Offer(std::uint64_t id) {
+    const std::vector<std::uint64_t> leaves(quorum::kMerkleLeaves, 1);
+    return Hear(2, quorum::TreeOffer{id, leaves});
+  }
+
   static constexpr Nanos kHintReplay = kSecond / 10;
   std::unique_ptr<Replicator> model_;
   Nanos now_ = kSecond;
@@ -176,6 +190,36 @@ TEST_F(QuorumPaper, AnExpiredTombstoneIsRemovedAndNotSent) {
   EXPECT_TRUE(compared.merges[0].remove);
   ASSERT_EQ(Said<quorum::TreeDiff>(compared).size(), 1u);
   EXPECT_TRUE(Said<quorum::Items>(scan(compared)).empty());
+}
+
+TEST_F(QuorumPaper, AntiEntropyWaitsUntilThePeerHasStoredAWindow) {
+  Boot(VersionScheme::kLww, RepairRule::kNone);
+  const Ready sent = LargePage(LargePage(Offer(1), false), true);
+  EXPECT_TRUE(sent.store_scans.empty());
+  EXPECT_EQ(Said<quorum::Items>(sent).at(0).second.items.size(), 1u);
+  const WriteRequest last = Said<WriteRequest>(sent).at(0).second;
+  EXPECT_EQ(last.key, "b");
+  EXPECT_TRUE(Hear(3, WriteAck{last.id}).store_scans.empty());
+  EXPECT_EQ(Hear(2, WriteAck{last.id}).store_scans.at(0).from,
+            std::string("b") + '\0');
+  EXPECT_TRUE(Hear(2, WriteAck{last.id}).store_scans.empty());
+}
+
+TEST_F(QuorumPaper, ALongTransferIsNeitherGivenUpNorRepeatedWhileItAdvances) {
+  constexpr std::uint8_t kEntropyTimer = 2;
+  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Ready asked = LargePage(Offer(1), false);
+  for (std::uint64_t window = 0; window < 20; ++window) {
+    const Ready sent = LargePage(asked, true);
+    now_ += 5 * kSecond;
+    Give(Timer{kEntropyTimer});
+    asked = Hear(2, WriteAck{Said<WriteRequest>(sent).at(0).second.id});
+    ASSERT_EQ(asked.store_scans.size(), 1u);
+    EXPECT_TRUE(Offer(2 + window).store_scans.empty());
+  }
+  LargePage(asked, true);  // its WriteAck is lost
+  now_ += 10 * kSecond;
+  EXPECT_EQ(Offer(99).store_scans.size(), 1u);
 }
 
 // Attiya, Bar-Noy, Dolev 1995 (multi-writer form: Lynch, Shvartsman 1997): a
