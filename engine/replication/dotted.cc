@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
@@ -33,6 +34,8 @@ struct Part {
   bool operator==(const Part&) const = default;
 };
 
+bool ByName(const Part& x, const Part& y) { return x.name() < y.name(); }
+
 struct Dots {
   std::map<NodeId, std::uint64_t> seen;  // newest time, by node
   std::vector<Part> parts;               // ascending by name()
@@ -41,11 +44,11 @@ struct Dots {
     const auto at = seen.find(dot.node);
     return at != seen.end() && at->second >= dot.time;
   }
+  // REQUIRES: the parts are sorted.
   bool Has(const Part& part) const {
-    return std::any_of(parts.begin(), parts.end(), [&](const Part& own) {
-      return own.name() == part.name();
-    });
+    return std::binary_search(parts.begin(), parts.end(), part, ByName);
   }
+  void Sort() { std::sort(parts.begin(), parts.end(), ByName); }
 };
 
 // A single register is stored in the Versioned alone.
@@ -115,6 +118,21 @@ std::string TextOf(std::uint64_t number) {
   return absl::StrCat(static_cast<std::int64_t>(number));
 }
 
+// True only for text that SetOf() returns. Other text in braces, such as most
+// JSON, would be changed if it were stored as a set.
+bool IsSet(absl::string_view value) {
+  if (!absl::ConsumePrefix(&value, "{") || !absl::ConsumeSuffix(&value, "}")) {
+    return false;
+  }
+  if (value.empty()) return true;
+  absl::string_view before;
+  for (const absl::string_view element : absl::StrSplit(value, ',')) {
+    if (element <= before) return false;
+    before = element;
+  }
+  return true;
+}
+
 Kind KindOf(const std::string& value) {
   constexpr std::size_t kDigitsMost = 18;
   std::int64_t number = 0;
@@ -122,9 +140,7 @@ Kind KindOf(const std::string& value) {
       absl::StrCat(number) == value) {
     return Kind::kCounter;
   }
-  const bool set =
-      value.size() >= 2 && value.front() == '{' && value.back() == '}';
-  return set ? Kind::kSet : Kind::kRegister;
+  return IsSet(value) ? Kind::kSet : Kind::kRegister;
 }
 
 std::string SetOf(const std::set<std::string>& elements) {
@@ -278,8 +294,11 @@ std::optional<std::string> AfterChange(const std::optional<Versioned>& held,
 Versioned Join(const Versioned& a, const Versioned& b) {
   if (a == b) return a;
   if (WR_MUTANT(kDotsKeepNewest)) return a.version < b.version ? b : a;
-  const Dots left = Decode(a);
-  const Dots right = Decode(b);
+  Dots left = Decode(a);
+  Dots right = Decode(b);
+  // A write appends its parts, also if its clock is behind the other parts.
+  left.Sort();
+  right.Sort();
   Dots joined;
   joined.seen = left.seen;
   for (const auto& [node, time] : right.seen) {
@@ -296,8 +315,7 @@ Versioned Join(const Versioned& a, const Versioned& b) {
       joined.parts.push_back(part);
     }
   }
-  std::sort(joined.parts.begin(), joined.parts.end(),
-            [](const Part& x, const Part& y) { return x.name() < y.name(); });
+  joined.Sort();
   const bool conflict = joined.parts.size() > left.parts.size() &&
                         joined.parts.size() > right.parts.size();
   if (conflict) WR_MARK(kQuorumConflict);

@@ -34,7 +34,8 @@
 namespace wringer::replication {
 
 // The value after a write of `next`, which has a new version, over `held`. With
-// `typed`, integers are counters, and "{a,b}" is a set.
+// `typed`, integers are counters, and "{a,b}" is a set if its elements are
+// ascending, different and not empty.
 Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
                     bool typed);
 

@@ -180,6 +180,38 @@ TEST(Dotted, SetsKeepWhatWasAddedAndDropWhatWasRemoved) {
   EXPECT_EQ(regions.Read(1), "{}");
 }
 
+TEST(Dotted, AValueInBracesIsReadAsItWasWritten) {
+  Regions regions(1);
+  for (const char* value : {R"({"name":"Ann","age":31,"tags":[1,1,1,2]})",
+                            "{b,a}", "{a,a}", "{,a}", "{a,}", "{,}", "{"}) {
+    regions.Write(0, value);
+    EXPECT_EQ(regions.Read(0), value);
+  }
+}
+
+// Takes minutes if Join compares every part with every other part.
+TEST(Dotted, LargeSetsAreJoinedQuickly) {
+  std::string elements;
+  for (int i = 100'000; i < 300'000; ++i) absl::StrAppend(&elements, i, ",");
+  Regions regions(2);
+  regions.Write(0, absl::StrCat("{", elements, "a}"));
+  regions.Send(0, 1);
+  regions.Write(1, absl::StrCat("{", elements, "b}"));
+  regions.Send(1, 0);
+  EXPECT_TRUE(regions.At(0) == regions.At(1));
+}
+
+TEST(Dotted, APartFromAClockThatIsBehindIsKept) {
+  const auto write = [](const std::optional<Versioned>& held,
+                        std::uint64_t time, std::uint32_t node,
+                        const char* value) {
+    return WriteOver(held, {{time, NodeId(node), OpId(time)}, false, value},
+                     /*typed=*/true);
+  };
+  const Versioned both = write(write({}, 9, 1, "{a}"), 2, 2, "{a,b}");
+  EXPECT_EQ(Join(both, write(both, 1, 3, "{a,b,c}")).value, "{a,b,c}");
+}
+
 // What was added concurrently survives a deletion.
 TEST(Dotted, ADeletionRemovesWhatItKnew) {
   Regions regions(2);
