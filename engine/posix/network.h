@@ -61,6 +61,8 @@ struct NetworkOptions {
   absl::btree_map<NodeId, std::string> peers{};
   std::size_t queue_bytes = 64 << 20;  // limit for the queue to one peer
   std::size_t message_bytes = 16 << 20;
+  // Limit for connecting and receiving the proof of the peer.
+  Nanos dial_timeout = 5 * kSecond;
   // Pause before connecting again, doubled after each failure.
   Nanos redial_min = 50 * kMillisecond;
   Nanos redial_max = 1 * kSecond;

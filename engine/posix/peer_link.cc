@@ -89,8 +89,9 @@ void PeerLink::Dial() {
   // fibers.
   network_->loop_->Spawn("dial", [this] {
     absl::StatusOr<Address> address = absl::UnknownError("");
-    network_->pool_->Run(
-        [this, &address] { address = ResolveAddress(address_); });
+    // A copy, because set_address() may be called while the disk thread reads.
+    const std::string text = address_;
+    network_->pool_->Run([&text, &address] { address = ResolveAddress(text); });
     OnResolved(address);
   });
 }
@@ -104,9 +105,13 @@ void PeerLink::OnResolved(const absl::StatusOr<Address>& address) {
   socket_ =
       std::make_unique<Socket>(network_->loop_, *address, user,
                                network_->TlsFor(TlsStream::Role::kConnects));
+  // If the peer loses power after it has received the opening, TCP has nothing
+  // to send again and reports no error.
+  timer_ = network_->loop_->ArmTimer(network_->options_.dial_timeout, this, 0);
 }
 
 void PeerLink::OnConnected() {
+  if (state_ != State::kDialling) return;  // Break was called in this turn
   opening_ = NewOpening(network_->options_, peer_);
   EncodeOpening(opening_, socket_->output());
   socket_->Flush();
@@ -135,12 +140,17 @@ void PeerLink::OnBytes(Slice bytes) {
   socket_->output()->append(
       OpeningProof(options.secret, Side::kConnected, opening_, *opening));
   state_ = State::kOpen;
+  network_->loop_->CancelTimer(timer_);
   pause_ = 0;
   ++network_->stats_.connects;
   network_->Say("peer.up", NodeName(peer_));
   socket_->output()->append(queue_);
   queue_.clear();
   socket_->Flush();
+}
+
+void PeerLink::OnSent() {
+  if (connected()) queued_ = 0;
 }
 
 void PeerLink::OnClosed(const absl::Status& why) { Break(why); }
@@ -157,6 +167,7 @@ void PeerLink::Break(const absl::Status& why) {
                                why.ok() ? "closed" : why.message()));
   }
   state_ = State::kWaiting;
+  network_->loop_->CancelTimer(timer_);
   if (socket_ != nullptr) {
     // This may be called from the socket itself, so destroy it in the next
     // turn.
@@ -171,6 +182,9 @@ void PeerLink::Break(const absl::Status& why) {
 
 void PeerLink::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
+  if (state_ == State::kDialling) {
+    return Break(absl::DeadlineExceededError("it did not answer in time"));
+  }
   state_ = State::kIdle;
   if (!queue_.empty()) Dial();
 }
@@ -237,9 +251,15 @@ bool IncomingLink::TakeMessage(std::size_t* at) {
   const std::uint32_t size = in.U32();
   const NodeId from(in.U32());
   const NodeId to(in.U32());
-  if (size > network_->options_.message_bytes || HostOf(from) != peer_) {
-    ++network_->stats_.refused;
-    socket_.Close();
+  const std::size_t limit = network_->options_.message_bytes;
+  if (size > limit) {
+    Refuse(absl::StrCat(NodeName(peer_), " sent a message of ", size,
+                        " bytes; the limit is ", limit));
+    return false;
+  }
+  if (HostOf(from) != peer_) {
+    Refuse(absl::StrCat(NodeName(peer_),
+                        " sent a message in the name of another node"));
     return false;
   }
   if (rest.size() - kHeaderBytes < size) return false;

@@ -60,6 +60,7 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
 
   void OnConnected() override;
   void OnBytes(Slice bytes) override;
+  void OnSent() override;
   void OnClosed(const absl::Status& why) override;
   void OnTimer(std::uint64_t cookie) override;
 
@@ -69,12 +70,13 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
   State state_ = State::kIdle;
   RandomStream jitter_;
   Nanos pause_ = 0;
-  env::TimerId timer_;
+  env::TimerId timer_;  // ends kDialling or kWaiting
   std::unique_ptr<Socket> socket_;
-  Opening opening_;           // sent on this connection
-  std::string queue_;         // messages that wait for the connection
-  std::string answer_;        // opening and proof of the peer, so far
-  std::uint64_t queued_ = 0;  // messages in queue_ and in the socket
+  Opening opening_;     // sent on this connection
+  std::string queue_;   // messages that wait for the connection
+  std::string answer_;  // opening and proof of the peer, so far
+  // Messages in queue_, and those given to the socket since it was last empty.
+  std::uint64_t queued_ = 0;
 };
 
 // A connection that another node opened to this one.

@@ -2,6 +2,7 @@
 #include "engine/posix/network.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <memory>
@@ -34,6 +35,7 @@ class NetworkTest : public testing::Test {
     options.secret = secret_;
     options.redial_min = 1 * kMillisecond;
     options.redial_max = 4 * kMillisecond;
+    options.dial_timeout = dial_timeout_;
     options.queue_bytes = 1 << 20;
     auto network = Network::Create(options, loop_.get(), pool_.get(), &log_);
     EXPECT_TRUE(network.ok()) << network.status();
@@ -53,6 +55,7 @@ class NetworkTest : public testing::Test {
   std::unique_ptr<DiskPool> pool_ = DiskPool::Create(loop_.get(), 1).value();
   LogTrace log_{loop_.get(), "test"};
   std::string secret_ = "equal on both nodes";
+  Nanos dial_timeout_ = NetworkOptions().dial_timeout;
 };
 
 TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
@@ -70,6 +73,7 @@ TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
   in.reset();
   n2.reset();
   RunUntil([&] { return !n1->connected(kN2); });
+  EXPECT_EQ(n1->stats().dropped, 0u);  // "before" has arrived
   n2 = Make(kN2, 7, address);
   in = n2->Join(kN2);
   in->SetReceiver(&ear);
@@ -78,6 +82,32 @@ TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
     return ear.heard.size() > 1;
   });
   EXPECT_EQ(ear.heard[1], "after");
+}
+
+// As a machine that loses power after it has accepted the connection.
+TEST_F(NetworkTest, APeerThatNeverAnswersIsDialledAgain) {
+  dial_timeout_ = 200 * kMillisecond;
+  std::vector<int> accepted;
+  const auto silent =
+      Listener::Create(loop_.get(), ResolveAddress("127.0.0.1:0").value(),
+                       [&](int fd, const Address&) { accepted.push_back(fd); })
+          .value();
+  const auto n1 = Make(kN1);
+  const auto n2 = Make(kN2);
+  n1->SetPeer(kN2, AddressText(silent->address()));
+  const auto out = n1->Join(kN1);
+  out->Send(kN2, "lost");
+  RunUntil([&] { return !accepted.empty(); });
+  n1->SetPeer(kN2, n2->listens_on());
+  RunUntil([&] {
+    out->Send(kN2, "again");
+    return n1->connected(kN2);
+  });
+  // The limit does not apply to an open connection.
+  const Nanos end = loop_->Monotonic() + 2 * dial_timeout_;
+  RunUntil([&] { return loop_->Monotonic() > end; });
+  EXPECT_TRUE(n1->connected(kN2));
+  for (const int fd : accepted) ::close(fd);
 }
 
 TEST_F(NetworkTest, NodesOfAnotherClusterAreRefused) {
