@@ -91,7 +91,12 @@ class SingleRun final : public Task, private OperationSink {
     const OpKind kind = completion.operation.kind;
     if (kind == OpKind::kGet) {
       wire::ClientReply& reply = completion.reply;
-      if (reply.found && CurrentOp().kind == Op::Kind::kDelete) {
+      // Only a strong read proves that there is nothing to delete. Others may
+      // miss a value that another owner has.
+      const bool strong =
+          caller_.read_level.kind == wire::ReadLevelKind::kStrong;
+      if (CurrentOp().kind == Op::Kind::kDelete && (reply.found || !strong)) {
+        had_value_ = reply.found;
         return Write(OpKind::kDelete, CurrentOp());
       }
       held_ += reply.value.size();
@@ -111,7 +116,7 @@ class SingleRun final : public Task, private OperationSink {
       replies_.Add(std::move(result->results.front()));
     } else {
       OpResult result;
-      result.found = kind == OpKind::kDelete;
+      result.found = kind == OpKind::kDelete && had_value_;
       replies_.Add(std::move(result));
       if (kind == OpKind::kDelete) ++deleted_;
     }
@@ -172,6 +177,7 @@ class SingleRun final : public Task, private OperationSink {
   std::size_t op_ = 0;       // its current operation
   std::size_t deleted_ = 0;  // keys, by the current command
   std::size_t held_ = 0;     // bytes of values that were not given yet
+  bool had_value_ = false;   // the key that is being deleted
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 //   MGET a b   ->  kGet a, then kGet b
 //   SET k v    ->  kPut k v
 //   DEL k      ->  kGet k, and if it has a value, kDelete k
+//                  (after a read that is not strong, kDelete k in any case)
 //   INCR k     ->  a batch of one kAdd, if the cluster merges counters
 //
 // The operations are executed in order, each after the answer to the one before

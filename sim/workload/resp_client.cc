@@ -49,8 +49,14 @@ Fate FateOf(const std::string& error) {
   return Fate::kFailed;
 }
 
+// DEL writes a deletion also if it finds no value: see gateway/single_run.h.
+bool AlwaysDeletes(const gateway::GatewayOptions& options) {
+  return options.leaderless &&
+         options.read_level.kind != wire::ReadLevelKind::kStrong;
+}
+
 // Takes the result from a reply that is no error.
-void ReadResult(const Reply& reply, bool leaderless,
+void ReadResult(const Reply& reply, const gateway::GatewayOptions& options,
                 client::Operation* operation, wire::ClientReply* result) {
   switch (operation->kind) {
     case OpKind::kGet:
@@ -64,11 +70,11 @@ void ReadResult(const Reply& reply, bool leaderless,
       return;
     default:
       WR_CHECK(reply.kind == Reply::Kind::kInteger);
-      if (reply.number == 1) return;
+      if (reply.number == 1 || AlwaysDeletes(options)) return;
       // DEL found no value and wrote nothing. So it was a read.
       operation->kind = OpKind::kGet;
       result->found = false;
-      if (leaderless) return;
+      if (options.leaderless) return;
       // The log entry may contain other writes: the place among them is not
       // known.
       result->read_level = {wire::ReadLevelKind::kStrong, 0};
@@ -252,8 +258,7 @@ void RespClient::Answer(const Reply& reply) {
     done.fate = read ? Fate::kFailed : FateOf(reply.text);
   } else {
     done.fate = Fate::kOk;
-    ReadResult(reply, gateway_.options.leaderless, &command.operation,
-               &done.reply);
+    ReadResult(reply, gateway_.options, &command.operation, &done.reply);
   }
   done.op = command.operation.op;
   done.called = command.operation.called;
@@ -345,10 +350,11 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     commands = results.size();
   }
   // A leaderless gateway reads a key before it deletes it.
-  const bool continues = completion.fate == Fate::kOk &&
-                         completion.operation.kind == OpKind::kGet &&
-                         completion.reply.found &&
-                         commands_[executed_].operation.kind == OpKind::kDelete;
+  const bool continues =
+      completion.fate == Fate::kOk &&
+      completion.operation.kind == OpKind::kGet &&
+      (completion.reply.found || AlwaysDeletes(gateway_.options)) &&
+      commands_[executed_].operation.kind == OpKind::kDelete;
   if (continues) return;
   for (std::size_t i = 0; i < commands; ++i) {
     WR_CHECK(executed_ < commands_.size());

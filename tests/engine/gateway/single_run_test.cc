@@ -18,6 +18,7 @@ using Kinds = std::vector<OpKind>;
 GatewayOptions Leaderless() {
   GatewayOptions options;
   options.leaderless = true;
+  options.read_level = {wire::ReadLevelKind::kStrong, 0};
   return options;
 }
 
@@ -44,6 +45,20 @@ TEST(SingleRun, DeleteCountsTheKeysThatHadAValue) {
   EXPECT_EQ(client.cluster.executed,
             (Kinds{OpKind::kGet, OpKind::kDelete, OpKind::kGet, OpKind::kGet}));
   EXPECT_EQ(client.Ask({"GET", "a"}), "$-1\r\n");
+}
+
+TEST(SingleRun, DeleteDoesNotTrustAWeakReadThatFindsNothing) {
+  for (const auto level :
+       {wire::ReadLevelKind::kLocal, wire::ReadLevelKind::kQuorum}) {
+    GatewayOptions options = Leaderless();
+    options.read_level = {level, 0};
+    FakeClient client(options);
+    client.Ask({"SET", "a", "1"});
+    client.cluster.executed.clear();
+    EXPECT_EQ(client.Ask({"DEL", "a", "x"}), ":1\r\n");
+    EXPECT_EQ(client.cluster.executed, (Kinds{OpKind::kGet, OpKind::kDelete,
+                                              OpKind::kGet, OpKind::kDelete}));
+  }
 }
 
 TEST(SingleRun, ReadonlyChangesNothingBecauseEveryNodeAnswers) {
