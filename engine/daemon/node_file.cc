@@ -152,6 +152,13 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   } else if (model == "quorum") {
     const replication::QuorumOptions& quorum = replication.quorum;
     CheckQuorum(quorum, quorum.n, diagnostics);  // the nodes are in `members`
+    if (quorum.scope == replication::QuorumScope::kRegion) {
+      diagnostics->Error("replication.quorum.scope",
+                         "scope \"region\" runs in the simulator only: real "
+                         "nodes have no regions",
+                         "use \"all\"; with w = 1 and r = 1, an operation "
+                         "waits for one node only");
+    }
   } else {
     diagnostics->Error(
         "replication.model",

@@ -70,7 +70,10 @@ absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Create(
     std::function<Page(Slice path)> page) {
   std::unique_ptr<StatusServer> server(new StatusServer(loop, std::move(page)));
   const auto accept = [raw = server.get()](int fd, const posix::Address&) {
-    if (raw->visits_.size() >= kVisits) return posix::Refuse(fd, "");
+    // Close the oldest connection, so that idle ones cannot keep others out.
+    if (raw->visits_.size() >= kVisits) {
+      raw->visits_.erase(raw->visits_.begin());
+    }
     const std::uint64_t id = ++raw->last_;
     raw->visits_.emplace(id, std::make_unique<Visit>(raw, id, fd));
   };

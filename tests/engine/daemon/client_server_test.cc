@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/daemon/status_server.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::daemon {
@@ -111,6 +112,23 @@ TEST_F(ClientServerTest, TooManyClientsAreTurnedAwayWithAnError) {
   four->socket.output()->append("PING\r\n");
   four->socket.Flush();
   RunUntil([&] { return four->got == "+PONG\r\n"; });
+}
+
+TEST_F(ClientServerTest, IdleConnectionsDoNotBlockTheStatusPort) {
+  const auto status =
+      StatusServer::Create(options_.address, loop_.get(), [](Slice) {
+        return Page{};
+      }).value();
+  std::vector<std::unique_ptr<Guest>> idle;
+  for (int i = 0; i < 100; ++i) {
+    idle.push_back(std::make_unique<Guest>(loop_.get(), status->listens_on()));
+  }
+  Guest monitor(loop_.get(), status->listens_on());
+  monitor.socket.output()->append("GET /health HTTP/1.0\r\n\r\n");
+  monitor.socket.Flush();
+  RunUntil([&] { return monitor.closed && idle.front()->closed; });
+  EXPECT_TRUE(monitor.got.starts_with("HTTP/1.0 200")) << monitor.got;
+  EXPECT_FALSE(idle.back()->closed);
 }
 
 TEST_F(ClientServerTest, ASlowClientHasToWaitAndKeepsItsConnection) {

@@ -277,6 +277,7 @@ TEST(NodeFile, NamesEveryMistakeAndItsPlace) {
       {"quorum.versions = \"newest\"", "known: abd, keep, lww, merge"},
       {"quorum.hints = \"yes\"", "write true or false"},
       {"quorum.w = 4\nmodel = \"quorum\"", "w = 4 is more than n = 3"},
+      {"quorum.scope = \"region\"\nmodel = \"quorum\"", "have no regions"},
       {"detector.kind = \"none\"", "need a failure detector"},
       {"model = \"single\"", "runs in the simulator only"},
       {"rafd.heartbeat = \"1s\"", "did you mean `raft`"}};
