@@ -206,7 +206,7 @@ bool SwimDetector::Suspects(NodeId peer) const {
   return it != members_.end() && it->second.state == State::kDead;
 }
 
-// ---- messages: kind, sequence, target, own incarnation, news ----
+// ---- messages: kind, sequence, target, news ----
 
 void SwimDetector::Send(NodeId to, Kind kind, std::uint64_t sequence,
                         NodeId target, Output* out) {
@@ -215,7 +215,9 @@ void SwimDetector::Send(NodeId to, Kind kind, std::uint64_t sequence,
   w.U8(static_cast<std::uint8_t>(kind));
   w.Varint(sequence);
   w.Id(target);
-  // Send news about the receiver first, so that it can refute a suspicion.
+  // If the receiver is suspected or dead, make that news again, so that it can
+  // refute it. Newer news goes first, but each piece only a few times. So this
+  // one is delayed at most, and only in a group larger than kNewsPerMessage.
   const auto it = members_.find(to);
   if (it != members_.end() && it->second.state != State::kAlive) {
     SetTold(to, it->second, std::min(it->second.times_told, tell_limit_ - 1));

@@ -143,7 +143,7 @@ struct QuorumOptions {
   VersionScheme versions = VersionScheme::kLww;
   RepairRule repair = RepairRule::kAsync;
   bool hints = true;    // keep writes for owners that do not answer
-  bool sloppy = false;  // other nodes may replace owners in w and r
+  bool sloppy = false;  // hints count toward w
   Nanos request_timeout = 300 * kMillisecond;
   Nanos hint_ttl = 30 * kSecond;      // older hints are dropped
   Nanos hint_replay = 1 * kSecond;    // pause between attempts

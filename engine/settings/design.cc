@@ -291,8 +291,7 @@ const Table& QuorumTable() {
               Value<FlagCodec, &S::hints>(
                   "hints", "keep writes for owners that do not answer"),
               Value<FlagCodec, &S::sloppy>(
-                  "sloppy",
-                  "other nodes may take the place of owners in w and r"),
+                  "sloppy", "hints count toward w; reads ask only owners"),
               Value<DurationCodec, &S::request_timeout>(
                   "request_timeout", "how long an operation waits for copies")
                   .AtLeast(1),
