@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -9,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/crashcheck_program.h"
+#include "sim/cli/program.h"
 #include "sim/cli/program/program_page.h"
 #include "sim/cli/program/program_text.h"
 #include "sim/cli/terminal.h"
@@ -29,20 +31,68 @@ constexpr Slice kForPrograms[] = {
     "--also",   "--html",  "--junit",   "--ack",
 };
 
-// Programs that get a script as an argument, perhaps with a version behind the
-// name.
-constexpr Slice kInterpreters[] = {"bash", "sh",      "dash", "python",
-                                   "perl", "node",    "ruby", "php",
-                                   "java", "Rscript", "lua",  "go"};
-// What follows is no script.
-constexpr Slice kCode[] = {"-c", "-e", "-m"};
+// A program that gets a script as an argument, perhaps with a version behind
+// the name.
+struct Interpreter {
+  Slice name;
+  Slice code;    // letters of options that run something instead of a script
+  Slice values;  // letters of options that have a value
+};
+constexpr Interpreter kInterpreters[] = {
+    {"bash", "cs", "oO"},   {"sh", "cs", "o"},      {"dash", "cs", "o"},
+    {"python", "cm", "WX"}, {"perl", "eE", "IMm"},  {"node", "ep", "rC"},
+    {"ruby", "e", "CEIr"},  {"php", "rBRE", "cdz"}, {"java", "", ""},
+    {"Rscript", "e", ""},   {"lua", "e", "l"},      {"go", "", ""},
+};
+// Options that are whole words.
+constexpr Slice kCode[] = {"-", "--eval", "--print"};
+constexpr Slice kClassPath[] = {"-cp", "-classpath", "--class-path"};
+constexpr Slice kWithValue[] = {"--require",     "--import",    "--loader",
+                                "--env-file",    "--rcfile",    "--module-path",
+                                "--add-modules", "--add-opens", "-tags"};
 
-bool IsInterpreter(Slice command) {
+// Null if `command` is not an interpreter.
+const Interpreter* FindInterpreter(Slice command) {
   const Slice name = command.substr(command.rfind('/') + 1);
-  return absl::c_any_of(kInterpreters, [name](Slice known) {
-    return absl::StartsWith(name, known) &&
-           name.find_first_not_of("0123456789.", known.size()) == Slice::npos;
-  });
+  for (const Interpreter& known : kInterpreters) {
+    if (absl::StartsWith(name, known.name) &&
+        name.find_first_not_of("0123456789.", known.name.size()) ==
+            Slice::npos) {
+      return &known;
+    }
+  }
+  return nullptr;
+}
+
+// Splits `command` at spaces that are not quoted. The words keep their quotes,
+// and two spaces have an empty word between them.
+std::vector<std::string> WordsOf(Slice command) {
+  std::vector<std::string> words(1);
+  char quote = 0;
+  bool escaped = false;
+  for (const char c : command) {
+    if (c == ' ' && quote == 0 && !escaped) {
+      words.emplace_back();
+      continue;
+    }
+    words.back() += c;
+    if (std::exchange(escaped, false)) continue;
+    escaped = c == '\\' && quote != '\'';
+    if (c == quote) {
+      quote = 0;
+    } else if (quote == 0 && (c == '\'' || c == '"')) {
+      quote = c;
+    }
+  }
+  return words;
+}
+
+// Replaces `word` by its absolute path if it names a file in `from`.
+void Anchor(const std::string& from, std::string* word) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::path(from) / *word;
+  if (!std::filesystem::is_regular_file(path, error)) return;
+  *word = ShellQuoted(path.lexically_normal().string());
 }
 
 // "LANG=C" before a command.
@@ -51,19 +101,48 @@ bool IsAssignment(Slice word) {
   return equals != Slice::npos && word.find('/') > equals;
 }
 
+bool Exists(const std::string& from, const std::string& name) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::path(from) / name, error);
+}
+
+// Anchors the script among the arguments of an interpreter, which start at word
+// `i`. The script is the first argument that is not an option. Later arguments
+// are data: with an absolute path, the program would change the user's files.
+//
 // `java Notes` and `python3 -m notes` look for their code in the folder where
 // they run. Returns the variable that tells them where it is; empty for others.
-std::string CodeFrom(const std::string& from, Slice interpreter, Slice module,
-                     bool is_module) {
-  const auto exists = [&](Slice ending) {
-    std::error_code error;
-    return std::filesystem::exists(
-        std::filesystem::path(from) / absl::StrCat(module, ending), error);
-  };
-  const bool is_java = interpreter.substr(interpreter.rfind('/') + 1) == "java";
-  if (is_java && exists(".class")) return "CLASSPATH=$WRINGER_FROM:. ";
-  if (!is_java && is_module && (exists(".py") || exists(""))) {
-    return "PYTHONPATH=$WRINGER_FROM:$PYTHONPATH ";
+std::string AnchorScript(const std::string& from,
+                         const Interpreter& interpreter, std::size_t i,
+                         std::vector<std::string>* words) {
+  const std::string letters =
+      absl::StrCat(interpreter.code, interpreter.values);
+  for (; i < words->size(); ++i) {
+    std::string& word = (*words)[i];
+    const bool is_last = i + 1 == words->size();
+    if (word.empty() || (interpreter.name == "go" && word == "run")) continue;
+    if (!absl::StartsWith(word, "-")) {
+      if (interpreter.name == "java" && Exists(from, word + ".class")) {
+        return "CLASSPATH=$WRINGER_FROM:. ";
+      }
+      Anchor(from, &word);
+      break;
+    }
+    if (absl::c_linear_search(kCode, word.substr(0, word.find('=')))) break;
+    if (!is_last && absl::c_linear_search(kClassPath, word)) {
+      Anchor(from, &(*words)[++i]);
+      continue;
+    }
+    i += absl::c_linear_search(kWithValue, word);
+    // One word may have several options, as in "sh -ec".
+    const std::size_t at = word.find_first_of(letters);
+    if (absl::StartsWith(word, "--") || at == std::string::npos) continue;
+    std::string value = word.substr(at + 1);
+    if (value.empty() && !is_last) value = (*words)[++i];
+    if (absl::StrContains(interpreter.values, word[at])) continue;
+    const bool is_module =
+        word[at] == 'm' && (Exists(from, value + ".py") || Exists(from, value));
+    return is_module ? "PYTHONPATH=$WRINGER_FROM:$PYTHONPATH " : "";
   }
   return "";
 }
@@ -224,31 +303,15 @@ int ReplayProgram(const CommonOptions& common, const std::string& folder) {
 
 std::string WithScriptsFrom(const std::string& from,
                             const std::string& command) {
-  std::vector<std::string> words = absl::StrSplit(command, ' ');
-  // True if the word is now the path of a file of the user.
-  const auto anchor = [&](std::string* word) {
-    std::error_code error;
-    const std::filesystem::path path = std::filesystem::path(from) / *word;
-    if (!std::filesystem::is_regular_file(path, error)) return false;
-    *word = path.lexically_normal().string();
-    return true;
-  };
+  std::vector<std::string> words = WordsOf(command);
   std::size_t i = 0;
   while (i + 1 < words.size() && IsAssignment(words[i])) ++i;
-  if (absl::StrContains(words[i], "/")) anchor(&words[i]);
-  if (!IsInterpreter(words[i])) return absl::StrJoin(words, " ");
-  const std::string interpreter = words[i];
-  std::string code;
-  for (++i; i < words.size(); ++i) {
-    const bool is_code = absl::c_linear_search(kCode, words[i]);
-    if (!is_code && anchor(&words[i])) break;
-    const std::size_t module = words[i] == "-m" ? i + 1 : i;
-    if (module < words.size()) {
-      code = CodeFrom(from, interpreter, words[module], words[i] == "-m");
-    }
-    if (is_code || !code.empty()) break;
-  }
-  return code + absl::StrJoin(words, " ");
+  const Interpreter* interpreter = FindInterpreter(words[i]);
+  if (absl::StrContains(words[i], "/")) Anchor(from, &words[i]);
+  const std::string variable =
+      interpreter == nullptr ? ""
+                             : AnchorScript(from, *interpreter, i + 1, &words);
+  return variable + absl::StrJoin(words, " ");
 }
 
 int CrashcheckProgram(const CommonOptions& common,

@@ -234,6 +234,27 @@ class Programs(house.InScratch):
         self.assertIn("not tested: files outside $WRINGER_DIR, like " +
                       elsewhere, done.stdout)
 
+    def test_only_the_script_is_taken_from_the_folder_of_the_user(self):
+        os.mkdir(self.path("my app"))
+        self.write("my app/save.py",
+                   "import sys\nopen(sys.argv[1], 'w').write('new')\n")
+        self.write("my app/save.sh", "echo new > $1\n")
+        for run in (PYTHON + "save.py state",
+                    PYTHON + "-W ignore  save.py state",
+                    PYTHON + "-Bm save state",
+                    PYTHON + '"$WRINGER_FROM/save.py" state',
+                    "sh -e save.sh state",
+                    "sh -ec 'rm state ; echo new > state'",
+                    "perl -i -pe s/old/new/ state"):
+            with self.subTest(run):
+                precious = self.write("my app/state", "old")
+                done = wringer(
+                    "crashcheck", "--setup", "echo old > state", "--run", run,
+                    "--verify", "true", cwd=self.path("my app"))
+                self.assertEqual(done.returncode, 0, done.stderr)
+                with open(precious, encoding="utf-8") as file:
+                    self.assertEqual(file.read(), "old")
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),
