@@ -543,7 +543,6 @@ class ProgramCheck {
     const std::string& promised = run_.promises[crash.promises];
     TestedRun recovery;
     recovery.during = "while it recovers from an earlier power loss";
-    recovery.promises = {promised};
     std::string said;
     WR_RETURN_IF_ERROR(Trace(options_.verify, {}, &recovery.recording, &said));
     // A recovery that changes nothing cannot be damaged.
@@ -552,6 +551,9 @@ class ProgramCheck {
     }
     ++*done;
     ++result_.recoveries;
+    // The check may go on working, and add promises to those that it found.
+    recovery.promises = PromisesOf(false, &recovery.recording);
+    for (std::string& lines : recovery.promises) lines.insert(0, promised);
     return CheckRun(&recovery);
   }
 

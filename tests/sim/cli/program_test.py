@@ -255,6 +255,18 @@ class Programs(house.InScratch):
                 with open(precious, encoding="utf-8") as file:
                     self.assertEqual(file.read(), "old")
 
+    def test_a_check_may_make_promises_while_it_recovers(self):
+        put = "echo x >> log; sync log .; echo 1 >> $WRINGER_ACKS"
+        verify = ("test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS) || exit 1;"
+                  + put)
+        done, text = self.check(put, verify, "--also", "recovery",
+                                setup="touch log")
+        self.assertEqual(done.returncode, 0, text)
+        done, text = self.check(put, verify.replace("sync log .;", ""),
+                                "--also", "recovery", setup="touch log")
+        self.assertEqual(done.returncode, 1, text)
+        self.assertIn("while it recovers", done.stdout)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),
