@@ -1,8 +1,11 @@
 #include "sim/crashcheck/program/program_check.h"
 
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -81,6 +84,19 @@ absl::Status CommandStatus(Slice option, int code, const std::string& said) {
   return absl::FailedPreconditionError(
       absl::StrCat(option, " ended with exit code ", code,
                    said.empty() ? "" : absl::StrCat(": ", said)));
+}
+
+std::string NotFinished(int seconds) {
+  return absl::StrCat("not finished after ", seconds, " s (--verify-limit)");
+}
+
+// Waits until the process ends or the time is over. False in the second case.
+bool EndsWithin(pid_t process, int seconds) {
+  pollfd end{int(::syscall(SYS_pidfd_open, process, 0)), POLLIN, 0};
+  const timespec limit{seconds, 0};
+  const bool ended = ::ppoll(&end, 1, &limit, nullptr) != 0;
+  ::close(end.fd);
+  return ended;
 }
 
 // One recorded run, the states that a power loss could leave of it, and what
@@ -214,7 +230,9 @@ class ProgramCheck {
   }
 
   // Runs a command in the folder as it is now, without the tracer.
-  absl::Status RunPlainly(Slice option, const std::string& command) {
+  // It is killed after `seconds`; 0: never.
+  absl::Status RunPlainly(Slice option, const std::string& command,
+                          int seconds) {
     SandboxOptions sandbox;
     sandbox.command = command;
     sandbox.folder = home_->folder();
@@ -222,9 +240,12 @@ class ProgramCheck {
     sandbox.host_network = options_.host_network;
     sandbox.output = ::memfd_create("output", MFD_CLOEXEC);
     WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
+    const bool late = seconds > 0 && !EndsWithin(process, seconds);
+    if (late) ::kill(process, SIGKILL);
     int status = 0;
     ::waitpid(process, &status, 0);
-    const std::string said = LastLine(sandbox.output);
+    const std::string said =
+        late ? NotFinished(seconds) : LastLine(sandbox.output);
     ::close(sandbox.output);
     return CommandStatus(option, WIFEXITED(status) ? WEXITSTATUS(status) : 1,
                          said);
@@ -232,7 +253,7 @@ class ProgramCheck {
 
   absl::Status SetUp() {
     if (options_.setup.empty()) return absl::OkStatus();
-    const absl::Status done = RunPlainly("--setup", options_.setup);
+    const absl::Status done = RunPlainly("--setup", options_.setup, 0);
     WriteAcks("");  // what setup promised is no promise of the program
     return done;
   }
@@ -255,18 +276,30 @@ class ProgramCheck {
     trace.failing = failing;
     // A program may try for ever to write to a full disk.
     const bool fails = failing.kind != FailingCalls::Kind::kNone;
-    trace.seconds_max = fails ? options_.verify_seconds : 0;
+    trace.seconds_max = fails ? options_.verify_seconds : seconds_max_;
     const absl::Status traced = TraceProgram(trace, recording);
-    *said = LastLine(trace.output);
+    *said = recording->timed_out ? NotFinished(trace.seconds_max)
+                                 : LastLine(trace.output);
     ::close(trace.output);
     return traced;
+  }
+
+  // Later commands may be kSlower times slower than the one that began at
+  // `start` and has just ended.
+  void AllowTimeSince(Clock::time_point start) {
+    const auto allowed = std::chrono::duration_cast<std::chrono::seconds>(
+        kSlower * (Clock::now() - start));
+    seconds_max_ =
+        std::max({seconds_max_, options_.verify_seconds, int(allowed.count())});
   }
 
   absl::Status TraceRun() {
     constexpr auto kPromise = FileOperation::Kind::kPromise;
     Recording& recording = run_.recording;
     std::string said;
+    const Clock::time_point start = Clock::now();
     WR_RETURN_IF_ERROR(Trace(options_.run, {}, &recording, &said));
+    AllowTimeSince(start);
     if (recording.asynchronous) {
       absl::StrAppend(&said, said.empty() ? "" : ". ",
                       "It asked for asynchronous I/O (io_uring or io_submit), "
@@ -323,6 +356,7 @@ class ProgramCheck {
       const auto took = std::chrono::duration_cast<std::chrono::seconds>(
           Clock::now() - start);
       verifier_->AllowSeconds(kSlower * int(took.count()));
+      AllowTimeSince(start);
       if (verdict.good) continue;
       return absl::FailedPreconditionError(absl::StrCat(
           "--verify fails although no power was lost: ", verdict.message));
@@ -491,7 +525,8 @@ class ProgramCheck {
     undamaged.promises = run_.promises.size() - 1;
     undamaged.state = run_.points.last;
     absl::Status done = Restore(undamaged);
-    if (done.ok()) done = RunPlainly("the second --run", options_.run);
+    if (done.ok())
+      done = RunPlainly("the second --run", options_.run, seconds_max_);
     result_.not_repeated = std::string(done.message());
     return done.ok();
   }
@@ -499,7 +534,8 @@ class ProgramCheck {
   // The program recovers, runs a second time, and the power fails there.
   absl::Status CheckRepeat(const ProgramCrash& crash, std::size_t* done) {
     WR_RETURN_IF_ERROR(Restore(crash));
-    const absl::Status recovered = RunPlainly("--verify", options_.verify);
+    const absl::Status recovered =
+        RunPlainly("--verify", options_.verify, seconds_max_);
     if (!recovered.ok()) return absl::OkStatus();  // it has become unstable
     WriteAcks("");
     TestedRun repeat;
@@ -507,8 +543,8 @@ class ProgramCheck {
     std::string said;
     WR_RETURN_IF_ERROR(Trace(options_.run, {}, &repeat.recording, &said));
     const bool well = repeat.recording.exit_code == 0;
+    *done += well || repeat.recording.timed_out;
     if (!well) return NoteBrokenRepeat(crash, said);
-    ++*done;
     ++result_.repeats;
     repeat.promises = PromisesOf(result_.promises == 0, &repeat.recording);
     return CheckRun(&repeat);
@@ -677,6 +713,7 @@ class ProgramCheck {
   std::unique_ptr<Verifier> verifier_;
   Clock::time_point started_ = Clock::now();
   std::size_t explained_ = 1;  // failures that share the time for reasons
+  int seconds_max_ = 0;  // for a command; 0 during the first run: no limit
   ProgramCheckResult result_;
 };
 

@@ -88,7 +88,8 @@ struct Recording {
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
-  int exit_code = 0;  // of the program; 128 + signal if one ended it
+  int exit_code = 0;       // of the program; 128 + signal if one ended it
+  bool timed_out = false;  // the tracer killed it at its time limit
   // For each call that needed free space, and for each that synced: how many
   // operations were recorded before it.
   std::vector<std::size_t> space_calls;

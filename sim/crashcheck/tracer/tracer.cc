@@ -6,6 +6,7 @@
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/uio.h>
 #include <sys/user.h>
 #include <sys/wait.h>
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <optional>
 
@@ -103,31 +105,37 @@ bool SkipCall(pid_t thread, long result) {
 #endif
 }
 
-// Interrupts waitpid after some seconds; 0: never.
+volatile std::sig_atomic_t alarm_rang = 0;
+
+// Interrupts waitpid after some seconds; 0: never. It then rings again and
+// again, because a signal that arrives just before waitpid does not wake it.
 class Alarm {
  public:
-  explicit Alarm(int seconds) : set_(seconds > 0) {
+  explicit Alarm(int seconds) {
+    alarm_rang = 0;
     struct sigaction wake{};
-    wake.sa_handler = [](int) {};
+    wake.sa_handler = [](int) { alarm_rang = 1; };
     ::sigaction(SIGALRM, &wake, &before_);
-    ::alarm(unsigned(seconds));
+    const itimerval timer{.it_interval = {0, 100'000},
+                          .it_value = {seconds, 0}};
+    ::setitimer(ITIMER_REAL, &timer, nullptr);
   }
   ~Alarm() {
-    ::alarm(0);
+    const itimerval never{};
+    ::setitimer(ITIMER_REAL, &never, nullptr);
     ::sigaction(SIGALRM, &before_, nullptr);
   }
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
+  // Whether it rang since the last call.
   bool Rang() const {
-    if (!set_) return false;
-    const unsigned left = ::alarm(0);
-    if (left > 0) ::alarm(left);
-    return left == 0;
+    if (alarm_rang == 0) return false;
+    alarm_rang = 0;
+    return true;
   }
 
  private:
-  const bool set_;
   struct sigaction before_{};
 };
 
@@ -150,11 +158,8 @@ class Tracer {
     int status = 0;
     for (pid_t thread;
          (thread = ::waitpid(-1, &status, __WALL)) > 0 || errno == EINTR;) {
-      if (thread > 0) {
-        OnChange(thread, status);
-      } else if (alarm.Rang()) {
-        ::kill(first_, SIGKILL);
-      }
+      if (thread > 0) OnChange(thread, status);
+      if (alarm.Rang()) KillAll();
     }
     for (MirrorFile* file : mirror_.ReadOnlyMappings()) {
       mirror_.NoteMapping(*file, true);
@@ -197,6 +202,18 @@ class Tracer {
     (void)!::write(gate[1], "", 1);
     ::close(gate[1]);
     return absl::OkStatus();
+  }
+
+  // Without namespaces, the other processes do not end with the first one.
+  void KillAll() {
+    recording_.timed_out = true;
+    const auto kill = [](pid_t process) {
+      // This fails if the process has ended, and another one has its number.
+      if (::ptrace(PTRACE_INTERRUPT, process, nullptr, 0L) != 0) return;
+      ::kill(process, SIGKILL);
+    };
+    kill(first_);
+    absl::c_for_each(processes_, kill);
   }
 
   void OnChange(pid_t thread, int status) {

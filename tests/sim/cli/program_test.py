@@ -267,6 +267,15 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("while it recovers", done.stdout)
 
+    def test_a_second_run_that_hangs_is_found(self):
+        run = ("until mkdir lock 2> /dev/null; do sleep 0.2; done; "
+               "echo 1 > f; rmdir lock")
+        done, text = self.check(run, "true", "--also", "again", "--for", "12",
+                                "--verify-limit", "1")
+        self.assertEqual(done.returncode, 1, text)
+        self.assertIn("--run does not work any more: not finished after",
+                      done.stdout)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),

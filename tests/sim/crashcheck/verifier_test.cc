@@ -41,6 +41,7 @@ class RealCommands : public testing::Test {
     options.acks = home_->acks();
     options.environment = home_->Environment("/");
     options.failing = failing;
+    options.seconds_max = seconds_max_;
     const int output = ::memfd_create("output", MFD_CLOEXEC);
     options.output = output;
     Recording recording;
@@ -76,6 +77,7 @@ class RealCommands : public testing::Test {
   }
 
   std::unique_ptr<Home> home_;
+  int seconds_max_ = 0;  // of Trace
 };
 
 TEST_F(RealCommands, ARecordingHasTheCallsInTheirOrder) {
@@ -129,6 +131,16 @@ TEST_F(RealCommands, CallsFailFromTheGivenOneOn) {
       Trace(command, {FailingCalls::Kind::kSyncFails, /*from=*/0});
   EXPECT_EQ(broken.sync_calls.size(), 1u);
   for (const OpKind kind : KindsOf(broken)) EXPECT_NE(kind, OpKind::kSync);
+}
+
+// Many processes keep the tracer busy, so the signal rarely finds it waiting.
+TEST_F(RealCommands, AProgramThatRetriesForEverIsKilled) {
+  seconds_max_ = 1;
+  const Recording recording = Trace(
+      "for i in 1 2 3 4 5 6; do until true > f; do :; done 2>&- & done; wait",
+      {FailingCalls::Kind::kDiskFull, 0});
+  EXPECT_TRUE(recording.timed_out);
+  EXPECT_NE(recording.exit_code, 0);
 }
 
 std::string Failures(const std::string& what) {
