@@ -88,6 +88,7 @@ struct Recording {
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
+  std::size_t promise_writes = 0;  // calls that wrote one or more promises
   int exit_code = 0;       // of the program; 128 + signal if one ended it
   bool timed_out = false;  // the tracer killed it at its time limit
   // For each call that needed free space, and for each that synced: how many

@@ -180,6 +180,9 @@ class Tracer {
     sandbox.command = options_.command;
     sandbox.folder = options_.folder;
     sandbox.environment = options_.environment;
+    // Promises must be seen when they are printed, not when a buffer is full.
+    if (printed_ != nullptr)
+      sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
     sandbox.output = options_.output;
     sandbox.host_network = options_.host_network;
     sandbox.filter = MakeSyscallFilter();
@@ -333,9 +336,9 @@ class Tracer {
     const std::size_t promises = reader_.promises();
     reader_.End(call, info.exit.rval, under_way_.empty());
     mirror_.set_place({});
-    if (reader_.promises() > promises && options_.on_promise) {
-      options_.on_promise();
-    }
+    if (reader_.promises() == promises) return;
+    ++recording_.promise_writes;
+    if (options_.on_promise) options_.on_promise();
   }
 
   std::uint32_t OriginOf(pid_t thread) {

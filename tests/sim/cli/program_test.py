@@ -55,6 +55,14 @@ while True:
 os.fsync(os.open(".", os.O_RDONLY))
 """
 
+PRINT_BEFORE_SYNC = """import os
+file = os.open("log", os.O_WRONLY)
+for n in range(3):
+    os.write(file, b"line\\n")
+    print("saved", n)
+os.fsync(file)
+"""
+
 SAVE_IN_NODE = """const fs = require("fs").promises;
 async function save() {
   const file = await fs.open("new", "w");
@@ -275,6 +283,17 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("--run does not work any more: not finished after",
                       done.stdout)
+
+    def test_buffered_promises_are_no_pass(self):
+        verify = "test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS)"
+        script = self.write("save.py", PRINT_BEFORE_SYNC)
+        for flags, code, said in (("", 1, "never synced"),
+                                  ("-E ", 4, "output is probably buffered")):
+            with self.subTest(flags):
+                done, text = self.check(PYTHON + flags + script, verify,
+                                        "--ack", "^saved", setup="touch log")
+                self.assertEqual(done.returncode, code, text)
+                self.assertIn(said, done.stdout)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
