@@ -34,6 +34,11 @@ std::string Listed(const std::vector<std::string>& profiles) {
   return out;
 }
 
+// Whether the search found every folder that a power loss can leave.
+bool FoundAll(const sim::ProgramCheckResult& result) {
+  return result.sampled == 0 && result.left_out == 0;
+}
+
 std::string CureText(const sim::TestedSync& cure) {
   if (cure.what.empty() || cure.checked == 0) return "";
   if (cure.still_fail > 0) {
@@ -84,12 +89,26 @@ std::string SummaryText(const sim::ProgramCheckOptions& options,
   absl::StrAppend(
       &out, ". Power was cut at ", Plural(result.points, "moment"), ".\nOn ",
       Listed(options.profiles), " this can leave ",
+      FoundAll(result) ? "" : "at least ",
       Plural(result.states, "different folder"), "; ",
       result.verified == result.states
-          ? "all"
+          ? (FoundAll(result) ? "all" : CountText(result.states))
           : absl::StrCat("the most telling ", CountText(result.verified)),
       " were checked in ", DurationText(result.milliseconds * 1'000'000),
-      result.verified == result.states ? "" : " (--for 0: all)", "\n");
+      result.verified == result.states ? ""
+      : FoundAll(result)               ? " (--for 0: all)"
+                                       : " (--for 0: more)",
+      "\n");
+  if (result.left_out > 0) {
+    absl::StrAppend(
+        &out, "not tested: power cuts at ", Plural(result.left_out, "moment"),
+        ", on one or more of the file systems, because the run is too long",
+        options.seconds > 0 ? " (--for 0: more)\n" : "\n");
+  }
+  if (result.sampled > 0) {
+    absl::StrAppend(&out, "only a sample of the folders was taken at ",
+                    Plural(result.sampled, "moment"), " (--states)\n");
+  }
   return out;
 }
 
@@ -206,7 +225,8 @@ std::string ProgramText(const Style& style,
       out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
       result.promises > 0 ? "no acknowledged line was lost, and the check"
                           : "the check",
-      " succeeded in ", result.verified == result.states ? "all " : "these ",
+      " succeeded in ",
+      FoundAll(result) && result.verified == result.states ? "all " : "these ",
       Plural(result.verified + result.further_states, "folder"), "\n");
 }
 
@@ -241,6 +261,8 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("operations", result.operations).Field("syncs", result.syncs);
   json.Field("acknowledgements", result.promises);
   json.Field("moments", result.points).Field("states", result.states);
+  json.Field("moments_left_out", result.left_out);
+  json.Field("moments_sampled", result.sampled);
   json.Field("checked", result.verified).Field("failed", result.failed);
   json.Field("unstable", result.flaky);
   json.Field("search_us", result.search_us);

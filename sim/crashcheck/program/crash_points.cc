@@ -20,13 +20,16 @@ namespace {
 
 using Kind = FileOperation::Kind;
 
-// A state costs time for each page and file. After so much of it, some seconds,
-// each moment gets only a few states.
-constexpr std::uint64_t kWorkMax = 20'000'000;
+// Work is counted in pages: see CrashPointOptions::work_max.
 constexpr std::uint64_t kWorkOfFile = 16;
+// Each page of each state costs a pointer in memory.
+constexpr std::uint64_t kPagesHeldMax = 100'000'000;
+// Over a limit, each moment gets only so many states.
 constexpr std::size_t kStatesLeast = 4;
-// Then power also fails only at promises and after each so many operations.
+// Then power also fails only at promises and after each so many operations,
 constexpr std::size_t kStride = 64;
+// and after the first operation of each kind on each file, up to so many times.
+constexpr std::size_t kFirstsMax = 200;
 
 bool IsPrefix(const std::vector<bool>& kept) {
   return absl::c_is_sorted(kept, std::greater<>());
@@ -51,6 +54,8 @@ class Finder {
     if (file_system == 0) out_.first = replay->disk().VisibleImage();
     std::size_t promises = 0;
     std::size_t found = 0;
+    std::size_t firsts = 0;
+    absl::flat_hash_set<std::string> kinds;
     std::uint64_t changes = replay->disk().change_count() - 1;
     while (true) {
       const bool promised = replay->done() > recording_.setup &&
@@ -58,11 +63,15 @@ class Finder {
       promises += promised;
       if (promised || replay->disk().change_count() != changes) {
         changes = replay->disk().change_count();
-        const bool skipped = work_ >= kWorkMax && !promised &&
-                             !replay->at_end() && replay->done() % kStride != 0;
-        if (file_system == 0) ++(skipped ? out_.sampled : out_.points);
-        if (!skipped && found < options_.states_max) {
+        const bool is_first = kinds.insert(KindOfMoment(replay->done())).second;
+        const bool due = found < options_.states_max &&
+                         (!OverLimit() || promised || replay->at_end() ||
+                          replay->done() % kStride == 0);
+        if (due || (is_first && firsts++ < kFirstsMax)) {
+          out_.points += file_system == 0;
           found += NoteStates(file_system, promises, promised, replay.get());
+        } else {
+          left_out_.insert(replay->done());
         }
       }
       if (replay->at_end()) break;
@@ -77,7 +86,9 @@ class Finder {
     return absl::OkStatus();
   }
 
-  void Order() {
+  void Finish() {
+    out_.sampled = sampled_.size();
+    out_.left_out = left_out_.size();
     std::vector<std::size_t> order(ranks_.size());
     for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
     absl::c_sort(order, [this](std::size_t a, std::size_t b) {
@@ -96,13 +107,22 @@ class Finder {
   // and a number that spreads the others over the run.
   using Rank = std::tuple<int, std::size_t, int, std::uint64_t, std::size_t>;
 
+  bool OverLimit() const {
+    return held_ >= kPagesHeldMax ||
+           (options_.work_max > 0 && work_ >= options_.work_max);
+  }
+
+  // The kind and the file of the last operation before this moment.
+  std::string KindOfMoment(std::size_t operation) const {
+    const FileOperation& last =
+        recording_.operations[std::max<std::size_t>(operation, 1) - 1];
+    return absl::StrCat(int(last.kind), " ", KindOfMessage(last.path));
+  }
+
   Rank RankOf(int kind, std::size_t operation, const DurableImage& state) {
     const bool is_new = empty_files_.insert(EmptyFiles(state)).second;
     const int phase = kind == 0 ? 0 : is_new ? 1 : kind <= 3 ? 2 : 3;
-    const FileOperation& last =
-        recording_.operations[std::max<std::size_t>(operation, 1) - 1];
-    const std::string place =
-        absl::StrCat(kind, " ", int(last.kind), " ", KindOfMessage(last.path));
+    const std::string place = absl::StrCat(kind, " ", KindOfMoment(operation));
     const std::size_t earlier = phase <= 1 ? 0 : alike_[place]++;
     return {phase, earlier, kind, MulFold(operation, 0x9e3779b97f4a7c15u),
             ranks_.size()};
@@ -122,9 +142,13 @@ class Finder {
     const FileOperation& named = all[name.named];
     const std::string place =
         absl::StrCat(KindOfMessage(named.path), " ", KindOfMessage(named.to));
-    if (promise == all.end() || work_ >= kWorkMax ||
+    if (promise == all.end() ||
         promise < all.begin() + std::ptrdiff_t(name.written) ||
         !committed_before_.insert(place).second) {
+      return absl::OkStatus();
+    }
+    if (OverLimit()) {
+      left_out_.insert(std::size_t(promise - all.begin()) + 1);
       return absl::OkStatus();
     }
     const std::size_t commit = name.synced + 1;
@@ -152,19 +176,19 @@ class Finder {
     std::vector<CrashUnit> units = disk.PendingUnits();
     const CrashStates states = LegalCrashStates(
         disk.options().profile, units,
-        work_ < kWorkMax ? options_.states_per_point : kStatesLeast,
-        replay->done());
-    out_.sampled += states.sampled;
+        OverLimit() ? kStatesLeast : options_.states_per_point, replay->done());
+    if (states.sampled) sampled_.insert(replay->done());
     std::size_t noted = 0;
     KeepUnits(std::vector<bool>(units.size(), false), &units);
     const std::uint64_t synced = DigestOf(disk.ImageKeeping(units), promises);
     for (const std::vector<bool>& kept : states.kept) {
       KeepUnits(kept, &units);
       DurableImage state = disk.ImageKeeping(units);
-      work_ += units.size();
+      std::uint64_t pages = 0;
       for (const PageTable& bytes : state.contents()) {
-        work_ += kWorkOfFile + PagesFor(bytes.size());
+        pages += kWorkOfFile + PagesFor(bytes.size());
       }
+      work_ += units.size() + pages;
       const std::uint64_t digest = DigestOf(state, promises);
       const auto [known, is_new] = seen_.emplace(digest, out_.crashes.size());
       const std::uint32_t bit = std::uint32_t{1} << file_system;
@@ -172,6 +196,7 @@ class Finder {
         out_.crashes[known->second].file_systems |= bit;
         continue;
       }
+      held_ += pages;
       ProgramCrash crash;
       crash.file_system = file_system;
       crash.file_systems = bit;
@@ -208,6 +233,9 @@ class Finder {
   const CrashPointOptions& options_;
   CrashPoints& out_;
   std::uint64_t work_ = 0;  // spent on states, in pages
+  std::uint64_t held_ = 0;  // pages of the states that were noted
+  absl::flat_hash_set<std::size_t> sampled_;   // moments
+  absl::flat_hash_set<std::size_t> left_out_;  // moments
   std::vector<Rank> ranks_;
   absl::flat_hash_map<std::string, std::size_t> alike_;
   absl::flat_hash_set<std::string> committed_before_;     // kinds of names
@@ -224,7 +252,7 @@ absl::StatusOr<CrashPoints> FindCrashPoints(const Recording& recording,
   for (std::size_t i = 0; i < options.profiles.size(); ++i) {
     WR_RETURN_IF_ERROR(finder.Look(i));
   }
-  finder.Order();
+  finder.Finish();
   return out;
 }
 

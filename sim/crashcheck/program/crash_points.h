@@ -34,6 +34,10 @@ struct CrashPointOptions {
   std::uint32_t tear_bytes = 4096;
   std::size_t states_per_point = 64;
   std::size_t states_max = 20'000;  // of one file system, to limit memory
+  // A state costs time for each page and file. After so much of it, some
+  // seconds, moments are left out, and the others get only a few states.
+  // 0: this happens only when the states need too much memory.
+  std::uint64_t work_max = 20'000'000;
 };
 
 struct CrashPoints {
@@ -41,10 +45,11 @@ struct CrashPoints {
   // unsynced survives; then the first with each set of empty files, states with
   // few losses, prefixes, and draws, each kind spread over the whole run.
   std::vector<ProgramCrash> crashes;
-  std::size_t points = 0;   // moments at which the power was cut
-  std::size_t sampled = 0;  // moments with more states than the bound
-  DurableImage last;        // nothing lost, at the end
-  DurableImage first;       // before the program started
+  std::size_t points = 0;    // moments at which the power was cut
+  std::size_t sampled = 0;   // moments with more states than the bound
+  std::size_t left_out = 0;  // moments not tried, on one or more file systems
+  DurableImage last;         // nothing lost, at the end
+  DurableImage first;        // before the program started
 };
 
 absl::StatusOr<CrashPoints> FindCrashPoints(const Recording& recording,

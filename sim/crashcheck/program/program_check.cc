@@ -170,15 +170,7 @@ class ProgramCheck {
     environment_ = home_->Environment(options_.from);
     WR_RETURN_IF_ERROR(SetUp());
     WR_RETURN_IF_ERROR(TraceRun());
-    const std::int64_t search = CpuMicroseconds();
-    WR_ASSIGN_OR_RETURN(run_.points, FindCrashPoints(run_.recording, Search()));
-    result_.search_us = CpuMicroseconds() - search;
-    const std::string difference =
-        DifferenceFrom(run_.points.last, home_->folder());
-    if (!difference.empty()) return absl::DataLossError(difference);
-    result_.points = run_.points.points;
-    result_.states = run_.points.crashes.size();
-    result_.sampled = run_.points.sampled;
+    WR_RETURN_IF_ERROR(FindStates());
 
     VerifierOptions verify;
     verify.command = options_.verify;
@@ -234,6 +226,22 @@ class ProgramCheck {
           std::max<std::size_t>(6, options_.states_per_point));
     }
     return search;
+  }
+
+  absl::Status FindStates() {
+    CrashPointOptions search = Search();
+    if (options_.seconds == 0) search.work_max = 0;
+    const std::int64_t start = CpuMicroseconds();
+    WR_ASSIGN_OR_RETURN(run_.points, FindCrashPoints(run_.recording, search));
+    result_.search_us = CpuMicroseconds() - start;
+    const std::string difference =
+        DifferenceFrom(run_.points.last, home_->folder());
+    if (!difference.empty()) return absl::DataLossError(difference);
+    result_.points = run_.points.points;
+    result_.states = run_.points.crashes.size();
+    result_.sampled = run_.points.sampled;
+    result_.left_out = run_.points.left_out;
+    return absl::OkStatus();
   }
 
   std::int64_t Elapsed() const {

@@ -98,6 +98,7 @@ struct ProgramCheckResult {
   std::size_t states = 0;    // different ones that were found
   std::size_t verified = 0;  // of them
   std::size_t sampled = 0;   // moments of which only a sample was taken
+  std::size_t left_out = 0;  // moments that were not tried
   std::size_t failed = 0;
   std::size_t flaky = 0;  // failed once and succeeded then
   bool explains = false;  // all are checked; now it looks for reasons

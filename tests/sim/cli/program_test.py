@@ -295,6 +295,17 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, code, text)
                 self.assertIn(said, done.stdout)
 
+    def test_a_sample_is_not_called_all(self):
+        run = "for f in a b c d; do echo 1 > $f; done"
+        done, text = self.check(run, "true", "--states", "2", "--for", "0")
+        self.assertEqual(done.returncode, 0, text)
+        self.assertIn("only a sample of the folders was taken", done.stdout)
+        self.assertNotRegex(done.stdout, r"\ball\b")
+        done, text = self.check(run, "true", "--states", "2", "--json")
+        doc = json.loads(done.stdout)
+        self.assertGreater(doc["moments_sampled"], 0)
+        self.assertEqual(doc["moments_left_out"], 0)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),

@@ -205,6 +205,40 @@ TEST(ProgramStates, TwoNamesAreExchangedAtOnce) {
   }
 }
 
+TEST(ProgramStates, ALongRunCountsWhatItLeavesOutAndTriesEachKindOfMoment) {
+  Script script;
+  script.Create(1, "/log", "x");
+  script.Create(2, "/conf", "old");
+  script.EndSetup();
+  for (std::uint64_t i = 1; i <= 10; ++i) {
+    FileOperation& write = script.Add(Kind::kWrite, 1);
+    write.offset = i;
+    write.data = "x";
+    script.Add(Kind::kSync, 1);
+  }
+  script.Add(Kind::kResize, 2).path = "/conf";
+  script.Add(Kind::kWrite, 2).data = "new";
+  script.Add(Kind::kSync, 2);
+  const auto find = [&](std::uint64_t work_max, std::size_t states_max) {
+    CrashPointOptions options;
+    options.profiles = {"ext4-ordered"};
+    options.work_max = work_max;
+    options.states_max = states_max;
+    return FindCrashPoints(script.recording(), options).value();
+  };
+  const CrashPoints all = find(0, 1000);
+  EXPECT_EQ(all.left_out, 0u);
+  for (const CrashPoints& some : {find(1, 1000), find(0, 1)}) {
+    EXPECT_GT(some.left_out, 0u);
+    EXPECT_EQ(some.points + some.left_out, all.points);
+    std::set<std::string> found;
+    for (const ProgramCrash& crash : some.crashes) {
+      found.insert(crash.state.Read("/conf").value());
+    }
+    EXPECT_TRUE(found.contains(""));
+  }
+}
+
 TEST(ProgramStates, AttributesSurvivePacking) {
   FileAttributes attributes;
   attributes.type = FileAttributes::Type::kLink;
