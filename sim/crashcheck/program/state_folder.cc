@@ -86,6 +86,9 @@ absl::Status WriteFile(const DurableImage& state, const std::string& path,
     if (::symlink(attributes.target.c_str(), full.c_str()) != 0) {
       return SystemError(full);
     }
+  } else if (attributes.type != Type::kFile) {
+    const mode_t type = attributes.type == Type::kPipe ? S_IFIFO : S_IFSOCK;
+    if (::mknod(full.c_str(), type | 0600, 0) != 0) return SystemError(full);
   } else {
     WR_RETURN_IF_ERROR(WriteContents(state.contents()[contents], full));
   }
@@ -113,7 +116,7 @@ std::string ReadWholeFile(const std::string& path) {
 std::string CompareFile(const DurableImage& state, const std::string& path,
                         const std::string& full, const struct stat& stat) {
   const FileAttributes known = AttributesOf(state, path, Type::kFile);
-  if (S_ISLNK(stat.st_mode) != (known.type == Type::kLink)) {
+  if (TypeOfMode(stat.st_mode) != known.type) {
     return absl::StrCat(path, " has another type");
   }
   if (known.type == Type::kLink) {
@@ -125,6 +128,7 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
   if (known.mode != (stat.st_mode & 07777)) {
     return absl::StrCat(path, " has another mode");
   }
+  if (known.type != Type::kFile) return "";
   const std::string real = ReadWholeFile(full);
   const std::string replayed = state.Read(path).value();
   if (real == replayed) return "";
@@ -210,7 +214,6 @@ std::string DifferenceFrom(const DurableImage& state,
     const std::string path = full.substr(folder.size());
     struct stat stat;
     if (::lstat(full.c_str(), &stat) != 0) continue;
-    if (S_ISSOCK(stat.st_mode) || S_ISFIFO(stat.st_mode)) continue;
     if (left.erase(path) == 0) {
       return absl::StrCat(path, " exists, but not in the replay");
     }

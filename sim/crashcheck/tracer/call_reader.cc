@@ -5,6 +5,7 @@
 #include <linux/fs.h>
 #include <linux/limits.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -55,6 +56,18 @@ std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
   return ::process_vm_readv(thread, &here, 1, &there, 1, 0) == sizeof value
              ? value
              : 0;
+}
+
+// The path that a call of bind creates. Empty for other kinds of addresses.
+std::string SocketPath(const TracedCall& call) {
+  const auto& a = call.arguments;
+  sa_family_t family = 0;
+  const iovec here{&family, sizeof family};
+  const iovec there{reinterpret_cast<void*>(a[1]), sizeof family};
+  ::process_vm_readv(call.thread, &here, 1, &there, 1, 0);
+  if (family != AF_UNIX) return "";
+  return ReadText(call.thread, a[1] + sizeof family)
+      .substr(0, socklen_t(a[2]) - sizeof family);
 }
 
 std::string DescriptorPath(pid_t thread, std::uint64_t descriptor) {
@@ -172,7 +185,11 @@ std::string CallReader::ProcPath(pid_t thread, std::uint64_t at,
 
 CallReader::Place CallReader::PlaceOf(pid_t thread, std::uint64_t at,
                                       std::uint64_t path) {
-  std::string text = ReadText(thread, path);
+  return PlaceOfText(thread, at, ReadText(thread, path));
+}
+
+CallReader::Place CallReader::PlaceOfText(pid_t thread, std::uint64_t at,
+                                          std::string text) {
   while (text.size() > 1 && text.back() == '/') text.pop_back();
   const std::size_t slash = text.rfind('/');
   Place place;
@@ -247,6 +264,8 @@ bool CallReader::BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor) {
   struct stat stat;
   const std::string path = DescriptorPath(call->thread, descriptor);
   if (::stat(path.c_str(), &stat) != 0) return false;
+  // Bytes in a pipe are not stored, and the write may wait for a reader.
+  if (S_ISFIFO(stat.st_mode) && WritesBytes(call->number)) return false;
   call->file = mirror_->Find(KeyOf(stat));
   call->acknowledges = KeyOf(stat) == acks_key_ ||
                        (printed_ != nullptr && printed_->IsOutput(stat));
@@ -355,6 +374,8 @@ bool CallReader::Begin(TracedCall* call) {
     case SYS_copy_file_range:
     case SYS_splice:
       return BeginOnDescriptor(call, a[2]);
+    case SYS_bind:
+      return !SocketPath(*call).empty();
     case SYS_mmap:
       // The mapping can be written to as soon as the call is complete.
       BeginOfMapping(*call);
@@ -423,6 +444,8 @@ CallReader::Place CallReader::PlaceAddedBy(const TracedCall& call) {
     case SYS_mkdirat:
     case SYS_mknodat:
       return PlaceOf(call.thread, a[0], a[1]);
+    case SYS_bind:
+      return PlaceOfText(call.thread, kHere, SocketPath(call));
     case SYS_symlinkat:
       return PlaceOf(call.thread, a[1], a[2]);
 #ifdef SYS_renameat

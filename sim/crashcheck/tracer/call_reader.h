@@ -90,6 +90,7 @@ class CallReader {
   // `at`: the descriptor of a folder, or AT_FDCWD.
   std::string ProcPath(pid_t thread, std::uint64_t at, const std::string& path);
   Place PlaceOf(pid_t thread, std::uint64_t at, std::uint64_t path);
+  Place PlaceOfText(pid_t thread, std::uint64_t at, std::string text);
   MirrorFile* FileAt(pid_t thread, std::uint64_t at, std::uint64_t path,
                      bool follow);
   MirrorFile* FileOf(pid_t thread, std::uint64_t descriptor);

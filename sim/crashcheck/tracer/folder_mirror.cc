@@ -63,9 +63,7 @@ std::int64_t ModifiedAt(const struct stat& stat) {
 
 FileAttributes ReadAttributes(int descriptor, const struct stat& stat) {
   FileAttributes out;
-  out.type = S_ISDIR(stat.st_mode)   ? Type::kFolder
-             : S_ISLNK(stat.st_mode) ? Type::kLink
-                                     : Type::kFile;
+  out.type = TypeOfMode(stat.st_mode);
   out.mode = stat.st_mode & 07777;
   out.user = stat.st_uid;
   out.group = stat.st_gid;
@@ -143,8 +141,7 @@ MirrorFile* FolderMirror::Adopt(int folder, const std::string& path,
   struct stat stat;
   if (descriptor < 0 || ::fstat(descriptor, &stat) != 0) return nullptr;
   MirrorFile* known = Find(KeyOf(stat));
-  const bool followed =
-      S_ISREG(stat.st_mode) || S_ISDIR(stat.st_mode) || S_ISLNK(stat.st_mode);
+  const bool followed = !S_ISCHR(stat.st_mode) && !S_ISBLK(stat.st_mode);
   if (known != nullptr || !followed) {
     ::close(descriptor);
     return known;
@@ -241,7 +238,7 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   bool is_new = false;
   MirrorFile* file = Adopt(folder.descriptor, name, &is_new);
   if (file != nullptr && Child(folder, name) == file) return;
-  // Sockets and the like are not followed, but one may replace a file.
+  // Devices are not followed, but one may replace a file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
   // A rename that nobody saw, because the thread was killed within the call.

@@ -37,7 +37,7 @@ struct MirrorFile {
   FileNumber number = 0;
   FileKey key;
   FileAttributes::Type type = FileAttributes::Type::kFile;
-  // For reading; of folders and links only a handle (O_PATH). -1: none.
+  // For reading; of all other types only a handle (O_PATH). -1: none.
   int descriptor = -1;
   FileAttributes attributes;
   PageTable bytes;
@@ -127,7 +127,7 @@ class FolderMirror {
 
  private:
   // The file at `path`, which is added if it is new: with its contents, but
-  // without a name. Null if it is gone, or neither file, folder nor link.
+  // without a name. Null if it is gone, or a device.
   MirrorFile* Adopt(int folder, const std::string& path, bool* is_new);
   void AdoptEntries(MirrorFile& folder);
   void RescanFolder(MirrorFile& folder);

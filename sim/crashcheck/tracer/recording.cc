@@ -1,5 +1,7 @@
 #include "sim/crashcheck/tracer/recording.h"
 
+#include <sys/stat.h>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -31,6 +33,14 @@ T TakeNumber(Slice* packed) {
 }
 
 }  // namespace
+
+FileAttributes::Type TypeOfMode(std::uint32_t mode) {
+  using Type = FileAttributes::Type;
+  if (S_ISDIR(mode)) return Type::kFolder;
+  if (S_ISLNK(mode)) return Type::kLink;
+  if (S_ISSOCK(mode)) return Type::kSocket;
+  return S_ISFIFO(mode) ? Type::kPipe : Type::kFile;
+}
 
 std::string Pack(const FileAttributes& attributes) {
   std::string out(1, static_cast<char>(attributes.type));

@@ -32,8 +32,8 @@ struct SourcePlace {
 
 struct FileOperation {
   enum class Kind : std::uint8_t {
-    kCreate,      // an empty file or a symbolic link, without a name; `data`:
-                  // attributes
+    kCreate,      // an empty file, symbolic link, socket or pipe, without a
+                  // name; `data`: attributes
     kMakeFolder,  // at `path`; `data`: attributes
     kLink,        // `path` is a new name of the file
     kRename,      // `path` to `to`
@@ -99,7 +99,13 @@ struct Recording {
 
 // Everything about a file except its name and contents.
 struct FileAttributes {
-  enum class Type : char { kFile = 'f', kFolder = 'd', kLink = 'l' };
+  enum class Type : char {
+    kFile = 'f',
+    kFolder = 'd',
+    kLink = 'l',
+    kSocket = 's',
+    kPipe = 'p',
+  };
   Type type = Type::kFile;
   std::uint32_t mode = 0644;  // permissions
   std::uint32_t user = 0;
@@ -111,6 +117,8 @@ struct FileAttributes {
 
   bool operator==(const FileAttributes&) const = default;
 };
+// The type for a mode from stat. Devices count as files.
+FileAttributes::Type TypeOfMode(std::uint32_t mode);
 std::string Pack(const FileAttributes& attributes);
 // REQUIRES: a result of Pack.
 FileAttributes Unpack(Slice packed);

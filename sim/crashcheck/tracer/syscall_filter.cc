@@ -67,6 +67,7 @@ constexpr int kChanging[] = {
     SYS_unlinkat,
     SYS_mkdirat,
     SYS_mknodat,
+    SYS_bind,  // a Unix socket has a name in a folder
     SYS_truncate,
     SYS_ftruncate,
     SYS_fallocate,

@@ -306,6 +306,18 @@ class Programs(house.InScratch):
         self.assertGreater(doc["moments_sampled"], 0)
         self.assertEqual(doc["moments_left_out"], 0)
 
+    def test_sockets_and_pipes_stay_behind(self):
+        bind = "import socket; socket.socket(socket.AF_UNIX).bind('left')"
+        # The writer of the pipe waits while its reader writes a file.
+        pipe = "mkfifo left; seq 50000 > left & cat left > f; wait"
+        for make, flag in ((f'{PYTHON}-c "{bind}"', "-S"), (pipe, "-p")):
+            with self.subTest(flag):
+                done, text = self.check(make + "; rm left; sync .",
+                                        f"test ! {flag} left", "--for", "8")
+                self.assertEqual(done.returncode, 1, text)
+                again = wringer("replay", self.latest("findings/1"))
+                self.assertEqual(again.returncode, 1, again.stderr)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),

@@ -233,7 +233,7 @@ def direct():
 
 
 def special():
-    """Sockets and pipes are not followed, but one replaces a file."""
+    """A socket replaces a file, and a pipe is made."""
     os.close(put("f", b"x"))
     os.close(put("g", b"y"))
     with socket.socket(socket.AF_UNIX) as server:
