@@ -320,9 +320,22 @@ absl::Status SimFile::Sync() {
   return SyncRange(0, SimDisk::kWholeFile, true);
 }
 
-absl::Status SimFile::SyncUpTo(UnitSeq upto, bool full) {
+absl::Status SimFile::SyncUpTo(UnitSeq upto, bool full, std::uint64_t low,
+                               std::uint64_t high) {
   WR_RETURN_IF_ERROR(view_->Enter("Sync"));
-  return SyncRange(0, SimDisk::kWholeFile, full, upto);
+  return SyncRange(low, high, full, upto);
+}
+
+bool SimFile::SyncExceeds(UnitSeq upto, std::uint64_t low,
+                          std::uint64_t high) const {
+  const bool whole =
+      inode_->size_units > 0 && disk().options().profile.data_before_size;
+  for (const FileUnit& unit : inode_->units) {
+    if (unit.seq > upto || !unit.is_write()) continue;
+    const bool inside = unit.offset >= low && unit.end() <= high;
+    if (!inside && (whole || unit.Overlaps(low, high))) return true;
+  }
+  return false;
 }
 
 void SimFile::SetAttributes(std::string attributes) {

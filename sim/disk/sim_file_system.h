@@ -118,8 +118,12 @@ class SimFile final : public env::File {
   void Advise(env::Advice advice) override;
 
   // As Sync (`full`) or DataSync, without the changes after number `upto`: they
-  // were made while the sync was under way.
-  absl::Status SyncUpTo(UnitSeq upto, bool full);
+  // were made while the sync was under way. It syncs bytes [low, high).
+  absl::Status SyncUpTo(UnitSeq upto, bool full, std::uint64_t low = 0,
+                        std::uint64_t high = ~std::uint64_t{0});
+  // Whether that sync would also make writes to other bytes durable. The disk
+  // syncs a write only as a whole, and a new size only with all its data.
+  bool SyncExceeds(UnitSeq upto, std::uint64_t low, std::uint64_t high) const;
   // As SimFileSystem::SetAttributes.
   void SetAttributes(std::string attributes);
   // The program closed the file, although this object stays open.

@@ -78,6 +78,8 @@ class Finder {
       WR_RETURN_IF_ERROR(replay->Step());
     }
     if (file_system == 0) out_.last = replay->disk().VisibleImage();
+    if (const FileOperation* sync = replay->widened_sync())
+      out_.widened_sync = Describe(*sync);
     // So rare that only those are told who ask for this file system.
     if (options_.profiles.size() > 1) return absl::OkStatus();
     for (const Replay::LoggedName& name : replay->written_names()) {

@@ -48,6 +48,7 @@ struct CrashPoints {
   std::size_t points = 0;    // moments at which the power was cut
   std::size_t sampled = 0;   // moments with more states than the bound
   std::size_t left_out = 0;  // moments not tried, on one or more file systems
+  std::string widened_sync;  // Replay::widened_sync in words; empty: none
   DurableImage last;         // nothing lost, at the end
   DurableImage first;        // before the program started
 };

@@ -241,6 +241,13 @@ class ProgramCheck {
     result_.states = run_.points.crashes.size();
     result_.sampled = run_.points.sampled;
     result_.left_out = run_.points.left_out;
+    if (!run_.points.widened_sync.empty()) {
+      result_.unfollowed.push_back(absl::StrCat(
+          "the ", run_.points.widened_sync,
+          " (msync or O_SYNC): the file also had a new size, so the test took "
+          "its other bytes as synced, although they may be lost. Call fsync "
+          "after the size changes"));
+    }
     return absl::OkStatus();
   }
 

@@ -30,6 +30,17 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   return std::unique_ptr<Replay>(new Replay(recording, options, commit));
 }
 
+Replay::Replay(const Recording& recording, const DiskOptions& options,
+               std::size_t commit)
+    : recording_(recording),
+      commit_(commit),
+      disk_(options),
+      files_(disk_.Mount()) {
+  for (const FileOperation& op : recording.operations) {
+    if (!op.synced.is_whole()) partly_synced_.insert(op.file);
+  }
+}
+
 absl::Status Replay::RunUntil(std::size_t done) {
   while (done_ < done) WR_RETURN_IF_ERROR(Step());
   return absl::OkStatus();
@@ -132,8 +143,14 @@ absl::Status Replay::Apply(const FileOperation& op) {
 
 // Without the page cache, a power loss may cut a write at any sector.
 absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
-  const std::size_t step = op.direct ? kSectorBytes : op.data.size();
-  for (std::size_t at = 0; at < op.data.size(); at += step) {
+  // The disk syncs a write only as a whole, so a sync of some pages needs one
+  // write for each page.
+  const bool by_page = partly_synced_.contains(op.file) &&
+                       op.offset + op.data.size() <= file->Size();
+  for (std::size_t at = 0, step = 0; at < op.data.size(); at += step) {
+    step = op.direct ? kSectorBytes
+           : by_page ? kPageBytes - (op.offset + at) % kPageBytes
+                     : op.data.size();
     WR_RETURN_IF_ERROR(
         file->WriteAt(op.offset + at, Slice(op.data).substr(at, step)));
   }
@@ -158,7 +175,11 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
   }
   const auto found = open_.find(op.file);
   if (found == open_.end()) return absl::NotFoundError("the file is unknown");
-  return found->second->SyncUpTo(upto, op.kind == Kind::kSync);
+  SimFile& file = *found->second;
+  const auto [low, high] = op.synced;
+  if (widened_sync_ == nullptr && file.SyncExceeds(upto, low, high))
+    widened_sync_ = &op;
+  return file.SyncUpTo(upto, op.kind == Kind::kSync, low, high);
 }
 
 void Replay::FailSync(const FileOperation& op, UnitSeq upto) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/tracer/recording.h"
@@ -47,17 +48,17 @@ class Replay {
     return written_names_;
   }
 
+  // The first sync of a part of a file for which the disk made more durable
+  // than that part. Null if there is none.
+  const FileOperation* widened_sync() const { return widened_sync_; }
+
   SimDisk& disk() { return disk_.disk(); }
   // The index of the operation that made a change of this number.
   std::size_t OperationOf(UnitSeq change) const;
 
  private:
   Replay(const Recording& recording, const DiskOptions& options,
-         std::size_t commit)
-      : recording_(recording),
-        commit_(commit),
-        disk_(options),
-        files_(disk_.Mount()) {}
+         std::size_t commit);
   absl::Status Apply(const FileOperation& op);
   absl::Status Write(const FileOperation& op, SimFile* file);
   absl::Status ApplySync(const FileOperation& op);
@@ -71,6 +72,8 @@ class Replay {
   std::unique_ptr<SimFileSystem> files_;
   // All files of the recording stay open, with or without a name.
   absl::btree_map<FileNumber, std::unique_ptr<SimFile>> open_;
+  absl::btree_set<FileNumber> partly_synced_;  // at any time of the recording
+  const FileOperation* widened_sync_ = nullptr;
   std::size_t done_ = 0;
   std::vector<UnitSeq> changes_;  // last change of each operation
   // On btrfs: files without changes since their last sync (an operation), and

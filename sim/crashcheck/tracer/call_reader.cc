@@ -230,17 +230,21 @@ CallReader::Position CallReader::PositionOf(pid_t thread,
 }
 
 // /proc/PID/maps: "7f00-7f10 rw-s 00000000 fe:00 1234  /path".
-MirrorFile* CallReader::FileMappedAt(pid_t thread, std::uint64_t address) {
+MirrorFile* CallReader::FileMappedAt(pid_t thread, std::uint64_t address,
+                                     std::uint64_t* offset) {
   const std::string maps =
       ReadSmallFile(absl::StrCat("/proc/", thread, "/maps"));
   for (std::size_t at = 0; at < maps.size(); at = maps.find('\n', at) + 1) {
     std::uint64_t low = 0;
     std::uint64_t high = 0;
-    if (std::sscanf(maps.c_str() + at, "%" SCNx64 "-%" SCNx64, &low, &high) !=
-        2) {
+    char mode[5] = "";
+    if (std::sscanf(maps.c_str() + at, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64,
+                    &low, &high, mode, offset) != 4) {
       break;
     }
     if (address < low || address >= high) continue;
+    if (mode[3] != 's') return nullptr;
+    *offset += address - low;
     char range[64];
     std::snprintf(range, sizeof range, "%" PRIx64 "-%" PRIx64, low, high);
     struct stat stat;
@@ -366,9 +370,10 @@ bool CallReader::Begin(TracedCall* call) {
       BeginOfSync(call);
       return true;
     case SYS_msync:
-      if ((a[2] & MS_SYNC) == 0) return false;
-      call->file = FileMappedAt(call->thread, a[0]);
+      if ((a[2] & MS_SYNC) == 0 || a[1] == 0) return false;
+      call->file = FileMappedAt(call->thread, a[0], &call->synced.low);
       if (call->file == nullptr) return false;
+      call->synced.high = call->synced.low + a[1];
       BeginOfSync(call);
       return true;
     case SYS_copy_file_range:
@@ -597,16 +602,16 @@ void CallReader::EndOfWrite(const TracedCall& call, std::uint64_t n) {
     mirror_->NoteWrite(*call.file, low, low + n,
                        (position.flags & O_DIRECT) != 0);
   }
-  NoteSyncOfWrite(call.file, position.flags,
+  NoteSyncOfWrite(call.file, {low, low + n}, position.flags,
                   call.number == SYS_pwritev2 ? a[5] : 0);
 }
 
-void CallReader::NoteSyncOfWrite(MirrorFile* file, int open_flags,
-                                 std::uint64_t flags) {
+void CallReader::NoteSyncOfWrite(MirrorFile* file, ByteRange written,
+                                 int open_flags, std::uint64_t flags) {
   if ((open_flags & O_SYNC) == O_SYNC || (flags & RWF_SYNC) != 0) {
-    mirror_->NoteSync(file, Kind::kSync, mirror_->operations());
+    mirror_->NoteSync(file, Kind::kSync, mirror_->operations(), written);
   } else if ((open_flags & O_DSYNC) != 0 || (flags & RWF_DSYNC) != 0) {
-    mirror_->NoteSync(file, Kind::kDataSync, mirror_->operations());
+    mirror_->NoteSync(file, Kind::kDataSync, mirror_->operations(), written);
   }
 }
 
@@ -626,7 +631,7 @@ void CallReader::EndOfCopy(const TracedCall& call, std::uint64_t n) {
   const std::uint64_t end =
       to_offset ? ReadNumber(call.thread, a[3]) : position.offset;
   mirror_->NoteWrite(*call.file, end - n, end, false);
-  NoteSyncOfWrite(call.file, position.flags, 0);
+  NoteSyncOfWrite(call.file, {end - n, end}, position.flags, 0);
 }
 
 void CallReader::EndOfFallocate(const TracedCall& call) {
@@ -647,7 +652,7 @@ void CallReader::EndOfSync(const TracedCall& call) {
                     all    ? Kind::kSyncAll
                     : data ? Kind::kDataSync
                            : Kind::kSync,
-                    call.covers);
+                    call.covers, call.synced);
 }
 
 void CallReader::EndOfOpen(const TracedCall& call, std::int64_t result) {

@@ -24,6 +24,7 @@ struct TracedCall {
   MirrorFile* file = nullptr;  // of a call on a descriptor
   bool acknowledges = false;   // it writes to the file of acknowledgements
   std::size_t covers = 0;      // operations that were complete
+  ByteRange synced;            // by msync
 };
 
 class CallReader {
@@ -77,7 +78,8 @@ class CallReader {
   void BeginOfSync(TracedCall* call);
   void BeginOfMapping(const TracedCall& call);
   void NoteLine(const TracedCall& call);
-  void NoteSyncOfWrite(MirrorFile* file, int open_flags, std::uint64_t flags);
+  void NoteSyncOfWrite(MirrorFile* file, ByteRange written, int open_flags,
+                       std::uint64_t flags);
   void EndOfOpen(const TracedCall& call, std::int64_t result);
   void EndOfWrite(const TracedCall& call, std::uint64_t n);
   void EndOfCopy(const TracedCall& call, std::uint64_t n);
@@ -94,7 +96,9 @@ class CallReader {
   MirrorFile* FileAt(pid_t thread, std::uint64_t at, std::uint64_t path,
                      bool follow);
   MirrorFile* FileOf(pid_t thread, std::uint64_t descriptor);
-  MirrorFile* FileMappedAt(pid_t thread, std::uint64_t address);
+  // Null unless the mapping is shared. `offset`: of `address` in the file.
+  MirrorFile* FileMappedAt(pid_t thread, std::uint64_t address,
+                           std::uint64_t* offset);
   Position PositionOf(pid_t thread, std::uint64_t descriptor);
 
   FolderMirror* mirror_;

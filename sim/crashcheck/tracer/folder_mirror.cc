@@ -413,12 +413,17 @@ void FolderMirror::NoteExit() {
   for (const auto& file : files_) NoteClose(*file);
 }
 
-void FolderMirror::NoteSync(MirrorFile* file, Kind kind, std::size_t covers) {
+void FolderMirror::NoteSync(MirrorFile* file, Kind kind, std::size_t covers,
+                            ByteRange bytes) {
   if (file != nullptr && file->type == Type::kFolder) {
     if (kind == Kind::kFailedSync) return;  // the names may be written later
     kind = Kind::kSyncFolder;
   }
-  Record(kind, file).covers = covers;
+  FileOperation& op = Record(kind, file);
+  op.covers = covers;
+  if (bytes.is_whole()) return;
+  op.synced = {bytes.low / kPageBytes * kPageBytes,
+               PagesFor(bytes.high) * kPageBytes};
 }
 
 void FolderMirror::NotePromise(std::string line) {

@@ -97,7 +97,8 @@ class FolderMirror {
   // A process has ended, and its files are closed.
   void NoteExit();
   // `file` is null for a sync of all files.
-  void NoteSync(MirrorFile* file, FileOperation::Kind kind, std::size_t covers);
+  void NoteSync(MirrorFile* file, FileOperation::Kind kind, std::size_t covers,
+                ByteRange bytes = {});
   void NotePromise(std::string line);
 
   // The program can change the bytes of this file without a call; if not

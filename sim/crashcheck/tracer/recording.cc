@@ -82,7 +82,11 @@ std::string ShownPath(const std::string& path) {
 
 std::string Describe(const FileOperation& op) {
   using Kind = FileOperation::Kind;
-  const std::string path = ShownPath(op.path);
+  std::string path = ShownPath(op.path);
+  if (!op.synced.is_whole()) {
+    path = absl::StrCat("bytes ", op.synced.low, " to ", op.synced.high, " of ",
+                        path);
+  }
   switch (op.kind) {
     case Kind::kCreate:
       return "creation of a file";

@@ -30,6 +30,14 @@ struct SourcePlace {
   bool known() const { return !callers.empty() || !line.empty(); }
 };
 
+// Bytes [low, high) of a file.
+struct ByteRange {
+  std::uint64_t low = 0;
+  std::uint64_t high = ~std::uint64_t{0};
+
+  bool is_whole() const { return high == ~std::uint64_t{0}; }
+};
+
 struct FileOperation {
   enum class Kind : std::uint8_t {
     kCreate,      // an empty file, symbolic link, socket or pipe, without a
@@ -61,6 +69,8 @@ struct FileOperation {
   // Syncs, also failed ones: how many operations were complete when the call
   // began. Only these are covered.
   std::size_t covers = 0;
+  // kSync, kDataSync: msync and a write with O_SYNC sync only their pages.
+  ByteRange synced;
   bool direct = false;      // kWrite: with O_DIRECT
   bool first_name = false;  // kLink: of a new file
   std::int64_t modified =

@@ -63,6 +63,18 @@ for n in range(3):
 os.fsync(file)
 """
 
+SYNC_A_PART = """import mmap, os, sys
+file = os.open("db", os.O_RDWR)
+how = sys.argv[1]
+os.pwrite(file, b"x" * 4096 + b"DATA", 16384 if how == "append" else 4096)
+if how in ("dsync", "append"):
+    os.pwrite(os.open("db", os.O_RDWR | os.O_DSYNC), b"HEAD", 0)
+elif how == "private":
+    mmap.mmap(file, 0, flags=mmap.MAP_PRIVATE).flush()
+else:
+    mmap.mmap(file, 0, offset=4096).flush(int(how), 4096)
+"""
+
 SAVE_IN_NODE = """const fs = require("fs").promises;
 async function save() {
   const file = await fs.open("new", "w");
@@ -317,6 +329,17 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, 1, text)
                 again = wringer("replay", self.latest("findings/1"))
                 self.assertEqual(again.returncode, 1, again.stderr)
+
+    def test_a_sync_of_some_pages_does_not_cover_the_others(self):
+        run = PYTHON + self.write("save.py", SYNC_A_PART)
+        verify = 'test ! -s "$WRINGER_ACKS" || grep -q DATA db'
+        for how, code in (("0", 1), ("4096", 0), ("dsync", 1), ("private", 1),
+                          ("append", 4)):
+            with self.subTest(how):
+                done, text = self.check(f"{run} {how}", verify,
+                                        setup="truncate -s 16K db")
+                self.assertEqual(done.returncode, code, text)
+                self.assertEqual("not followed" in text, code == 4, text)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
