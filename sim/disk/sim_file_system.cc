@@ -248,6 +248,29 @@ absl::Status SimFileSystem::LinkFile(const SimFile& file, Slice path) {
   return absl::OkStatus();
 }
 
+absl::Status SimFileSystem::MoveIn(const SimFile& file, Slice path) {
+  WR_RETURN_IF_ERROR(BeginChange("rename to", path));
+  SimDisk& disk = *view_->disk;
+  WR_ASSIGN_OR_RETURN(const FileTree::Place place,
+                      disk.tree_.ResolvePlace(path));
+  if (place.target == nullptr) return LinkFile(file, path);
+  if (place.target->is_directory) {
+    return absl::InvalidArgumentError(absl::StrCat("a directory: ", path));
+  }
+  Inode& inode = *file.inode_;
+  const UnitSeq seq = disk.TakeSeq(1);
+  disk.Trace(seq, inode, 2, place.name);
+  disk.tree_.Add(*place.directory, place.name, inode, seq);
+  inode.path = std::string(path);
+  if (disk.options_.profile.replace_forces_data &&
+      inode.bytes.size() <= kForcedBytesMax) {
+    disk.tree_.pending().back().forces_data = true;
+    disk.StartWriteBack(inode);
+  }
+  disk.NoteNames();
+  return absl::OkStatus();
+}
+
 absl::Status SimFileSystem::SetAttributes(Slice path, std::string attributes) {
   WR_RETURN_IF_ERROR(BeginChange("change attributes", path));
   SimDisk& disk = *view_->disk;

@@ -77,6 +77,9 @@ class SimFileSystem final : public env::FileSystem {
   // A file without a name (O_TMPFILE), and a name for an open file.
   absl::StatusOr<std::unique_ptr<SimFile>> CreateUnnamed();
   absl::Status LinkFile(const SimFile& file, Slice path);
+  // As a rename from a directory that this disk does not have: `file` replaces
+  // a file at `path` in one step.
+  absl::Status MoveIn(const SimFile& file, Slice path);
   // Owner, mode, times and so on, which the disk only stores. They are
   // journaled like names; the first ones belong to the creation.
   absl::Status SetAttributes(Slice path, std::string attributes);

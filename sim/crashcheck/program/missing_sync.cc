@@ -76,13 +76,18 @@ class SyncWriter {
     const Op& write = all[lost];
     const auto gets_name = [&](const Op& op) {
       return op.file == write.file &&
-             (op.kind == Op::Kind::kRename || op.kind == Op::Kind::kExchange);
+             (op.kind == Op::Kind::kRename || op.kind == Op::Kind::kExchange ||
+              op.moved_in);
     };
     const auto renamed =
         std::find_if(all.begin() + std::ptrdiff_t(lost), all.end(), gets_name);
     if (renamed != all.end()) {
       for (std::size_t i = recording_.setup; i < all.size(); ++i) {
         if (Similar(all[i], *renamed)) AddFileSync(i, all[i]);
+      }
+      if (renamed->moved_in) {
+        return absl::StrCat("sync the file before it is moved to ",
+                            ShownPath(renamed->path));
       }
       return absl::StrCat("sync ", ShownPath(renamed->path),
                           " before it is renamed to ", ShownPath(renamed->to));

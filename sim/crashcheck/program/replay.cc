@@ -27,7 +27,13 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   options.profile.sync_failure = SyncFailure::kCleanButLost;
   options.profile.expire = options.profile.flusher_wake =
       365 * 24 * 3600 * kSecond;
-  return std::unique_ptr<Replay>(new Replay(recording, options, commit));
+  std::unique_ptr<Replay> replay(new Replay(recording, options, commit));
+  // The sync at the end of the setup covers these. A sync at their own place
+  // would also commit names that the program did not sync.
+  for (const FileOperation& op : recording.operations) {
+    if (op.early) WR_RETURN_IF_ERROR(replay->Apply(op));
+  }
+  return replay;
 }
 
 Replay::Replay(const Recording& recording, const DiskOptions& options,
@@ -57,7 +63,7 @@ absl::Status Replay::Step() {
     logged_names_.clear();
   }
   const FileOperation& op = recording_.operations[done_];
-  const absl::Status applied = Apply(op);
+  const absl::Status applied = op.early ? absl::OkStatus() : Apply(op);
   if (!applied.ok()) {
     return absl::DataLossError(absl::StrCat(
         "operation ", done_ + 1, ", ", Describe(op), ": ", applied.message()));
@@ -134,6 +140,7 @@ absl::Status Replay::Apply(const FileOperation& op) {
       break;
   }
   if (file == nullptr) return absl::NotFoundError("the file is unknown");
+  if (op.moved_in) return files_->MoveIn(*file, op.path);
   if (op.kind == Kind::kLink) return files_->LinkFile(*file, op.path);
   if (op.kind == Kind::kWrite) return Write(op, file);
   if (op.kind == Kind::kResize) return file->Truncate(op.offset);

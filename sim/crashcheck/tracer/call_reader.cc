@@ -273,7 +273,25 @@ bool CallReader::BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor) {
   call->file = mirror_->Find(KeyOf(stat));
   call->acknowledges = KeyOf(stat) == acks_key_ ||
                        (printed_ != nullptr && printed_->IsOutput(stat));
-  return call->file != nullptr || call->acknowledges;
+  if (call->number == SYS_syncfs) mirror_->outside().NoteSyncOfAll();
+  if (call->file != nullptr || call->acknowledges) return true;
+  BeginOutside(*call, descriptor, stat);
+  return false;
+}
+
+void CallReader::BeginOutside(const TracedCall& call, std::uint64_t descriptor,
+                              const struct stat& file) {
+  OutsideFiles& outside = mirror_->outside();
+  if (!outside.CanMoveIn(file)) return;
+  if (IsPlainSync(call)) return outside.NoteSync(file);
+  if (call.number == SYS_ftruncate || call.number == SYS_ioctl) {
+    return outside.NoteWrite(file, false);
+  }
+  if (!WritesBytes(call.number)) return;
+  const bool each = call.number == SYS_pwritev2 &&
+                    (call.arguments[5] & (RWF_SYNC | RWF_DSYNC)) != 0;
+  outside.NoteWrite(
+      file, each || (PositionOf(call.thread, descriptor).flags & O_DSYNC) != 0);
 }
 
 // The text is a path, a zero byte, and the place in the script.
@@ -330,11 +348,16 @@ void CallReader::BeginOfSync(TracedCall* call) {
 
 void CallReader::BeginOfMapping(const TracedCall& call) {
   const auto& a = call.arguments;
-  MirrorFile* file = FileOf(call.thread, a[4]);
-  if (file == nullptr || file->mapped) return;
+  struct stat stat;
+  if (::stat(DescriptorPath(call.thread, a[4]).c_str(), &stat) != 0) return;
   const int flags = PositionOf(call.thread, a[4]).flags;
   if ((flags & O_ACCMODE) != O_RDWR) return;
-  mirror_->NoteMapping(*file, (a[2] & PROT_WRITE) != 0);
+  const bool writable = (a[2] & PROT_WRITE) != 0;
+  if (MirrorFile* file = mirror_->Find(KeyOf(stat))) {
+    mirror_->NoteMapping(*file, writable);
+  } else if (writable && mirror_->outside().CanMoveIn(stat)) {
+    mirror_->outside().NoteMapping(stat);
+  }
 }
 
 bool CallReader::Begin(TracedCall* call) {
@@ -367,6 +390,7 @@ bool CallReader::Begin(TracedCall* call) {
       BeginOfSync(call);
       return true;
     case SYS_sync:
+      mirror_->outside().NoteSyncOfAll();
       BeginOfSync(call);
       return true;
     case SYS_msync:

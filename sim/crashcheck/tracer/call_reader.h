@@ -75,6 +75,8 @@ class CallReader {
   // Where the call adds or replaces a name. Without a name if it does neither.
   Place PlaceAddedBy(const TracedCall& call);
   bool BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor);
+  void BeginOutside(const TracedCall& call, std::uint64_t descriptor,
+                    const struct stat& file);
   void BeginOfSync(TracedCall* call);
   void BeginOfMapping(const TracedCall& call);
   void NoteLine(const TracedCall& call);

@@ -93,6 +93,7 @@ absl::Status FolderMirror::Import() {
   if (top == nullptr || top->type != Type::kFolder) {
     return absl::NotFoundError(absl::StrCat("no such folder: ", folder_));
   }
+  outside_.set_device(top->key.first);
   Record(Kind::kAttributes, top).data = Pack(top->attributes);
   AdoptEntries(*top);
   NoteSync(nullptr, Kind::kSyncAll, operations());
@@ -171,13 +172,31 @@ MirrorFile* FolderMirror::Adopt(int folder, const std::string& path,
   if (added.type == Type::kFolder) return &added;
   Record(Kind::kCreate, &added).data = Pack(added.attributes);
   if (stat.st_size > 0 && added.type == Type::kFile) {
-    // It was written outside the folder, where nobody saw whether it was
-    // synced: assume so. Pages of zeros stay holes.
-    NoteSize(added);
-    NoteChanges(added, 0, added.bytes.size());
-    if (recording_->setup > 0) NoteSync(&added, Kind::kSync, operations());
+    AdoptContents(added, stat, path);
   }
   return &added;
+}
+
+// Records bytes that were written before the program started, or outside the
+// folder. REQUIRES: the last operation is the creation of `file`.
+void FolderMirror::AdoptContents(MirrorFile& file, const struct stat& stat,
+                                 const std::string& name) {
+  using State = OutsideFiles::State;
+  const State state = outside_.StateOf(stat);
+  if (state == State::kUnsynced) return NoteAppends(file);
+  if (state != State::kSynced) {
+    recording_->unfollowed.push_back(absl::StrCat(
+        "which bytes of ", name, " are synced: it was ",
+        state == State::kMapped ? "mapped" : "partly synced",
+        " outside the folder and then moved in. Create it in $WRINGER_DIR"));
+  }
+  const std::size_t creation = operations() - 1;
+  NoteSize(file);
+  NoteChanges(file, 0, file.bytes.size());  // pages of zeros stay holes
+  if (recording_->setup == 0) return;
+  for (std::size_t i = creation; i < operations(); ++i) {
+    recording_->operations[i].early = true;
+  }
 }
 
 void FolderMirror::AdoptEntries(MirrorFile& folder) {
@@ -236,8 +255,14 @@ void FolderMirror::ForgetRemoved(MirrorFile& file) {
 
 void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   bool is_new = false;
+  const std::size_t before = operations();
   MirrorFile* file = Adopt(folder.descriptor, name, &is_new);
+  const std::size_t adopted = operations();
   if (file != nullptr && Child(folder, name) == file) return;
+  const MirrorFile* old = Child(folder, name);
+  const bool replaces = file != nullptr && file->type != Type::kFolder &&
+                        old != nullptr && old->type != Type::kFolder;
+  if (replaces) DropName(folder, name);
   // Devices are not followed, but one may replace a file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
@@ -247,7 +272,13 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   }
   SetName(folder, name, *file);
   if (file->type != Type::kFolder) {
-    Record(Kind::kLink, file).first_name = is_new;
+    FileOperation& link = Record(Kind::kLink, file);
+    link.first_name = is_new;
+    // Without contents, Adopt records only the creation.
+    link.moved_in = replaces || (adopted > before + 1 && recording_->setup > 0);
+    for (std::size_t i = before + 1; i < adopted; ++i) {
+      recording_->operations[i].path = link.path;
+    }
     return;
   }
   Record(Kind::kMakeFolder, file).data = Pack(file->attributes);
@@ -270,9 +301,8 @@ void FolderMirror::NoteRename(MirrorFile& from_folder, const std::string& from,
                               bool exchange) {
   MirrorFile* file = Child(from_folder, from);
   if (to_folder == nullptr) {
-    RecordLeaving(from_folder, from);
-    if (exchange) NoteName(from_folder, from);
-    return;
+    if (exchange) return NoteName(from_folder, from);
+    return RecordLeaving(from_folder, from);
   }
   MirrorFile* replaced = Child(*to_folder, to);
   if (file == nullptr) return NoteName(*to_folder, to);

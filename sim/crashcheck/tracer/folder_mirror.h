@@ -22,6 +22,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
+#include "sim/crashcheck/tracer/outside_files.h"
 #include "sim/crashcheck/tracer/recording.h"
 #include "sim/disk/page_table.h"
 
@@ -121,6 +122,7 @@ class FolderMirror {
   // Whose calls are recorded from now on.
   void set_origin(std::uint32_t origin) { origin_ = origin; }
   void set_place(SourcePlace place) { place_ = std::move(place); }
+  OutsideFiles& outside() { return outside_; }
   bool awaits_close() const { return awaiting_close_ > 0; }
   std::size_t operations() const { return recording_->operations.size(); }
   // The first difference that no recorded call explains; empty: none.
@@ -130,6 +132,8 @@ class FolderMirror {
   // The file at `path`, which is added if it is new: with its contents, but
   // without a name. Null if it is gone, or a device.
   MirrorFile* Adopt(int folder, const std::string& path, bool* is_new);
+  void AdoptContents(MirrorFile& file, const struct stat& stat,
+                     const std::string& name);
   void AdoptEntries(MirrorFile& folder);
   void RescanFolder(MirrorFile& folder);
   void RecordLeaving(MirrorFile& folder, const std::string& name);
@@ -149,6 +153,7 @@ class FolderMirror {
   std::vector<MirrorFile*> mapped_;
   // Without a name, the oldest first. The program may still use them.
   std::deque<MirrorFile*> removed_;
+  OutsideFiles outside_;
   std::uint32_t awaiting_close_ = 0;
   std::uint32_t origin_ = 0;
   SourcePlace place_;

@@ -93,6 +93,8 @@ std::string Describe(const FileOperation& op) {
     case Kind::kMakeFolder:
       return absl::StrCat("mkdir ", path);
     case Kind::kLink:
+      if (op.moved_in)
+        return absl::StrCat("move of a file from outside to ", path);
       return absl::StrCat(op.first_name ? "creation of " : "new name ", path);
     case Kind::kRename:
       return absl::StrCat("rename of ", path, " to ", ShownPath(op.to));

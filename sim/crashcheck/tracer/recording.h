@@ -73,6 +73,12 @@ struct FileOperation {
   ByteRange synced;
   bool direct = false;      // kWrite: with O_DIRECT
   bool first_name = false;  // kLink: of a new file
+  // kLink: the file comes from outside, and replaces a file of this name in one
+  // step.
+  bool moved_in = false;
+  // It makes a file that came from outside with synced contents. The replay
+  // does this before the program starts.
+  bool early = false;
   std::int64_t modified =
       0;                     // kWrite: then the time of the file, ns since 1970
   std::uint32_t origin = 0;  // index in Recording::origins

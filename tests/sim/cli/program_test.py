@@ -75,6 +75,17 @@ else:
     mmap.mmap(file, 0, offset=4096).flush(int(how), 4096)
 """
 
+SAVE_FROM_OUTSIDE = """import os, sys
+file = os.open("../new", os.O_CREAT | os.O_TRUNC | os.O_WRONLY)
+for step in sys.argv[1:]:
+    if step == "write":
+        os.write(file, b"new")
+    else:
+        os.fsync(file)
+os.rename("../new", "state")
+os.fsync(os.open(".", os.O_RDONLY))
+"""
+
 SAVE_IN_NODE = """const fs = require("fs").promises;
 async function save() {
   const file = await fs.open("new", "w");
@@ -340,6 +351,24 @@ class Programs(house.InScratch):
                                         setup="truncate -s 16K db")
                 self.assertEqual(done.returncode, code, text)
                 self.assertEqual("not followed" in text, code == 4, text)
+
+    def test_a_file_from_outside_is_synced_only_if_the_program_did_it(self):
+        run = PYTHON + self.write("save.py", SAVE_FROM_OUTSIDE)
+        for steps, code, said in (
+                ("write", 1, r"before it is moved to state\. .* 0 of"),
+                ("write sync", 0, "the check succeeded"),
+                ("write sync write", 4, "which bytes of state are synced")):
+            with self.subTest(steps):
+                done, text = self.check(f"{run} {steps}", "test -s state",
+                                        setup="echo old > state")
+                self.assertEqual(done.returncode, code, text)
+                self.assertRegex(done.stdout, said)
+
+    def test_a_file_from_outside_does_not_sync_other_names(self):
+        done, text = self.check(
+            "mkdir d; mv ../old f", 'test ! -s "$WRINGER_ACKS" || test -d d',
+            "--file-system", "ext4", setup="echo 1 > ../old")
+        self.assertEqual(done.returncode, 1, text)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),

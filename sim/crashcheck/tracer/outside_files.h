@@ -1,0 +1,44 @@
+// Remembers which files outside the folder have unsynced bytes, because the
+// program may move them into the folder later.
+#ifndef WR_SIM_CRASHCHECK_TRACER_OUTSIDE_FILES_H_
+#define WR_SIM_CRASHCHECK_TRACER_OUTSIDE_FILES_H_
+
+#include <sys/stat.h>
+
+#include <cstdint>
+
+#include "absl/container/btree_map.h"
+
+namespace wringer::sim {
+
+class OutsideFiles {
+ public:
+  enum class State : std::uint8_t {
+    kSynced,    // or the program did not change it
+    kUnsynced,  // none of its bytes are synced
+    kMixed,     // some of its bytes are synced
+    kMapped,    // its bytes may change without a call
+  };
+
+  // Only files on the device of the folder can be moved into it.
+  void set_device(dev_t device) { device_ = device; }
+  bool CanMoveIn(const struct stat& file) const {
+    return S_ISREG(file.st_mode) && file.st_dev == device_;
+  }
+
+  // `file` is as it was before the call. REQUIRES: CanMoveIn(file).
+  void NoteWrite(const struct stat& file, bool synced);
+  void NoteMapping(const struct stat& file);
+  void NoteSync(const struct stat& file);
+  void NoteSyncOfAll();
+
+  State StateOf(const struct stat& file) const;
+
+ private:
+  dev_t device_ = 0;
+  absl::btree_map<ino_t, State> states_;  // all but kSynced
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CRASHCHECK_TRACER_OUTSIDE_FILES_H_
