@@ -99,11 +99,11 @@ save().then(() => console.log("saved 1"));
 
 
 class Programs(house.InScratch):
-    def check(self, run, verify, *words, setup=None):
+    def check(self, run, verify, *words, setup=None, env=None):
         more = ("--setup", setup) if setup else ()
         words += ("--out", self.results)
         done = wringer("crashcheck", *more, "--run", run, "--verify", verify,
-                       *words)
+                       *words, env=env)
         return done, done.stdout + done.stderr
 
     def check_save(self, how, *words):
@@ -314,7 +314,8 @@ class Programs(house.InScratch):
                                   ("-E ", 4, "output is probably buffered")):
             with self.subTest(flags):
                 done, text = self.check(PYTHON + flags + script, verify,
-                                        "--ack", "^saved", setup="touch log")
+                                        "--ack", "^saved", setup="touch log",
+                                        env={"PYTHONUNBUFFERED": ""})
                 self.assertEqual(done.returncode, code, text)
                 self.assertIn(said, done.stdout)
 
