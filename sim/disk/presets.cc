@@ -142,7 +142,6 @@ DiskProfile Journaled(Slice name) {
   DiskProfile p;
   p.name = std::string(name);
   p.journal = true;
-  p.commit_interval = 5 * kSecond;
   return p;
 }
 
@@ -171,10 +170,9 @@ DiskProfile XfsLike() {
 }
 
 // A copy-on-write file system. A sync saves one file with its names; the rest
-// waits for the commit of all, every 30 s.
+// waits for the commit of all, every 5 s here (a real btrfs waits 30 s).
 DiskProfile Btrfs() {
   DiskProfile p = Journaled("btrfs");
-  p.commit_interval = 30 * kSecond;
   p.syncs_own_names = true;
   p.delayed_size = true;
   p.data_before_size = true;

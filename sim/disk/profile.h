@@ -36,7 +36,7 @@ struct DiskProfile {
   // own. Only bytes need syncs.
   bool durable_metadata = false;
   // Names and sizes form one journal: committed in order, all together, every
-  // `commit_interval` and at any sync that needs metadata.
+  // `flusher_wake` and at any sync that needs metadata.
   bool journal = false;
   // A sync of a file or directory writes it and its own names to a log of its
   // own; all other names wait for the next commit (btrfs' log tree).
@@ -61,8 +61,6 @@ struct DiskProfile {
   // is a logical sector.
   std::uint32_t atomic_bytes = 0;
   SyncFailure sync_failure = SyncFailure::kCleanButLost;
-  // 0: names become durable by directory syncs only.
-  Nanos commit_interval = 0;
   Nanos expire = 30 * kSecond;  // written back when dirty for longer
   Nanos flusher_wake = 5 * kSecond;
 };
