@@ -30,13 +30,14 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
     case Check::kAtMostOnce:
       return {CheckAtMostOnce(index)};
     case Check::kRegular:
-      return {CheckRegular(index, MeasureAges(index))};
+      return {CheckRegular(index, MeasureAgesWithScans(index))};
     case Check::kStaleness:
-      return {CheckStaleness(index, MeasureAges(index), options.staleness)};
+      return {CheckStaleness(index, MeasureAgesWithScans(index),
+                             options.staleness)};
     case Check::kSessions:
       return CheckSessions(index);
     case Check::kScans:
-      return {CheckScans(index)};
+      return {CheckScans(index, options.only_claimed)};
   }
   return {};
 }

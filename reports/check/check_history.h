@@ -42,7 +42,7 @@ struct CheckOptions {
                                  Check::kPhantoms, Check::kConvergence,
                                  Check::kAtMostOnce};
   // kLinearizable ignores reads answered at level local, session or bounded,
-  // because these levels promise no order.
+  // because these levels promise no order. kScans lets such scans be old.
   bool only_claimed = false;
   // For designs in which clients may see a write before it is committed, and
   // the write may then be undone. kPhantoms then allows clients to have seen

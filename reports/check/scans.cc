@@ -58,8 +58,8 @@ bool ClaimsLess(ReadLevel level) {
 
 class ScanChecker {
  public:
-  explicit ScanChecker(const HistoryIndex& index)
-      : index_(index), history_(index.history()) {
+  ScanChecker(const HistoryIndex& index, bool only_claimed)
+      : index_(index), history_(index.history()), only_claimed_(only_claimed) {
     result_.name = "scans see one point in time";
     result_.id = "scans";
     result_.method = "log order";
@@ -135,7 +135,7 @@ class ScanChecker {
       rows.emplace(row.key, &row);
       if (!WasWritten(row)) return AddPhantom(scan, row);
     }
-    const bool fresh = !ClaimsLess(scan.read_given);
+    const bool fresh = !only_claimed_ || !ClaimsLess(scan.read_given);
     for (const ScanPart& part : scan.parts) {
       const std::vector<Fit> fits = FitsOf(scan, part, rows, fresh);
       rows_ += fits.size();
@@ -369,6 +369,7 @@ class ScanChecker {
 
   const HistoryIndex& index_;
   const History& history_;
+  const bool only_claimed_;
   std::vector<KeyId> by_name_;
   std::vector<KeyFacts> facts_;           // by key
   std::set<std::uint64_t> epochs_ = {0};  // of acknowledged writes
@@ -379,8 +380,8 @@ class ScanChecker {
 
 }  // namespace
 
-CheckResult CheckScans(const HistoryIndex& index) {
-  return ScanChecker(index).Run();
+CheckResult CheckScans(const HistoryIndex& index, bool only_claimed) {
+  return ScanChecker(index, only_claimed).Run();
 }
 
 }  // namespace wringer::reports

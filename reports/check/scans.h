@@ -22,7 +22,8 @@
 
 namespace wringer::reports {
 
-CheckResult CheckScans(const HistoryIndex& index);
+// `only_claimed` false: scans at weaker read levels must be fresh, too.
+CheckResult CheckScans(const HistoryIndex& index, bool only_claimed = true);
 
 }  // namespace wringer::reports
 

@@ -1,9 +1,12 @@
 #include "reports/check/staleness.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/classify.h"
 #include "reports/history/describe.h"
@@ -17,7 +20,9 @@ class Writes {
  public:
   Writes(const History& history, OpSpan ops) : history_(history) {
     for (const OpIndex i : ops) {
-      if (history.op(i).WriteAcknowledged()) by_call_.push_back(i);
+      const Operation& op = history.op(i);
+      if (op.WriteAcknowledged()) by_call_.push_back(i);
+      if (op.Writes() && op.kind == OpKind::kDelete) deletions_.push_back(i);
     }
     std::sort(by_call_.begin(), by_call_.end(), [&](OpIndex a, OpIndex b) {
       return std::tie(history.op(a).call_seq, a) <
@@ -33,9 +38,40 @@ class Writes {
     }
   }
 
-  // Index of the first write called after `ret`; 0 if `any`.
-  std::size_t FirstAfter(std::uint64_t ret, bool any) const {
-    if (any) return 0;
+  // The age of the version of `writer` (kNoOp: the key was never written) for
+  // a read that was called at this event and time.
+  ReadAge AgeOf(OpIndex writer, std::uint64_t call_seq,
+                std::int64_t call_ns) const {
+    const auto over = [&](OpIndex write) {
+      return write != kNoOp && history_.op(write).return_seq < call_seq;
+    };
+    ReadAge age{.could_be_stale = over(FirstReturn(0))};
+    const std::size_t first =
+        writer == kNoOp ? 0 : FirstAfter(history_.op(writer).return_seq);
+    if (!over(FirstReturn(first))) return age;
+    age.missed = FirstReturn(first);
+    age.ns = call_ns - history_.op(age.missed).return_ns;
+    age.versions = CountReturned(first, call_seq);
+    return age;
+  }
+
+  // Of the deletions called before event `seq`, the one that returned last, or
+  // never; kNoOp if there is none.
+  OpIndex LastDeletion(std::uint64_t seq) const {
+    OpIndex last = kNoOp;
+    for (const OpIndex i : deletions_) {
+      const Operation& op = history_.op(i);
+      if (op.call_seq > seq) continue;
+      if (last == kNoOp || op.return_seq > history_.op(last).return_seq) {
+        last = i;
+      }
+    }
+    return last;
+  }
+
+ private:
+  // Index of the first write called after `ret`.
+  std::size_t FirstAfter(std::uint64_t ret) const {
     const auto at = std::partition_point(
         by_call_.begin(), by_call_.end(),
         [&](OpIndex i) { return history_.op(i).call_seq <= ret; });
@@ -58,8 +94,8 @@ class Writes {
     return count;
   }
 
- private:
   const History& history_;
+  std::vector<OpIndex> deletions_;
   std::vector<OpIndex> by_call_;
   std::vector<OpIndex> first_return_;
 };
@@ -75,26 +111,66 @@ void MeasureKey(const HistoryIndex& index, KeyId key,
     const bool initial = op.observed_tag == kInitialTag;
     if (writer == kNoOp && !initial)
       continue;  // no write made this version: it has no age
-    const OpIndex earliest = writes.FirstReturn(0);
-    ReadAge age{
-        .read = i,
-        .could_be_stale =
-            earliest != kNoOp && history.op(earliest).return_seq < op.call_seq};
-    const std::uint64_t ret = initial ? 0 : history.op(writer).return_seq;
-    const std::size_t first = writes.FirstAfter(ret, initial);
-    const OpIndex newer = writes.FirstReturn(first);
-    if (newer != kNoOp && history.op(newer).return_seq < op.call_seq) {
-      age.missed = newer;
-      age.ns = op.call_ns - history.op(newer).return_ns;
-      age.versions = writes.CountReturned(first, op.call_seq);
-    }
-    ages->push_back(age);
+    ages->push_back(writes.AgeOf(writer, op.call_seq, op.call_ns));
+    ages->back().read = i;
   }
+}
+
+// The writes of each key, by the name of the key.
+using WritesByName = std::map<Slice, std::pair<KeyId, Writes>>;
+
+ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
+                    const Scan& scan) {
+  absl::flat_hash_map<KeyId, Tag> rows;
+  for (const ScanRow& row : scan.rows) rows.emplace(row.key, row.tag);
+  ReadAge oldest;
+  const auto measure = [&](KeyId key, const Writes& writes) {
+    // A scan does not say which deletion removed a key. The last one gives the
+    // smallest age.
+    const auto row = rows.find(key);
+    const OpIndex writer = row == rows.end()
+                               ? writes.LastDeletion(scan.return_seq)
+                               : index.WriterOf(key, row->second);
+    if (writer == kNoOp && row != rows.end()) return;
+    const ReadAge age = writes.AgeOf(writer, scan.call_seq, scan.call_ns);
+    oldest.could_be_stale |= age.could_be_stale;
+    if (age.missed != kNoOp && age.ns >= oldest.ns) oldest = age;
+  };
+  for (const ScanPart& part : scan.parts) {
+    for (const ScannedKeys& keys : part.keys) {
+      for (auto at = by_name.lower_bound(keys.begin);
+           at != by_name.end() && (keys.end.empty() || at->first < keys.end);
+           ++at) {
+        measure(at->second.first, at->second.second);
+      }
+    }
+  }
+  oldest.scan = &scan;
+  return oldest;
+}
+
+Finding ExplainScan(const History& history, const ReadAge& age,
+                    const std::string& rule) {
+  const Operation& write = history.op(age.missed);
+  Finding finding{.kind = "stale-scan", .key = write.key};
+  finding.ops = {age.missed};
+  Complete(history, &finding);
+  finding.at_ns = age.scan->return_ns;
+  finding.explanation = {
+      absl::StrCat(ClientText(write), "'s ", ActionText(history, write),
+                   " was ", OutcomeText(history, write), " at ",
+                   MomentText(write.return_ns), "."),
+      absl::StrCat(DurationText(age.ns), " later client ", age.scan->client,
+                   " called scan ", age.scan->op_id, ", which showed ",
+                   finding.key_text, " as it was before that write."),
+      rule};
+  return finding;
 }
 
 Finding Explain(const HistoryIndex& index, const ReadAge& age,
                 const std::string& rule) {
   const History& history = index.history();
+  if (age.scan != nullptr) return ExplainScan(history, age, rule);
   const Operation& read = history.op(age.read);
   const Operation& write = history.op(age.missed);
   Finding finding{.key = read.key};
@@ -170,6 +246,22 @@ std::vector<ReadAge> MeasureAges(const HistoryIndex& index) {
   return ages;
 }
 
+std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index) {
+  const History& history = index.history();
+  std::vector<ReadAge> ages = MeasureAges(index);
+  if (history.scans().empty()) return ages;
+  WritesByName by_name;
+  for (const KeyId key : index.keys()) {
+    by_name.try_emplace(history.key_name(key), key,
+                        Writes(history, index.OnKey(key)));
+  }
+  for (const Scan& scan : history.scans()) {
+    if (scan.outcome != Outcome::kOk) continue;
+    ages.push_back(MeasureScan(index, by_name, scan));
+  }
+  return ages;
+}
+
 CheckResult CheckRegular(const HistoryIndex& index,
                          const std::vector<ReadAge>& ages) {
   CheckResult result{.name = "regular reads", .id = "regular"};
@@ -196,12 +288,12 @@ CheckResult CheckStaleness(const HistoryIndex& index,
   result.method = "real-time order";
   result.coverage = result.steps = ages.size();
   for (const ReadAge& age : ages) {
-    const bool old = bound.ns != 0 && age.ns > bound.ns;
+    const bool old = bound.ns && age.ns > *bound.ns;
     const bool behind = bound.versions != 0 && age.versions > bound.versions;
     if (!old && !behind) continue;
     AddFinding(index, age,
                absl::StrCat("Rule broken: answers are no older than ",
-                            old ? DurationText(bound.ns)
+                            old ? DurationText(*bound.ns)
                                 : absl::StrCat(bound.versions, " versions"),
                             "."),
                &result);

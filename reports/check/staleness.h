@@ -5,10 +5,13 @@
 // time since the first such write returned, and that many versions old. In
 // simulated time this is exact. A regular register promises that there are no
 // stale reads (Lamport 1986).
+//
+// A scan is as old as the oldest of the keys in its range.
 #ifndef WR_REPORTS_CHECK_STALENESS_H_
 #define WR_REPORTS_CHECK_STALENESS_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "reports/check/check_result.h"
@@ -18,7 +21,8 @@ namespace wringer::reports {
 
 // One answered read; zeros if it was fresh.
 struct ReadAge {
-  OpIndex read = kNoOp;
+  OpIndex read = kNoOp;  // kNoOp for a scan
+  const Scan* scan = nullptr;
   // A write of the key was acknowledged before, so the read could be stale.
   bool could_be_stale = false;
   OpIndex missed = kNoOp;  // the first newer write it should have seen
@@ -28,14 +32,16 @@ struct ReadAge {
 
 // Every answered read whose version is known, by key and then by call.
 std::vector<ReadAge> MeasureAges(const HistoryIndex& index);
+// The same, followed by every answered scan.
+std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index);
 
 // "regular": no read is stale.
 CheckResult CheckRegular(const HistoryIndex& index,
                          const std::vector<ReadAge>& ages);
 
 struct StalenessBound {
-  std::int64_t ns = 0;         // 0: no bound on time
-  std::uint32_t versions = 0;  // 0: no bound on versions
+  std::optional<std::int64_t> ns{};  // unset: no bound on time
+  std::uint32_t versions = 0;        // 0: no bound on versions
 };
 
 // "bounded staleness": within the bound. With no bound the figures are only

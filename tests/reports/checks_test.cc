@@ -593,7 +593,9 @@ TEST(Staleness, ABoundIsKeptOrBroken) {
   EXPECT_TRUE(Judge(Check::kStaleness, s.history, options).holds());
   options.staleness.ns = 29 * kMs;
   EXPECT_FALSE(Judge(Check::kStaleness, s.history, options).holds());
-  options.staleness = {.ns = 0, .versions = 1};
+  options.staleness = {.ns = 0};
+  EXPECT_FALSE(Judge(Check::kStaleness, s.history, options).holds());
+  options.staleness = {.versions = 1};
   EXPECT_TRUE(Judge(Check::kStaleness, s.history, options).holds());
 }
 

@@ -66,6 +66,38 @@ std::string KindOf(const CheckResult& result) {
   return result.findings[0].kind;
 }
 
+CheckResult Checked(Written* w, Check check, CheckOptions options) {
+  w->s.history.Seal();
+  options.checks = {check};
+  return CheckHistory(w->s.history, options)[0];
+}
+
+// The scan misses b2, which was acknowledged 5 ms before, and a2.
+TEST(Scans, AWeakScanIsAsOldAsItsOldestKey) {
+  Written w;
+  w.Scan({w.a1, w.b1}, 2, ReadLevel::kLocal, 16);
+  w.s.history.scan(0).call_ns = 16 * Sketch::kMs;
+  CheckOptions options;
+  options.staleness.ns = 5 * Sketch::kMs;
+  EXPECT_TRUE(Checked(&w, Check::kStaleness, options).holds());
+  options.staleness.ns = 4 * Sketch::kMs;
+  EXPECT_EQ(KindOf(Checked(&w, Check::kStaleness, options)), "stale-scan");
+  EXPECT_EQ(KindOf(Checked(&w, Check::kRegular, options)), "stale-scan");
+  EXPECT_EQ(KindOf(Checked(&w, Check::kScans, options)), "stale-scan");
+  options.only_claimed = true;
+  EXPECT_TRUE(Checked(&w, Check::kScans, options).holds());
+}
+
+TEST(Scans, AMissingKeyIsOldUnlessADeletionExplainsIt) {
+  for (const bool deleted : {true, false}) {
+    Written w;
+    if (deleted) w.s.Delete("b", 14, 0);
+    w.Scan({w.a2}, 4, ReadLevel::kLocal, 16);
+    w.s.history.scan(0).call_ns = 16 * Sketch::kMs;
+    EXPECT_EQ(Checked(&w, Check::kRegular, {}).holds(), deleted);
+  }
+}
+
 TEST(Scans, EveryStateOfTheLogIsAPointInTime) {
   for (const int state : {2, 3, 4}) {
     Written w;
