@@ -62,8 +62,10 @@ NodeWork Added(const NodeWork& before, const NodeWork& now) {
 
 }  // namespace
 
-CurveRecorder::CurveRecorder(const Cluster* cluster)
+CurveRecorder::CurveRecorder(const Cluster* cluster,
+                             std::optional<std::uint64_t> lag_most)
     : cluster_(cluster),
+      lag_most_(lag_most),
       width_(kFirstWidth),
       next_look_(std::numeric_limits<Nanos>::max()) {
   for (const auto& node : cluster->nodes())
@@ -138,13 +140,29 @@ void CurveRecorder::LookAtStores() {
   }
 }
 
-void CurveRecorder::Record(Nanos now) {
+void CurveRecorder::LookAtLag() {
   if (cluster_->stores() != nullptr) {
     LookAtStores();
   } else {
     for (Node& node : nodes_) node.lag = node.backlog = 0;
     for (Group& group : groups_) LookAtLogs(&group);
   }
+}
+
+void CurveRecorder::RecordSpells(Nanos now) {
+  if (now != last_look_) LookAtLag();  // else Record has just looked
+  for (Node& node : nodes_) {
+    const bool was_behind = std::exchange(node.behind, node.lag > *lag_most_);
+    if (!node.behind) continue;
+    if (!was_behind) node.spells.push_back({.first = now - start_});
+    LagSpell& spell = node.spells.back();
+    spell.last = now - start_;
+    spell.greatest = std::max(spell.greatest, node.lag);
+  }
+}
+
+void CurveRecorder::Record(Nanos now) {
+  LookAtLag();
   // The bucket in which the time since the last look ends.
   const auto bucket_of = [this](Nanos at) {
     return static_cast<std::size_t>(std::max<Nanos>(0, at - start_ - 1) /
@@ -219,6 +237,7 @@ NodeCurves CurveRecorder::Curves() const {
   for (const Node& node : nodes_) {
     NodeCurve& curve = curves.nodes.emplace_back();
     curve.node = node.node->id();
+    curve.lag_spells = node.spells;
     for (std::size_t i = 0; i < node.points.size(); ++i) {
       const Point& point = node.points[i];
       const Nanos time = std::max<Nanos>(1, observed_[i]);

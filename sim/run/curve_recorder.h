@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "engine/base/types.h"
@@ -20,13 +21,15 @@ class CurveRecorder {
  public:
   static constexpr std::size_t kBucketsMost = 512;
 
+  // With `lag_most`, it also records when the lag of a node is greater.
   // REQUIRES: `cluster` outlives this.
-  explicit CurveRecorder(const Cluster* cluster);
+  CurveRecorder(const Cluster* cluster, std::optional<std::uint64_t> lag_most);
 
   // The load begins. Calls of Look before this do nothing.
   void Start(Nanos now);
   void Look(Nanos now) {
     if (now >= next_look_) Record(now);
+    if (lag_most_ && !observed_.empty()) RecordSpells(now);
   }
   NodeCurves Curves() const;
 
@@ -62,9 +65,13 @@ class CurveRecorder {
     Nanos queue_time = 0;       // of its disk, until the last look
     NodeWork work;              // since it started, until the last look
     std::vector<Point> points;
+    std::vector<LagSpell> spells;
+    bool behind = false;  // the last of `spells` goes on
   };
 
   void Record(Nanos now);
+  void RecordSpells(Nanos now);
+  void LookAtLag();
   void LookAtLogs(Group* group);
   void LookAtStores();
   void UpdateMembers(NodeId leader, const replication::Status& status,
@@ -73,6 +80,7 @@ class CurveRecorder {
   void CountWaiting(Nanos now);
 
   const Cluster* const cluster_;
+  const std::optional<std::uint64_t> lag_most_;
   std::vector<Node> nodes_;
   std::vector<Group> groups_;    // empty without logs
   std::vector<Nanos> observed_;  // the time that each bucket covers

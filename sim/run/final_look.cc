@@ -25,6 +25,8 @@ void FinalLook::StartReads() {
 void FinalLook::StartDumps() {
   const std::vector<const SimNode*> core = core_->Core();
   state_->dumps.clear();
+  state_->groups_read.clear();
+  state_->txn_versions.clear();
   owners_ = FindOwners();
   for (const auto& node : cluster_->nodes()) {
     const std::size_t place = state_->dumps.size();
@@ -63,10 +65,15 @@ void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
         for (SimNode::StoredItem& item : items) {
           if (table.Find(item.key).group != group) continue;
           const Slice key = shard::UserKey(table.placement(), item.key);
-          if (TxnSource::IsTxnKey(key)) continue;
+          if (TxnSource::IsTxnKey(key)) {
+            if (audit.ok())
+              state->txn_versions[std::string(key)] = item.tag.value();
+            continue;
+          }
           item.key = std::string(key);
           taken.items.push_back(std::move(item));
         }
+        if (audit.ok()) state->groups_read.insert(group);
         const bool excused =
             damaged && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
         if (!excused) taken.audit.Update(audit);
@@ -104,6 +111,21 @@ void FinalLook::Write(Nanos healed, std::optional<Nanos> converged_after,
     }
     final_state.replicas.push_back(std::move(replica));
   }
+}
+
+std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions() const {
+  std::map<reports::KeyId, reports::Tag> versions;
+  if (history_->transactions().empty()) return versions;
+  for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
+    const Slice name = history_->key_name(key);
+    if (!TxnSource::IsTxnKey(name)) continue;
+    const GroupId group = cluster_->table().FindUserKey(name).group;
+    if (!state_->groups_read.contains(group)) continue;
+    const auto held = state_->txn_versions.find(std::string(name));
+    versions[key] = held == state_->txn_versions.end() ? reports::kInitialTag
+                                                       : held->second;
+  }
+  return versions;
 }
 
 std::vector<reports::KeyOwners> FinalLook::FindOwners() const {

@@ -4,8 +4,11 @@
 #define WR_SIM_RUN_FINAL_LOOK_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -50,6 +53,9 @@ class FinalLook {
   // data is what the cluster holds; kNoNode in leaderless models.
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
+  // The version of each key of transactions, which the final state leaves out.
+  // A key is missing if no replica of it could be read.
+  std::map<reports::KeyId, reports::Tag> TxnVersions() const;
 
  private:
   void StartDump(SimNode* node, GroupId group, std::size_t place);
@@ -70,6 +76,8 @@ class FinalLook {
     bool reads_done = false;
     std::size_t dumps_open = 0;
     std::vector<Dump> dumps;
+    std::set<GroupId> groups_read;
+    std::map<std::string, reports::Tag> txn_versions;
   };
 
   Cluster* cluster_;

@@ -28,6 +28,13 @@ struct NodeWork {
   }
 };
 
+// A time in which every look at a node found its lag above expect.lag.max.
+struct LagSpell {
+  Nanos first = 0;  // of these looks; both count from the start of the load
+  Nanos last = 0;
+  std::uint64_t greatest = 0;  // lag
+};
+
 struct NodeCurve {
   NodeId node;
   // With a log: how many entries the node still had to execute that another
@@ -35,6 +42,8 @@ struct NodeCurve {
   // of which another owner held a newer version. The greatest number of each
   // bucket.
   std::vector<std::uint64_t> lag;
+  // Not in buckets, because a wide bucket would join separate spells.
+  std::vector<LagSpell> lag_spells;
   // Entries that it had appended as a leader, and not executed yet. The
   // greatest number of each bucket.
   std::vector<std::uint64_t> backlog;

@@ -203,7 +203,7 @@ absl::Status Runner::SetUp() {
                          .trace = trace_.ForNode(kNoNode)});
   cluster_->set_driver(driver_.get());
   core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
-  curves_.emplace(cluster_.get());
+  curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
   return absl::OkStatus();
 }
 
@@ -564,6 +564,7 @@ void Runner::LastLook() {
   // With a log, StateOracle has compared the replicas entry by entry already.
   const bool log = cluster_->capabilities().has_log;
   if (result_.converged_after && !oracles_.empty()) CountLost(core);
+  if (result_.converged_after) result_.txn_versions = look.TxnVersions();
   // Writes that tested the core and got no answer may be on some replicas only.
   if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -194,6 +195,8 @@ struct RunResult {
   std::optional<std::vector<reports::OpIndex>> lost_by_logs;
   // Unset if it is not known, as above.
   std::optional<LogForks> forks;
+  // The version that each key of transactions has in the end, if it is known.
+  std::map<reports::KeyId, reports::Tag> txn_versions;
   // Leaderless models.
   std::optional<CopyCoverage> copies;
   // If several leaders accept writes: what conflicts have cost.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
@@ -66,11 +67,32 @@ void AddLost(const reports::History& history,
                    "; ", check->noticed, " shown by what clients read");
 }
 
-// True for checks of what reads return while others write.
-bool NeedsReadsOfTheLoad(const std::string& id) {
-  return id == "regular" || id == "staleness" || id == "read-your-writes" ||
-         id == "monotonic-reads" || id == "monotonic-writes" ||
-         id == "writes-follow-reads";
+bool AnsweredDuringLoad(const RunResult& result, const auto& op) {
+  return op.call_ns >= 0 && op.call_ns < result.load_ended &&
+         op.outcome == reports::Outcome::kOk;
+}
+
+// Some checks judge what reads return while others write. Says why the check
+// `id` saw no such read; empty if it saw one, or needs none.
+std::string WhyNoReads(const RunResult& result, const std::string& id) {
+  const bool of_age = id == "regular" || id == "staleness";
+  const bool of_session = id == "read-your-writes" || id == "monotonic-reads" ||
+                          id == "monotonic-writes" ||
+                          id == "writes-follow-reads";
+  if (!of_age && !of_session) return "";
+  const bool gets =
+      absl::c_any_of(result.history.ops(), [&](const Operation& op) {
+        return op.kind == reports::OpKind::kGet &&
+               AnsweredDuringLoad(result, op);
+      });
+  const bool scans =
+      absl::c_any_of(result.history.scans(), [&](const reports::Scan& scan) {
+        return AnsweredDuringLoad(result, scan);
+      });
+  if (gets || (scans && of_age)) return "";
+  return CountLoad(result).reads.ok == 0
+             ? "nothing was read during the load"
+             : "no get was answered during the load";
 }
 
 bool IsStated(const ExpectSpec& expect, const std::string& id) {
@@ -85,6 +107,7 @@ bool IsStated(const ExpectSpec& expect, const std::string& id) {
            (expect.converges || expect.consistency == Consistency::kEventual);
   }
   if (id == "staleness") return expect.staleness.has_value();
+  if (id == "transactions") return expect.isolation.has_value();
   const SessionGuarantees& sessions = expect.sessions;
   return (id == "read-your-writes" && sessions.read_your_writes) ||
          (id == "monotonic-reads" && sessions.monotonic_reads) ||
@@ -255,13 +278,23 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
 
 void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<CheckResult>* checks) {
-  const bool reads = CountLoad(result).reads.ok > 0;
+  if (expect.isolation && result.history.transactions().empty()) {
+    checks->push_back({.name = "isolation level",
+                       .id = "transactions",
+                       .status = CheckStatus::kNotApplicable,
+                       .summary = "no client began a transaction"});
+  }
   for (CheckResult& check : *checks) {
     // The last reads come after the load, when all replicas agree.
-    if (!reads && NeedsReadsOfTheLoad(check.id) &&
-        check.status != CheckStatus::kViolated) {
+    std::string why = WhyNoReads(result, check.id);
+    if (!why.empty() && check.status != CheckStatus::kViolated) {
       check.status = CheckStatus::kNotApplicable;
-      check.summary = "nothing was read during the load";
+      check.summary = std::move(why);
+    }
+    // Nobody can read what a dead group has kept.
+    if (check.id == "lost-acks" && !result.dead.empty()) {
+      SetUntested("the cluster did not recover, so its data is not known",
+                  &check);
     }
     // Replicas may hold equal data for a moment while their logs differ.
     if (check.id == "convergence" && result.end == RunEnd::kStuck) {

@@ -1,6 +1,7 @@
 #include "sim/verdict/excuses.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -26,7 +27,8 @@ bool Promises(const Operation& op) {
 
 class Excuses {
  public:
-  explicit Excuses(const RunResult& result) : history_(result.history) {
+  Excuses(std::int64_t from_ns, const RunResult& result)
+      : history_(result.history), from_ns_(from_ns) {
     for (const LogForks::Dropped& dropped : result.forks->dropped) {
       if (dropped.by_failover && dropped.takes_effect) {
         retried_.insert(dropped.op.value());
@@ -71,19 +73,23 @@ class Excuses {
     bool abandoned = false;
   };
 
-  // Whether the node that answered led a term that was abandoned, or was no
-  // longer the last to become leader.
+  // Whether the node that answered led a term that was abandoned, or may have
+  // missed a failover: another node became leader after the first one. Before
+  // the first fault that excuses something, no node may miss a failover.
   bool Outdated(const Operation& read) const {
     for (auto leadership = leaderships_.rbegin();
          leadership != leaderships_.rend(); ++leadership) {
       if (leadership->from_ns > read.return_ns) continue;
       if (leadership->node == read.node) return leadership->abandoned;
-      if (!leadership->abandoned) return true;
+      if (leadership->abandoned) continue;
+      const bool failover = std::next(leadership) != leaderships_.rend();
+      return failover && read.return_ns >= from_ns_;
     }
     return false;
   }
 
   const History& history_;
+  const std::int64_t from_ns_;
   absl::flat_hash_set<reports::Tag> dropped_;
   absl::flat_hash_set<reports::Tag> repeated_;
   absl::flat_hash_set<reports::Tag> retried_;
@@ -100,8 +106,9 @@ Coverage CoverageOf(const History& history, bool judged) {
   return coverage;
 }
 
-History WithoutExcused(const RunResult& result, Coverage* coverage) {
-  const Excuses excuses(result);
+History WithoutExcused(std::int64_t from_ns, const RunResult& result,
+                       Coverage* coverage) {
+  const Excuses excuses(from_ns, result);
   History rest = result.history;
   *coverage = CoverageOf(rest, /*judged=*/true);
   for (reports::OpIndex i = 0; i < rest.size(); ++i) {

@@ -37,8 +37,10 @@ Coverage CoverageOf(const reports::History& history, bool judged);
 
 // The history without what faults excuse: such writes become writes of unknown
 // outcome, such reads fail. `*coverage` counts what is left.
+// `from_ns`: when the first fault struck that excuses something.
 // REQUIRES: result.forks.
-reports::History WithoutExcused(const RunResult& result, Coverage* coverage);
+reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
+                                Coverage* coverage);
 
 // The history until `ns`; see History::CutAt.
 reports::History Before(std::int64_t ns, const RunResult& result,

@@ -38,17 +38,18 @@ std::string WithoutText(const RunResult& result) {
   return text;
 }
 
-// What its transactions must satisfy; nothing if the faults may excuse any
-// order.
+// What its transactions must satisfy; nothing if the scenario states no level
+// and the faults may excuse any order.
 std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
                                             std::uint8_t may) {
   const ExpectSpec& expect = scenario.expect;
-  const bool promised = expect.consistency == Consistency::kLinearizable ||
-                        (!expect.consistency && (may & kLin) == 0);
-  if (!promised) return std::nullopt;
+  const bool linear = expect.consistency == Consistency::kLinearizable ||
+                      (!expect.consistency && (may & kLin) == 0);
+  if (!linear && !expect.isolation) return std::nullopt;
   switch (expect.isolation.value_or(scenario.workload.levels.isolation)) {
     case txn::Isolation::kSerializable:
-      return reports::TxnLevel::kStrict;
+      return linear ? reports::TxnLevel::kStrict
+                    : reports::TxnLevel::kSerializable;
     case txn::Isolation::kSnapshot:
       return reports::TxnLevel::kSnapshot;
     case txn::Isolation::kReadCommitted:
@@ -141,6 +142,22 @@ reports::CheckOptions Promises(const Scenario& scenario,
   return options;
 }
 
+// The violation of a check that has no findings.
+std::string IdOf(const CheckResult& check) {
+  if (check.id == "lost-acks") return "safety/lost-ack";
+  return absl::StrCat("safety/", check.id);
+}
+
+// True if the check found the violation `id`.
+bool Shows(const CheckResult& check, const std::string& id) {
+  if (check.status != CheckStatus::kViolated) return false;
+  if (check.findings.empty()) return IdOf(check) == id;
+  return std::any_of(check.findings.begin(), check.findings.end(),
+                     [&id](const reports::Finding& finding) {
+                       return absl::StrCat("safety/", finding.kind) == id;
+                     });
+}
+
 class Judgement {
  public:
   Judgement(const Scenario& scenario, const RunResult& result)
@@ -156,6 +173,7 @@ class Judgement {
     if (result_.lost_by_logs) {
       AddLostByLogs(result_.history, *result_.lost_by_logs, &verdict_.checks);
     }
+    AddLostTransactions(result_, &verdict_.checks);
     if (result_.conflicts) {
       CorrectByConflicts(*result_.conflicts, &verdict_.checks);
     }
@@ -169,7 +187,9 @@ class Judgement {
     JudgeEngine();
     JudgeChecks();
     const bool cut_short = JudgeCutShort();
-    if (!cut_short) {
+    if (cut_short) {
+      JudgeLostCount();
+    } else {
       JudgeLoad();
       JudgeFaults();
       JudgeSettling();
@@ -183,6 +203,7 @@ class Judgement {
     TellStalls();
     TellKeptLog();
     TellConflicts();
+    TellRegression();
     JudgeExpected();
     Sign(result_, &verdict_);
     return std::move(verdict_);
@@ -193,7 +214,7 @@ class Judgement {
   // without faults.
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
-    if (expect.consistency || expect.lost_acks || expect.violation) return;
+    if (expect.violation) return;
     const std::uint8_t always = MayViolate(scenario_, {});
     verdict_.excused_from = ExcusedFrom(scenario_, result_);
     const bool by_design = (always & (kLin | kDur)) != 0;
@@ -202,12 +223,11 @@ class Judgement {
         : by_design ? "faults excuse the others, or the design promises "
                       "nothing about them"
                     : "faults excuse the others";
-    Coverage& coverage = verdict_.coverage.emplace(
-        CoverageOf(result_.history, (always & (kLin | kDur)) == 0));
+    Coverage coverage = CoverageOf(result_.history, !by_design);
     if (verdict_.excused_from && coverage.judged > 0) {
-      JudgeRest(result_.forks
-                    ? WithoutExcused(result_, &coverage)
-                    : Before(*verdict_.excused_from, result_, &coverage),
+      const Nanos from = *verdict_.excused_from;
+      JudgeRest(result_.forks ? WithoutExcused(from, result_, &coverage)
+                              : Before(from, result_, &coverage),
                 always);
     }
     // OverlapOracle has checked each answer of a leaderless group against the
@@ -216,6 +236,8 @@ class Judgement {
     if (copies && coverage.judged < coverage.answers) {
       coverage = {.answers = copies->answers, .judged = copies->judged};
     }
+    // The count does not include what a stated expectation judges.
+    if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
   void JudgeRest(const reports::History& rest, std::uint8_t always) {
@@ -333,7 +355,7 @@ class Judgement {
              check, &found);
       }
       if (check.findings.empty()) {
-        Note({absl::StrCat("safety/", check.id), check.summary}, check, &found);
+        Note({IdOf(check), check.summary}, check, &found);
       }
     }
     // A lost acknowledgement explains the stale reads that follow from it.
@@ -599,6 +621,23 @@ class Judgement {
     verdict_.lines.push_back(
         {violated ? LineSign::kViolated : LineSign::kNeutral, "conflicts", text,
          violated ? "SAFETY" : ""});
+  }
+
+  // A bug may have shown a violation that the design also allows in some cases.
+  // These cases do not fail its regression, so the reader must know of them.
+  void TellRegression() {
+    if (!scenario_.regression) return;
+    const std::string& id = scenario_.regression->violation;
+    const bool shown =
+        std::any_of(verdict_.checks.begin(), verdict_.checks.end(),
+                    [&id](const CheckResult& c) { return Shows(c, id); });
+    if (!shown || Seen(id)) return;
+    verdict_.lines.push_back(
+        {LineSign::kWarning, "regression",
+         absl::StrCat(id,
+                      " appears, but only where it is allowed; to forbid "
+                      "it everywhere, say so in [expect]"),
+         ""});
   }
 
   // A run proves nothing if no check had anything to check. That the cluster

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,7 @@ namespace {
 using reports::History;
 using reports::Operation;
 using reports::OpIndex;
+using reports::Transaction;
 
 std::string FaultText(const LedgerEntry& entry) {
   return absl::StrCat(NameOf(entry.fault.kind), " of ", entry.target, " at ",
@@ -63,6 +65,71 @@ bool SeesAll(const Operation& op) {
 // The lost writes of one key whose loss no read has shown so far. Maps the
 // call_seq of each write to its return_seq.
 using Unnoticed = std::multimap<std::uint64_t, std::uint64_t>;
+
+using KeyVersion = std::pair<reports::KeyId, reports::Tag>;
+// For each version, the acknowledged transactions that replaced it.
+using Successors = std::map<KeyVersion, std::vector<const Transaction*>>;
+
+Successors SuccessorsOf(const History& history) {
+  Successors successors;
+  for (const Transaction& txn : history.transactions()) {
+    if (txn.outcome != reports::Outcome::kOk) continue;
+    for (const reports::TxnAccess& access : txn.accesses) {
+      if (!access.writes || access.replaced == txn.op_id) continue;
+      successors[{access.key, access.replaced}].push_back(&txn);
+    }
+  }
+  return successors;
+}
+
+struct TxnWrite {
+  const Transaction* txn = nullptr;
+  reports::KeyId key = 0;
+};
+
+// For each transaction that is proven to be lost, by its id: a lost write.
+std::map<reports::Tag, TxnWrite> LostTransactions(const RunResult& result) {
+  const Successors successors = SuccessorsOf(result.history);
+  std::vector<TxnWrite> open;
+  for (const auto& [version, txns] : successors) {
+    // A version is replaced only once, and the final version never.
+    const auto last = result.txn_versions.find(version.first);
+    const bool is_final =
+        last != result.txn_versions.end() && last->second == version.second;
+    const std::size_t kept = is_final ? 0 : 1;
+    for (std::size_t i = 0; i + kept < txns.size(); ++i) {
+      open.push_back({txns[i], version.first});
+    }
+  }
+  std::map<reports::Tag, TxnWrite> lost;
+  std::set<KeyVersion> visited;
+  while (!open.empty()) {
+    const auto [txn, key] = open.back();
+    open.pop_back();
+    if (!visited.emplace(key, txn->op_id).second) continue;
+    lost.emplace(txn->op_id, TxnWrite{txn, key});
+    // What replaced a lost version is lost with it.
+    const auto next = successors.find({key, txn->op_id});
+    if (next == successors.end()) continue;
+    for (const Transaction* later : next->second) open.push_back({later, key});
+  }
+  return lost;
+}
+
+reports::Finding LostFinding(const History& history, const Transaction& txn,
+                             reports::KeyId key) {
+  reports::Finding finding{.kind = "lost-ack", .key = key};
+  reports::Complete(history, &finding);
+  finding.at_ns = txn.return_ns;
+  finding.explanation = {
+      absl::StrCat("client ", txn.client, "'s transaction wrote ",
+                   reports::VersionText(txn.op_id), " to ", finding.key_text,
+                   ", and was acknowledged at ",
+                   reports::MomentText(txn.return_ns), "."),
+      "Later the key had an older version again.",
+      "Rule broken: what was acknowledged stays, until it is overwritten."};
+  return finding;
+}
 
 }  // namespace
 
@@ -143,18 +210,49 @@ void ExplainByLogs(const RunResult& result,
   }
 }
 
+void AddLostTransactions(const RunResult& result,
+                         std::vector<reports::CheckResult>* checks) {
+  using reports::CheckStatus;
+  const History& history = result.history;
+  const auto acknowledged = static_cast<std::uint64_t>(std::count_if(
+      history.transactions().begin(), history.transactions().end(),
+      [](const Transaction& txn) {
+        return txn.outcome == reports::Outcome::kOk && txn.Writes();
+      }));
+  if (acknowledged == 0) return;
+  const auto lost = LostTransactions(result);
+  for (reports::CheckResult& check : *checks) {
+    if (check.id != "lost-acks") continue;
+    check.coverage += acknowledged;
+    check.violations += lost.size();
+    if (!lost.empty()) {
+      const auto& [txn, key] = lost.begin()->second;
+      check.findings.push_back(LostFinding(history, *txn, key));
+    }
+    if (check.violations > 0) {
+      check.status = CheckStatus::kViolated;
+      check.summary = absl::StrCat(check.violations, " of ", check.coverage,
+                                   " acknowledged writes and transactions");
+    } else if (!result.txn_versions.empty() || check.holds()) {
+      check.status = CheckStatus::kHolds;
+      check.summary = absl::StrCat(check.coverage, " acknowledged");
+    }
+  }
+}
+
 void CorrectByConflicts(const WriteConflicts& conflicts,
                         std::vector<reports::CheckResult>* checks) {
   using reports::CheckStatus;
   for (reports::CheckResult& check : *checks) {
-    const bool judged = check.status != CheckStatus::kNotApplicable;
-    if (check.id != "lost-acks" || !judged) continue;
     const std::uint64_t lost = conflicts.all_lost();
+    const bool judged = lost > 0 || check.status != CheckStatus::kNotApplicable;
+    if (check.id != "lost-acks" || !judged) continue;
     const std::uint64_t all = conflicts.answered + conflicts.changes;
     check.violations = lost;
     check.coverage = all;
     check.method = "versions at the end";
     if (lost > 0) {
+      check.status = CheckStatus::kViolated;
       check.summary = absl::StrCat(lost, " of ", all, " acknowledged writes");
       continue;
     }

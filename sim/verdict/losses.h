@@ -28,6 +28,12 @@ std::uint64_t CountNoticed(const reports::History& history,
 void ExplainByLogs(const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
+// The check "lost-acks" knows only single writes. This adds the transactions
+// that write. One is lost if the version that it replaced was replaced again
+// later, or is still there at the end.
+void AddLostTransactions(const RunResult& result,
+                         std::vector<reports::CheckResult>* checks);
+
 // With several leaders, a read may return another one of the values that are
 // kept, so the answers of clients do not show which writes are lost. Replaces
 // what they seem to show by what the stores know at the end.

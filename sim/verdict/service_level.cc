@@ -34,13 +34,18 @@ void AddLine(std::string name, std::string text, bool held, Verdict* verdict) {
 }
 
 // If there was nothing to measure, the expectation is neither met nor violated.
-void AddUnmeasured(std::string name, bool outside_faults, Verdict* verdict) {
+void AddInconclusive(std::string name, Slice why, Verdict* verdict) {
   verdict->inconclusive = true;
-  verdict->lines.push_back(
-      {LineSign::kWarning, std::move(name),
-       outside_faults ? "not measured: nothing was asked outside faults"
-                      : "not measured: nothing was asked",
-       "INCONCLUSIVE"});
+  verdict->lines.push_back({LineSign::kWarning, std::move(name),
+                            absl::StrCat("not measured: ", why),
+                            "INCONCLUSIVE"});
+}
+
+void AddUnmeasured(std::string name, bool outside_faults, Verdict* verdict) {
+  AddInconclusive(
+      std::move(name),
+      outside_faults ? "nothing was asked outside faults" : "nothing was asked",
+      verdict);
 }
 
 struct Worst {
@@ -160,27 +165,32 @@ struct Behind {
   std::uint64_t greatest = 0;  // lag in that time
 };
 
-Behind LongestBehind(const LagSpec& spec, const RunResult& result,
-                     const std::vector<reports::Interval>& faults) {
+// The parts of the load that no fault touches, ascending like `faults`.
+std::vector<reports::Interval> TimesWithout(
+    const std::vector<reports::Interval>& faults, Nanos load_ended) {
+  std::vector<reports::Interval> times;
+  Nanos from = 0;
+  for (const reports::Interval& fault : faults) {
+    const Nanos to = std::min(fault.from_ns, load_ended);
+    if (from < to) times.push_back({from, to});
+    from = std::max(from, fault.to_ns);
+  }
+  if (from < load_ended) times.push_back({from, load_ended});
+  return times;
+}
+
+Behind LongestBehind(const RunResult& result,
+                     const std::vector<reports::Interval>& judged) {
   Behind longest;
-  const Nanos width = result.curves.bucket;
   for (const NodeCurve& curve : result.curves.nodes) {
-    Behind now{.node = curve.node, .time = {}};
-    for (std::size_t i = 0; i < curve.lag.size(); ++i) {
-      const Nanos from = static_cast<Nanos>(i) * width;
-      const Nanos to = std::min(from + width, result.load_ended);
-      if (from >= to) break;
-      const bool counts =
-          !spec.outside_faults || !reports::Touches(faults, {from, to});
-      if (!counts || curve.lag[i] <= *spec.max) {
-        now.time = {};
-        now.greatest = 0;
-        continue;
+    for (const LagSpell& spell : curve.lag_spells) {
+      for (const reports::Interval& time : judged) {
+        // A spell includes its last look, so it is never empty.
+        const reports::Interval both{std::max(spell.first, time.from_ns),
+                                     std::min(spell.last + 1, time.to_ns)};
+        if (both.length() <= longest.time.length()) continue;
+        longest = {curve.node, both, spell.greatest};
       }
-      if (now.time.length() == 0) now.time.from_ns = from;
-      now.time.to_ns = to;
-      now.greatest = std::max(now.greatest, curve.lag[i]);
-      if (now.time.length() > longest.time.length()) longest = now;
     }
   }
   return longest;
@@ -190,23 +200,38 @@ void JudgeLag(const Scenario& scenario, const RunResult& result,
               const std::vector<reports::Interval>& faults, Verdict* verdict) {
   const LagSpec& spec = scenario.expect.lag;
   if (!spec.max) return;
+  const std::vector<reports::Interval> judged = TimesWithout(
+      spec.outside_faults ? faults : std::vector<reports::Interval>{},
+      result.load_ended);
+  const bool can_fail = std::any_of(
+      judged.begin(), judged.end(),
+      [&](const reports::Interval& t) { return t.length() > spec.catch_up; });
+  if (!can_fail) {
+    return AddInconclusive(
+        "lag",
+        spec.outside_faults ? "no time outside faults is longer than catch_up"
+                            : "the load is not longer than catch_up",
+        verdict);
+  }
   const char* unit =
       DesignOf(scenario).facts().has_log ? " log entries" : " keys";
   const std::string limit =
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
-  const Behind behind = LongestBehind(spec, result, faults);
+  const Behind behind = LongestBehind(result, judged);
   if (behind.time.length() == 0) {
     return AddLine("lag", absl::StrCat("never more than ", limit), true,
                    verdict);
   }
-  AddLine(
-      "lag",
-      absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
-                   reports::ShortDuration(behind.time.length()), " from ",
-                   reports::ShortDuration(behind.time.from_ns), " on, up to ",
-                   reports::CountText(behind.greatest), "   (limit ",
-                   reports::ShortDuration(spec.catch_up), ")"),
-      behind.time.length() <= spec.catch_up, verdict);
+  const std::string length = behind.time.length() == 1
+                                 ? "a moment"
+                                 : reports::ShortDuration(behind.time.length());
+  AddLine("lag",
+          absl::StrCat(
+              NodeName(behind.node), " was more than ", limit, " for ", length,
+              " from ", reports::ShortDuration(behind.time.from_ns),
+              " on, up to ", reports::CountText(behind.greatest), "   (limit ",
+              reports::ShortDuration(spec.catch_up), ")"),
+          behind.time.length() <= spec.catch_up, verdict);
 }
 
 void JudgeDisks(const Scenario& scenario, const RunResult& result,

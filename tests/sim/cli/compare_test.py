@@ -147,7 +147,7 @@ class Cases(house.InScratch):
 
     def test_an_isolation_level_that_loses_money_is_out(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1")
-        self.assertEqual(data["needs"], ["sums"])
+        self.assertEqual(data["needs"], ["lost_acks==0", "sums"])
         self.assertIn('read-committed: "accounts keep their sum" failed in 1 of 1 runs', data["refused"])
         self.assertNotIn("read-committed", data["head"])
 

@@ -97,7 +97,7 @@ TEST_F(JudgeTest, AWriteThatAFailoverDroppedHasNoPlaceInTheLog) {
   result_.history = std::move(s_.history);
   result_.history.Seal();
   Coverage coverage;
-  const reports::History rest = WithoutExcused(result_, &coverage);
+  const reports::History rest = WithoutExcused(0, result_, &coverage);
   EXPECT_FALSE(rest.op(write).witness.present());
 }
 
@@ -198,6 +198,56 @@ TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsExcused) {
     if (!abandoned) result_.forks->kept.emplace_back(2);
     EXPECT_EQ(Judged().failing() == nullptr, abandoned);
   }
+}
+
+// n3 never leads. The fault strikes at 100 ms.
+TEST_F(JudgeTest, AFollowersReadIsExcusedOnlyAfterAFaultAndAFailover) {
+  for (const bool failover : {true, false}) {
+    for (const std::uint64_t read_ms : {50u, 150u}) {
+      s_ = Sketch();
+      s_.Put("x", 10, 11);
+      const OpIndex read =
+          s_.Get("x", reports::kInitialTag, read_ms, read_ms + 1);
+      s_[read].node = s_.history.InternName("n3");
+      TakesOffice("n1", 1, 1);
+      if (failover) TakesOffice("n2", 20, 2);
+      result_.forks.emplace().kept = {Term(1), Term(2)};
+      EXPECT_EQ(Judged().failing() == nullptr, failover && read_ms > 100);
+    }
+  }
+}
+
+TEST_F(JudgeTest, AnExpectationExcusesNothingThatItDoesNotName) {
+  for (const std::uint64_t lost_acks : {0u, 1000u}) {
+    s_ = Sketch();
+    scenario_.expect.lost_acks = lost_acks;
+    const Tag tag = s_.TagOf(s_.Put("x", 1, 2));
+    s_.Get("x", reports::kInitialTag, 50, 51);
+    s_.Get("x", tag, 60, 61);
+    EXPECT_NE(Judged().failing(), nullptr);
+  }
+}
+
+TEST_F(JudgeTest, TooManyLostWritesFailARunThatWasStopped) {
+  result_.end = RunEnd::kStopped;
+  result_.lost_by_logs = {s_.Put("x", 110, 111), s_.Put("y", 112, 113)};
+  scenario_.expect.lost_acks = 1;
+  EXPECT_EQ(Judged().id(), "safety/lost-ack");
+}
+
+TEST_F(JudgeTest, ALossWithoutAFindingHasTheUsualName) {
+  s_.Put("x", 110, 111);
+  result_.conflicts = WriteConflicts{.changes = 2, .changes_missing = 1};
+  scenario_.expect.lost_acks = 0;
+  EXPECT_EQ(Judged().id(), "safety/lost-ack");
+}
+
+TEST_F(JudgeTest, ARegressionSaysThatItsViolationAppearsWhereItIsAllowed) {
+  scenario_.regression.emplace().violation = "safety/lost-ack";
+  Drops(s_.Put("x", 110, 111), /*by_failover=*/true);
+  const Verdict verdict = Judged();
+  EXPECT_EQ(verdict.failing(), nullptr);
+  EXPECT_EQ(verdict.lines.back().name, "regression");
 }
 
 }  // namespace

@@ -74,20 +74,21 @@ TEST_F(ServiceLevelTest, ThroughputHasAFloorInEveryWindow) {
 }
 
 TEST_F(ServiceLevelTest, AReplicaMayBeBehindForAShortTime) {
-  std::vector<std::uint64_t>& lag = result_.curves.nodes[2].lag;
-  for (std::size_t second = 12; second < 15; ++second) lag[second] = 2000;
-  scenario_.expect.lag.max = 2000;
-  EXPECT_EQ(Failing(), "");
   scenario_.expect.lag.max = 1000;
+  EXPECT_EQ(Failing(), "");
+  std::vector<LagSpell>& spells = result_.curves.nodes[2].lag_spells;
+  spells = {
+      {.first = 12 * kSecond, .last = 15 * kSecond - 1, .greatest = 2000}};
   EXPECT_EQ(Failing(), "expectation/lag");
   scenario_.expect.lag.catch_up = 3 * kSecond;
   EXPECT_EQ(Failing(), "");
-  lag[15] = 1001;
+  spells[0].last += kMillisecond;
   EXPECT_EQ(Failing(), "expectation/lag");
 }
 
 TEST_F(ServiceLevelTest, LagDuringAFaultCountsOnlyIfTheScenarioSaysSo) {
-  result_.curves.nodes[2].lag[12] = 2000;
+  result_.curves.nodes[2].lag_spells = {
+      {.first = 12 * kSecond, .last = 12'990 * kMillisecond, .greatest = 2000}};
   scenario_.expect.lag.max = 1000;
   s_.history.AddFault({.id = "away",
                        .start_ns = 12 * kSecond,
@@ -96,6 +97,15 @@ TEST_F(ServiceLevelTest, LagDuringAFaultCountsOnlyIfTheScenarioSaysSo) {
   EXPECT_EQ(Failing(), "");
   scenario_.expect.lag.outside_faults = false;
   EXPECT_EQ(Failing(), "expectation/lag");
+}
+
+TEST_F(ServiceLevelTest, LagIsNotMeasuredIfFaultsLeaveTooLittleTime) {
+  scenario_.expect.lag = {.max = 1000, .catch_up = kSecond};
+  s_.history.AddFault({.id = "away", .start_ns = kSecond, .effective = true});
+  Seal();
+  EXPECT_TRUE(Judge(scenario_, result_).undecided());
+  scenario_.expect.lag.catch_up = kSecond / 2;
+  EXPECT_TRUE(Judge(scenario_, result_).passed());
 }
 
 TEST_F(ServiceLevelTest, SoMuchOfEachDiskStaysFree) {

@@ -107,6 +107,33 @@ TEST_F(UntestedTest, AClusterThatNeedNotRecoverDoesNotConverge) {
   EXPECT_EQ(verdict.failing()->id, "liveness/slow-convergence");
 }
 
+TEST_F(UntestedTest, NobodyKnowsWhatADeadClusterHasKept) {
+  scenario_.expect.lost_acks = 0;
+  scenario_.expect.survives = false;
+  EXPECT_TRUE(Judged().passed());
+  result_.end = RunEnd::kStuck;
+  result_.converged_after.reset();
+  result_.stuck_because = "all disks were wiped";
+  result_.dead = {{.group = GroupId(1)}};
+  EXPECT_TRUE(Judged().undecided());
+}
+
+TEST_F(UntestedTest, AStatedIsolationNeedsTransactions) {
+  scenario_.expect.isolation = txn::Isolation::kSerializable;
+  EXPECT_TRUE(Judged().undecided());
+}
+
+TEST_F(UntestedTest, SessionGuaranteesNeedGetsDuringTheLoad) {
+  scenario_.expect.sessions.read_your_writes = true;
+  s_[write_ + 1].client = s_[write_].client;
+  EXPECT_TRUE(Judged().passed());
+  result_.load_ended = 3 * kMillisecond;
+  s_.history.CompleteScan(s_.history.CallScan({.op_id = 9}, {5, 0}),
+                          reports::Outcome::kOk, {6, 1});
+  EXPECT_EQ(CheckOf(Judged(), "read-your-writes").status,
+            reports::CheckStatus::kInconclusive);
+}
+
 TEST_F(UntestedTest, FaultsWithoutAnEffectTestNothing) {
   AddFault(0);
   AddFault(0);
