@@ -126,6 +126,16 @@ std::string ViolationOf(const sim::Scenario& scenario,
   return record.violation;
 }
 
+// True if the scenario expects the violation and shows it without planted bugs.
+// Its regression expects nothing, so it would pass if the design allows the
+// violation.
+bool ShowsAsExpected(sim::Scenario scenario, std::uint64_t seed,
+                     const std::string& violation) {
+  if (scenario.expect.violation != violation) return false;
+  scenario.mutants.clear();
+  return sim::RunAndJudge({scenario, seed, ""}).verdict == RunVerdict::kPassed;
+}
+
 int AddRegression(const CommonOptions& common, const CorpusOptions& options,
                   const std::string& file, const sim::Scenario& scenario) {
   const std::uint64_t seed = scenario.seed.value_or(1);
@@ -136,6 +146,12 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
         absl::StrCat(file,
                      " passes and does not name the violation it once showed"),
         "give it [regression] violation = \"safety/...\"");
+  }
+  if (!options.force && ShowsAsExpected(scenario, seed, violation)) {
+    Complain(absl::StrCat(file, " still shows ", violation),
+             "fix the bug first; if the design allows this, it is no "
+             "regression");
+    return kFinding;
   }
   // A file that is a regression already is copied unchanged.
   std::string text;

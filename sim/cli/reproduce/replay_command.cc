@@ -71,6 +71,7 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
     words.push_back("--set");
     words.push_back(setting);
   }
+  if (!options.expect) words.push_back("--no-expect");
   std::vector<char*> args;
   for (std::string& word : words) args.push_back(word.data());
   args.push_back(nullptr);
@@ -184,6 +185,7 @@ std::string SameVerdict(const sim::CapsuleSpec& capsule,
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto scenario = LoadOrComplain(common, options.scenario, options.settings);
   if (!scenario) return kUsage;
+  if (!options.expect) scenario->expect = {};
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   // With other settings or another seed the run is expected to differ.
   const bool checked =
@@ -242,7 +244,9 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const reports::Style style = StyleFor(common, 1);
   if (!common.quiet || !verdict.passed()) Out(RunText(printed, style));
   const bool whole = !options.until && result->end != sim::RunEnd::kWallLimit;
-  if (checked && whole) Out(SameVerdict(*scenario->capsule, verdict));
+  if (checked && whole && options.expect) {
+    Out(SameVerdict(*scenario->capsule, verdict));
+  }
   Out(RunEnding(printed, style));
   return leave();
 }

@@ -201,6 +201,15 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "without `min`, the availability is not judged",
                        "add min = \"99%\"");
   }
+  if (e.throughput != ThroughputSpec() && !e.throughput.min) {
+    diagnostics->Error("expect.throughput",
+                       "without `min`, the throughput is not judged",
+                       "add min = 1000");
+  }
+  if (e.lag != LagSpec() && !e.lag.max) {
+    diagnostics->Error("expect.lag", "without `max`, the lag is not judged",
+                       "add max = 100");
+  }
   const bool limits = e.latency.p50 || e.latency.p99 || e.latency.max;
   if (e.latency != LatencySpec() && !limits) {
     diagnostics->Error("expect.latency",

@@ -146,6 +146,48 @@ class ExitCodes(unittest.TestCase):
             kept = wringer("corpus", "add", capsule, "--dir", folder)
         self.assertIn("safety/promise must not come back", kept.stdout)
 
+    def test_what_a_design_allows_is_no_regression(self):
+        with tempfile.TemporaryDirectory() as folder:
+            done = wringer("corpus", "add", ASYNC, "--dir", folder)
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("still shows safety/lost-ack", done.stderr)
+
+    def run_with(self, *settings):
+        """Runs a Raft group that expects nothing but `settings`."""
+        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+            file.write('format = 1\nname = "raft"\nseed = 1\n'
+                       'run.length = "1s"\nreplication.model = "raft"\n'
+                       'cluster.config_service = "none"\n')
+            file.flush()
+            words = [word for one in settings for word in ("--set", one)]
+            return wringer("run", file.name, "--no-keep", *words)
+
+    def test_a_stated_isolation_is_judged_under_any_consistency(self):
+        done = self.run_with(
+            "workload.mix.pair=900", "expect.consistency=none",
+            "workload.levels.isolation=snapshot",
+            "expect.isolation=serializable")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+
+    def test_a_transaction_can_be_a_lost_write(self):
+        done = wringer("run", ASYNC, "--no-keep", "--set", "run.length=4s",
+                       "--set", "workload.mix.put=0",
+                       "--set", "workload.mix.multi=500")
+        self.assertRegex(done.stdout, r"write lost +[1-9]\d* of \d+ ack")
+
+    def test_short_lags_do_not_add_up_in_a_long_run(self):
+        slow = ["run.length=120s", "workload.clients=1",
+                "workload.mix.get=0", 'workload.pace="closed 300ms"',
+                "expect.lag.max=0"]
+        for catch_up, code in (("500ms", 0), ("5ms", 1)):
+            done = self.run_with(*slow, f"expect.lag.catch_up={catch_up}")
+            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+
+    def test_an_expectation_without_its_limit_is_refused(self):
+        for setting in ("expect.lag.catch_up=1s",
+                        "expect.throughput.window=500ms"):
+            self.assertIn("is not judged", self.run_with(setting).stderr)
+
     def test_a_run_that_was_cut_short_is_inconclusive(self):
         done = wringer("run", ASYNC, "--no-keep", "--set",
                        "run.limits.events=70000")
