@@ -22,10 +22,10 @@ constexpr std::uint64_t kQueueTimer = 0;
 // pause for a lock is this long; later ones double, up to backoff_max.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
 
-// Unique for every client, every start of it, and every session. No counter on
-// a disk can promise that, because the disk may be restored from a backup. Then
-// a new session would get the answers of an old one. As a varint, 55 bits take
-// two bytes less than 64.
+// Returns an id that is unique across clients, restarts and sessions. It is
+// random because a counter on disk could repeat after a restore from a backup,
+// and a new session would then get the answers of an old one. The id has 55
+// bits, which as a varint take two bytes less than 64.
 ClientId MakeClientId(const env::Env& env, const ClientOptions& options,
                       std::uint32_t generation) {
   const std::uint64_t life = options.incarnation.value();
@@ -99,8 +99,8 @@ void Client::OpenSession(Nanos pause) {
   Launch(std::move(registration), pause);
 }
 
-// If opening a session failed, try again with another id: the cluster may have
-// evicted this one, or may still open it late.
+// If opening a session failed, try again with a new id: the cluster may have
+// evicted the old session, or may still open it later.
 void Client::OnSessionOpened(bool ok) {
   if (!ok) return OpenSession(Backoff(generation_));
   registered_ = true;
@@ -259,7 +259,7 @@ void Client::OnTimer(std::uint64_t cookie) {
   if (request.waiting) return SendAttempt(it->first, request);
   // The attempt stays open: it may still be executed.
   router_.OnSilence(request.target);
-  boots_.erase(request.target);  // it may be restarting
+  boots_.erase(request.target);  // the node may be restarting
   const NodeId next = router_.Next(request.operation, request.target, kNoNode,
                                    env_->clock->Monotonic(), &request.search);
   Retry(it, next, /*prompt=*/true);
@@ -301,8 +301,8 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   Pending& request = it->second;
   const Outcome outcome = reply.outcome;
   request.last_refusal = outcome;
-  // No node executes a write that names no boot. One that names an earlier boot
-  // may have been executed before the restart.
+  // A write without a boot number is never executed. A write with an earlier
+  // boot number may have been executed before the node restarted.
   const bool never =
       outcome == Outcome::kOtherBoot
           ? request.boot == 0 && reply.attempt == request.attempts

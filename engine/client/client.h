@@ -10,8 +10,8 @@
 //     and no attempt is open, and unknown if it gave up while an attempt is
 //     open. A read has no effect, so a read without an answer has failed.
 //  4. Without sessions, a write with an open attempt is never sent again: the
-//     cluster could execute it twice. Each attempt names the boot of the node
-//     that may execute it, so that a late copy is not executed after a restart.
+//     cluster could execute it twice. Each attempt carries the boot number of
+//     the target node, so the node rejects a late copy after it restarts.
 //  5. The client merges the tokens of all answers and sends them with every
 //     request. Reads of level `session` need them (read-your-writes, monotonic
 //     reads), and so do leaderless coordinators to number writes (monotonic
@@ -49,8 +49,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
 
   // Registers as receiver of the bus and opens the first session.
   void Start();
-  // Never calls the sink before it returns. Operations that come before Start
-  // wait for it.
+  // Never calls the sink before it returns. Operations submitted before Start()
+  // are queued until then.
   void Submit(Operation operation);
 
   // Replaces options.nodes, when a node has joined or left the cluster.
@@ -72,7 +72,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t attempts = 0;
     std::uint32_t redirects = 0;
     std::uint32_t locked = 0;  // attempts that met the lock of a transaction
-    std::uint32_t boot = 0;    // what the latest attempt said, see boots_
+    std::uint32_t boot = 0;    // boot number in the latest attempt
     std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
     NodeId target;                 // node of the latest attempt
     Router::Search search;
@@ -97,21 +97,22 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Only a leader can open a session, and some reads need none.
   bool MayLaunch(const Operation& operation) const;
   void LaunchQueued();
-  // Launches what need not wait for the session that is being opened.
+  // Launches the queued reads that do not need an open session.
   void LaunchEarlyReads();
   // Fails the queued operations whose deadline has passed, and arms a timer for
   // the next deadline.
   void ExpireQueued();
   void ArmQueueTimer();
   void SendAttempt(RequestSeq seq, Pending& request);
-  // What a request of this kind to `node` must say; 0 if unknown or not needed.
+  // The boot number to put into a request to `node`; 0 if unknown or not
+  // needed.
   std::uint32_t BootOf(NodeId node, wire::OpKind kind) const;
   void OnReply(NodeId from, wire::ClientReply reply);
   void OnRefused(Requests::iterator it, NodeId from,
                  const wire::ClientReply& reply);
   // Sends the request to the same node again, after a short pause.
   void AwaitUnlock(Requests::iterator it);
-  // Sends the write again, with the number of the node's boot.
+  // Sends the write again, with the node's current boot number.
   void SendToOtherBoot(Requests::iterator it);
   // Sends the request again to `next`, immediately if `prompt`, else after a
   // pause. Gives up if it must not be sent again.
@@ -137,8 +138,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   bool registered_ = false;
   RequestSeq next_seq_{1};
   wire::SessionToken token_;
-  // Without sessions: the boot of each node that may execute writes of this
-  // client. The nodes tell it when they refuse the first one.
+  // Used only without sessions: the boot number of each node. A node reports it
+  // when it refuses this client's first write with kOtherBoot.
   absl::btree_map<NodeId, std::uint32_t> boots_;
 
   Requests pending_;  // includes registrations of sessions

@@ -100,7 +100,7 @@ void DirectoryClient::Write() {
   const auto& written = work.written;
   if (std::find(written.begin(), written.end(), known_.version()) !=
       written.end()) {
-    return EndChange(absl::OkStatus());  // its answer was lost
+    return EndChange(absl::OkStatus());  // written; the answer was lost
   }
   next_ = known_;
   const absl::Status edited = work.edit(&next_);
@@ -112,7 +112,7 @@ void DirectoryClient::Write() {
 }
 
 void DirectoryClient::OnWritten(const Completion& completion) {
-  // Without a definite answer, the next read tells whether it was written.
+  // If the outcome is unclear, the next read shows whether the write succeeded.
   if (completion.fate == Fate::kOk) {
     const absl::StatusOr<txn::BatchResult> result = BatchResultOf(completion);
     if (!result.ok()) return EndChange(result.status());

@@ -24,32 +24,32 @@ namespace wringer::client {
 
 class DirectoryClient final : private CompletionSink {
  public:
-  // Called in a later event.
+  // Called in a later event, never from inside Refresh or Change.
   using Done = absl::AnyInvocable<void(const absl::Status& status)>;
-  // Changes the directory, or returns why it cannot. May be called several
-  // times for one change. If an answer was lost, the directory that it gets may
-  // already contain the change.
+  // Changes the directory, or returns an error. May be called several times for
+  // one change. If an answer was lost, the directory passed in may already
+  // contain the change.
   using Edit = std::function<absl::Status(shard::Directory*)>;
   // Returns a new operation number, unique in the cluster. Called for each
   // write.
   using NextOp = std::function<OpId()>;
 
-  // `options` are those of a client of group 1. Without `next_op` the directory
-  // is only read, which needs no session. `born` is the table with which the
-  // cluster began. `env` must outlive the client.
+  // `options` are the options for a client of group 1. Without `next_op` the
+  // directory is only read, which needs no session. `born` is the initial shard
+  // table of the cluster. `env` must outlive the client.
   DirectoryClient(ClientOptions options, shard::Table born, NextOp next_op,
                   env::Env* env);
 
   void Start();
   void OnMessage(NodeId from, Slice bytes) { client_.OnMessage(from, bytes); }
 
-  // The replicas of group 1, if the caller knows newer ones than the directory
-  // that was last read.
+  // Sets the replicas of group 1. Use it if the caller has a newer list than
+  // known().
   void SetNodes(std::vector<NodeId> nodes) {
     client_.SetNodes(std::move(nodes));
   }
 
-  // As it was last read.
+  // The directory as it was last read.
   const shard::Directory& known() const { return known_; }
 
   // Reads the newest directory. `called`: when the caller began to wait, by the
@@ -65,7 +65,7 @@ class DirectoryClient final : private CompletionSink {
   struct Work {
     Edit edit;
     Done done;
-    std::vector<OpId> written;  // the batches sent for it
+    std::vector<OpId> written;  // batches sent for this change
   };
 
   void OnCompleted(Completion& completion) override;
@@ -87,7 +87,7 @@ class DirectoryClient final : private CompletionSink {
   std::vector<Done> readers_;                    // wait for the current read
   std::vector<std::pair<Nanos, Done>> waiting_;  // wait for the next read
   std::deque<Work> changes_;
-  shard::Directory next_;  // what the first change wants to write
+  shard::Directory next_;  // result of the first queued change
 };
 
 }  // namespace wringer::client

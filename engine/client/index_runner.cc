@@ -87,7 +87,7 @@ void IndexRunner::Send(GroupId group, const IndexOrder& order) {
 }
 
 void IndexRunner::OnCompleted(const Completion& completion) {
-  if (!done_) return;  // it has failed
+  if (!done_) return;  // the runner has already failed
   const GroupId group(std::uint32_t(completion.operation.cookie));
   IndexAnswer answer;
   const bool answered =

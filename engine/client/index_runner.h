@@ -1,9 +1,9 @@
-// Gives one order for indexes (engine/query/index.h) to all groups. If it
-// creates an index, the runner also builds it, step by step, in all groups at
-// once. Clients read and write meanwhile.
+// Sends one index command (IndexOrder, engine/query/index.h) to all groups. If
+// the command creates an index, the runner also builds it, step by step, in all
+// groups in parallel. Clients can read and write during the build.
 //
-// If the runner stops before the index is complete, each group builds its part
-// to the end itself (engine/replica/index_builder.h).
+// If the runner stops before the index is complete, each group finishes its own
+// part (engine/replica/index_builder.h).
 //
 // Handlers only, no fiber.
 #ifndef WR_ENGINE_CLIENT_INDEX_RUNNER_H_
@@ -26,7 +26,7 @@ namespace wringer::client {
 
 class IndexRunner final {
  public:
-  // One line for each index that there is now, such as
+  // One line for each existing index, such as
   // "by_city on user:* field city   complete".
   using Done =
       absl::AnyInvocable<void(absl::StatusOr<std::vector<std::string>> lines)>;
@@ -35,9 +35,9 @@ class IndexRunner final {
   IndexRunner(query::IndexOrder order, wire::WriteLevel level,
               QueryGroups* groups);
 
-  // All operations get the number `op`, which nothing else uses. `done` is
-  // called in a later event, once, and may delete the runner. If the order was
-  // not carried out, the status is
+  // All operations use the id `op`, which must not be used elsewhere. `done` is
+  // called once, in a later event, and may delete the runner. If the command
+  // failed, the status is
   //   kAlreadyExists       another index has this name
   //   kNotFound            there is no index with this name
   //   kResourceExhausted   there are too many indexes

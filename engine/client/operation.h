@@ -13,7 +13,7 @@
 namespace wringer::client {
 
 struct Operation {
-  OpId op;  // unique in the run; also the version tag of what it writes
+  OpId op;  // unique in the run; also the version tag of its write
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
   std::string value;
@@ -58,7 +58,7 @@ struct Completion {
   GroupId group{};             // the group that was asked
   NodeId node;                 // the node that answered; 0 if none did
   std::uint32_t attempts = 0;  // sent to any group
-  // Which command of a MULTI it was, from 1 on; 0: of none.
+  // Position of the command in its MULTI, from 1; 0 if not in a MULTI.
   std::uint32_t place = 0;
   ClientId client;  // the session in which it was executed
   RequestSeq seq;

@@ -34,14 +34,14 @@ struct ClientOptions {
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
   // Whether the model keeps sessions. If not, a write is sent only once.
   bool sessions = true;
-  // Sends reads that any replica may answer before the session is open. So a
-  // node without a majority can answer them.
+  // If true, reads that any replica may answer are sent before the session is
+  // open, so that a node without a majority can still answer them.
   bool reads_before_session = false;
   // Write level for opening a session. The model must support it.
   wire::WriteLevel register_level;
   // Counts the starts of this client, from 1, so that session ids never repeat.
   Incarnation incarnation{1};
-  // Tells the clients of one node apart; below 16.
+  // Distinguishes the clients of one node; less than 16.
   std::uint32_t lane = 0;
   // Whether the network may deliver a message twice. Then a refusal does not
   // prove that the second copy was not executed, so every write that does not
@@ -67,10 +67,10 @@ struct ClientOptions {
   std::size_t max_outstanding = 256;
 };
 
-// The pause before the next read of the shard table, after so many attempts of
-// an operation met a range that is being moved. A move usually takes
-// milliseconds. One that waits for a failed group takes seconds, and then the
-// retries of all clients must not overload the other groups.
+// The pause before the shard table is read again, after an operation was
+// refused `attempts` times because its range is being moved. A move usually
+// takes milliseconds. If it waits for a failed group it takes seconds, so the
+// pause grows to keep the retries from overloading the other groups.
 constexpr Nanos PauseForMove(std::uint32_t attempts) {
   constexpr std::uint32_t kPrompt = 12;
   const Nanos late = attempts > kPrompt ? attempts - kPrompt : 0;

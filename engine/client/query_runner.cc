@@ -131,9 +131,8 @@ void QueryRunner::GoOn() {
     operation.read_level = query_.snapshot
                                ? wire::ReadLevel{ReadLevelKind::kStrong, 0}
                                : query_.level.value_or(options_.level);
-    // The first page has proved how new the state is. The next pages ask for
-    // the same state, so the node may answer them even if it is no longer the
-    // leader.
+    // The first page was read at the requested level. Later pages read the same
+    // state, so the node may answer them even if it is no longer the leader.
     if (question.node != kNoNode) {
       operation.node = question.node;
       operation.read_level = {ReadLevelKind::kLocal, 0};
@@ -174,7 +173,7 @@ void QueryRunner::OnRefused(const Completion& completion) {
     case Outcome::kWrongShard:
       WR_MARK(kQueryRoutedAgain);
       break;
-    case Outcome::kSessionUnknown:  // the client has opened a new one
+    case Outcome::kSessionUnknown:  // a new session is being opened
       break;
     default:
       return Finish(Left() <= 0 ? TooLate()

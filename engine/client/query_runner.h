@@ -4,7 +4,7 @@
 // If a shard moves during the query, its former group refuses the request. Then
 // the query starts again with the newest shard table, until its deadline. That
 // is safe, because a query changes nothing. A snapshot query also starts again
-// if its groups could not be read as they were at one moment.
+// if it could not read all groups at the same point in time.
 //
 // Handlers and timers only, no fiber.
 #ifndef WR_ENGINE_CLIENT_QUERY_RUNNER_H_
@@ -58,10 +58,9 @@ class QueryRunner final : private env::TimerTarget {
   QueryRunner(query::Query query, const QueryOptions& options, env::Env* env,
               QueryGroups* groups);
 
-  // All operations of the query get the number `op`, which nothing else uses.
-  // `done` is called in a
-  // later event, once, and may delete the runner. If there is no answer, the
-  // status is
+  // All operations of the query use the id `op`, which must not be used
+  // elsewhere. `done` is called once, in a later event, and may delete the
+  // runner. If the query failed, the status is
   //   kDeadlineExceeded   the time of the query has passed
   //   kUnavailable        a group does not answer
   //   kUnimplemented      the replication model has no queries
@@ -76,8 +75,8 @@ class QueryRunner final : private env::TimerTarget {
 
   void OnTimer(std::uint64_t cookie) override;
   void Begin();
-  // Holds the writes of all groups (engine/txn/pin.h), so that the first pages
-  // show one moment.
+  // Blocks writes in all groups (engine/txn/pin.h), so that the first pages of
+  // all groups are read at the same point in time.
   void BeginPin();
   void SendSteps();
   void OnStep(const Completion& completion);

@@ -22,11 +22,12 @@ class Router {
   // valid options.
   Router(const ClientOptions& options, NodeId self, RandomStream draws);
 
-  // How far one operation has looked for a node. Following a hint does not move
-  // it in the ring of all nodes, and no hint is followed twice from one place
-  // there. So it reaches every node, also if two name each other as leader.
+  // The state of one operation's search for a node. The search tries the nodes
+  // in ring order. At each position it also follows leader hints, but each hint
+  // only once and without advancing the position. So the search reaches every
+  // node, even if two nodes name each other as leader.
   struct Search {
-    NodeId asked;  // the place in the ring; at first the result of First()
+    NodeId asked;  // position in the ring; starts at the result of First()
     absl::InlinedVector<NodeId, 4> followed;  // hints, since `asked` changed
   };
 
@@ -49,9 +50,9 @@ class Router {
   void OnNodesChanged();
 
  private:
-  // A coordinator that failed an operation is avoided until this time. Each
-  // failure doubles the time, and an answer ends it. So a dead home node costs
-  // fewer and fewer attempts.
+  // A coordinator that failed an operation is avoided until `until`. Each
+  // failure doubles `span`, and a successful answer removes the entry. So fewer
+  // and fewer attempts go to a dead home node.
   struct Shunned {
     Nanos until = 0;
     Nanos span = 0;
@@ -70,7 +71,7 @@ class Router {
   const ClientOptions& options_;
   RandomStream draws_;
   NodeId leader_;  // probable leader; never 0
-  NodeId reader_;  // the same for LeaseReader::kOneReplica
+  NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
   NodeId home_;    // never 0
   // Nodes that did not answer an attempt and have sent nothing since.
   absl::btree_set<NodeId> silent_;

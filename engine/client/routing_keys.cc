@@ -12,7 +12,7 @@ namespace {
 
 using Edit = absl::FunctionRef<void(std::string* key)>;
 
-// Bytes that are no batch stay as they are: the group will refuse them.
+// Leaves an invalid batch unchanged: the group will refuse it.
 void EditBatch(std::string* bytes, Edit edit) {
   txn::Batch batch;
   if (!txn::DecodeBatch(*bytes, &batch).ok()) return;

@@ -8,12 +8,12 @@
 
 namespace wringer::client {
 
-// Changes Operation::key, and the keys of a batch or of a read of many keys.
-// With hash placement, a batch may use keys that are up to 2 bytes shorter than
-// txn::kMostKeyBytes. REQUIRES: with hash placement, a read of many keys lists
-// them; a range of keys is in no single shard, so use a query.
+// Changes Operation::key, and the keys inside a batch or multi-key read. With
+// hash placement, the longest allowed key in a batch is 2 bytes shorter than
+// txn::kMostKeyBytes. REQUIRES: with hash placement, a multi-key read lists its
+// keys. A key range spans many shards, so use a query for it.
 void ToRoutingKeys(shard::Placement placement, Operation* operation);
-// The reverse.
+// The inverse of ToRoutingKeys.
 void ToUserKeys(shard::Placement placement, Operation* operation);
 
 }  // namespace wringer::client

@@ -10,8 +10,8 @@
 // directory also says which nodes are members of which group, if that can
 // change.
 //
-// This is where keys become routing keys (engine/shard/placement.h).
-// Completions have the keys of the caller again.
+// This class translates user keys to routing keys (engine/shard/placement.h).
+// Completions contain the user keys again.
 //
 // Uses only handlers and timers, no fiber.
 #ifndef WR_ENGINE_CLIENT_SHARDED_CLIENT_H_
@@ -38,7 +38,7 @@ struct ShardedOptions {
   // If empty, the data is not sharded, and `client` names the nodes.
   std::vector<GroupNodes> groups;
   std::vector<NodeId> directory;  // the replicas of group 1, ascending
-  shard::Table born;              // with which the cluster began
+  shard::Table born;              // the initial shard table
   // For clients that change the directory (DirectoryClient).
   DirectoryClient::NextOp next_op;
   // How often the client reads the directory again, because the members of the
@@ -61,9 +61,9 @@ class ShardedClient final : public env::MessageReceiver,
   // see ToRoutingKeys.
   void Submit(Operation operation);
   // Sends an operation without `key` to `group`. All keys in its value are
-  // routing keys. Used for work that is divided by group: moves of shards,
-  // queries and transactions. If the group refuses the operation because it
-  // does not own the keys, that is the result; Table() will soon be newer.
+  // routing keys. Used for work that is divided by group: shard moves, queries
+  // and transactions. If the group does not own the keys, the operation is not
+  // retried: the caller gets the refusal, and Table() is refreshed soon.
   void SubmitTo(GroupId group, Operation operation);
   // Replaces the nodes of every group.
   void SetNodes(const std::vector<NodeId>& nodes);
@@ -89,7 +89,7 @@ class ShardedClient final : public env::MessageReceiver,
   // Reads the directory after a pause, and sends the refused operations again.
   void LookAgain();
   void SendRefused();
-  // Reads the directory now and then.
+  // Reads the directory periodically, every options_.look_every.
   void LookForMembers();
   // Uses the members that the directory names.
   void AdoptMembers();

@@ -123,7 +123,7 @@ void SpreadClient::ReadKeys(Operation operation,
         const bool too_long = done.fate != Fate::kOk &&
                               done.reason == wire::Outcome::kOk &&
                               wanted.size() > 1;
-        if (too_long) {  // an answer may have some of the keys only
+        if (too_long) {  // too large for one answer: return fewer keys
           wanted.resize(wanted.size() / 2);
           return ReadKeys(std::move(operation), std::move(wanted));
         }
@@ -169,7 +169,7 @@ void SpreadClient::ReadRange(Operation operation, const MultiRead& read) {
   runner->Start(
       op, [this, op, called, operation = std::move(operation)](
               absl::StatusOr<query::Answer> answer, wire::ReadLevel) mutable {
-        const auto ended = scans_.extract(op);  // keeps it until this returns
+        const auto ended = scans_.extract(op);  // alive until we return
         Completion completion;
         completion.fate = answer.ok() ? Fate::kOk : Fate::kFailed;
         completion.attempts = 1;

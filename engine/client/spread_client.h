@@ -1,13 +1,13 @@
-// A client for callers that know nothing of groups, such as the gateway: each
-// operation may use keys of any groups.
+// A client that hides the groups from its caller, for example the gateway. One
+// operation may use keys of several groups.
 //
 //   a batch          one entry of a log, or a transaction (txn_client.h)
 //   a read of keys   one request, or one to each group. At level `strong` all
 //                    values are from one moment (updates.h)
 //   a read of range  a query, if there are several groups (query_runner.h)
 //
-// The completion looks as if one group had executed the operation. But if
-// several have, it has no position in a log.
+// The completion looks as if one group had executed the operation, but it has
+// no log position if several groups took part.
 #ifndef WR_ENGINE_CLIENT_SPREAD_CLIENT_H_
 #define WR_ENGINE_CLIENT_SPREAD_CLIENT_H_
 
@@ -35,11 +35,11 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
                CompletionSink* sink);
 
   void Start() { client_.Start(); }
-  // REQUIRES: no other operation with its number is under way. `key` is not
-  // needed for batches and reads of several keys.
+  // REQUIRES: no other running operation has the same id. `key` is not needed
+  // for batches and multi-key reads.
   void Submit(Operation operation);
   void SetNodes(const std::vector<NodeId>& nodes) { client_.SetNodes(nodes); }
-  // Transactions of which not all groups know the outcome.
+  // Number of transactions whose outcome has not yet reached all their groups.
   std::size_t open() const { return updates_.transactions().open(); }
 
   // For callers that divide their work themselves, such as queries: see
@@ -67,7 +67,7 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   ShardedClient client_;
   Updates updates_;
   absl::btree_map<OpId, std::unique_ptr<QueryRunner>> scans_;
-  absl::btree_set<OpId> sent_;  // by SendTo
+  absl::btree_set<OpId> sent_;  // operations sent by SendTo
 };
 
 }  // namespace wringer::client

@@ -15,19 +15,18 @@ using txn::Coordinator;
 using wire::OpKind;
 using wire::Outcome;
 
-// Cookies of the timer; the others are numbers of runs.
+// Cookie of the forget timer. All other timer cookies are ids of runs.
 constexpr std::uint64_t kForgetTimer = 0;
 // How often groups are told which transactions they may forget.
 constexpr Nanos kForgetEvery = 100 * kMillisecond;
-// The pause after a conflict: up to the first, then twice as long each time.
+// Limit of the first pause after a conflict. It doubles with each conflict.
 constexpr Nanos kConflictPause = 2 * kMillisecond;
 constexpr Nanos kLongestPause = 50 * kMillisecond;
-// After so many conflicts, the groups are asked one after the other: then one
-// of the transactions succeeds (engine/txn/coordinator.h).
+// After this many conflicts, the client asks the groups one at a time. Then one
+// of the conflicting transactions succeeds (engine/txn/coordinator.h).
 constexpr std::uint32_t kConflictsAtOnce = 2;
-// The pause before requests without an answer are sent again: up to the first,
-// then twice as long each time. So transactions that wait for a group with too
-// much work do not add to it.
+// Limit of the first pause before an unanswered request is sent again. It
+// doubles each time, so that retries do not add load to an overloaded group.
 constexpr Nanos kAskAgain = 20 * kMillisecond;
 constexpr Nanos kAskAgainMost = 5 * kSecond;
 
@@ -204,7 +203,7 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
   }
   const bool asks_again = fate != Coordinator::Fate::kAnswered;
   if (run.done) Conclude(id, run);
-  // The run may have begun anew under another number.
+  // Conclude may have restarted the run under a new id.
   const auto same = runs_.find(id);
   if (same == runs_.end()) return;
   if (same->second.coordinator->done()) {
@@ -335,7 +334,7 @@ void TxnClient::Forget(GroupId group, OpId txn) {
   forget_timer_ = env_->fibers->ArmTimer(kForgetEvery, this, kForgetTimer);
 }
 
-// If such a request is lost, a leader finds the records later.
+// If this request is lost, the group's leader cleans up the records later.
 void TxnClient::SendForgets() {
   forget_timer_ = env::TimerId{};
   for (auto& [group, txns] : std::exchange(forgets_, {})) {

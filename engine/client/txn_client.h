@@ -48,9 +48,9 @@ struct TxnResult {
   wire::Outcome reason = wire::Outcome::kOk;  // the last refusal, unless kOk
   // The result, as if all keys were in one group.
   txn::BatchResult batch{};
-  std::uint32_t groups = 0;    // that took part
-  std::uint32_t attempts = 0;  // how often it began
-  NodeId node{};               // that answered last; 0 if none did
+  std::uint32_t groups = 0;    // number of groups that took part
+  std::uint32_t attempts = 0;  // number of times it was started
+  NodeId node{};               // node that answered last; 0 if none did
 };
 
 class TxnClient final : private env::TimerTarget {
@@ -61,8 +61,8 @@ class TxnClient final : private env::TimerTarget {
   TxnClient(const TxnOptions& options, env::Env* env, QueryGroups* groups);
   ~TxnClient() override;
 
-  // `batch` has the keys of users, and `op` is not used for anything else.
-  // `done` is called in a later event, once. REQUIRES: the batch is not empty.
+  // `batch` contains user keys, and `op` must not be used elsewhere. `done` is
+  // called once, in a later event. REQUIRES: the batch is not empty.
   void Execute(OpId op, txn::Batch batch, Done done);
   // Ends a transaction whose coordinator seems to be gone, and calls `done`
   // when all its groups know the outcome. `committed`: the transaction is known
@@ -72,10 +72,11 @@ class TxnClient final : private env::TimerTarget {
   // Lets `group` forget an aborted transaction whose part can no longer arrive.
   void Forget(GroupId group, OpId txn);
 
-  // True if the completion is that of an operation which this object has sent.
+  // Handles the completion and returns true if this object sent the operation.
   bool Takes(const Completion& completion);
 
-  // Transactions that are not decided, or of which not all groups know that.
+  // Number of transactions that are undecided, or whose decision has not yet
+  // reached all their groups.
   std::size_t open() const { return runs_.size(); }
 
  private:
@@ -115,7 +116,7 @@ class TxnClient final : private env::TimerTarget {
   void OnBatch(std::uint64_t id, Run& run, const Completion& completion);
   void OnStep(std::uint64_t id, Run& run, GroupId group,
               const Completion& completion);
-  // Tells the client the outcome, or begins anew.
+  // Reports the outcome to the caller, or retries the transaction.
   void Conclude(std::uint64_t id, Run& run);
   void BeginAnew(std::uint64_t id, Run& run, wire::Outcome reason);
   void Answer(Run& run, Fate fate);

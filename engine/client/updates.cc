@@ -127,7 +127,8 @@ void Updates::OnRead(const Asked& asked, const Completion& completion) {
     auto result = ReadResultOf(completion);
     if (result.ok()) items = *std::move(result);
   }
-  // Too many bytes for one answer count as a failure, too.
+  // An answer that lacks keys because it was too large also counts as a
+  // failure.
   if (items.items.size() != asked.keys.size()) {
     update.failed = true;
     update.result.reason = completion.reason;

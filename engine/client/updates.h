@@ -8,17 +8,17 @@
 //               [](const UpdateResult& result) { ... });
 //
 // Nothing is locked between reading and writing. The write is a transaction
-// (txn_client.h) that expects the keys to be unchanged; if they have changed,
-// all begins again until the deadline. The isolation level says which keys that
-// are, and how they are read:
+// (txn_client.h) that checks that the keys are unchanged. If one has changed,
+// the update is retried from the start, until the deadline. The isolation level
+// decides which keys are checked and how they are read:
 //
-//   serializable    all that were read; read from any moment each
-//   snapshot        those that are written; all read from one moment
-//   read committed  none; read from any replica
+//   serializable    checks all keys read; each may be read at a different time
+//   snapshot        checks the keys written; reads all keys at one moment
+//   read committed  checks no keys; reads from any replica
 //
-// To read several keys from one moment, they are read twice. If no key has
-// changed in between, all had these values at the end of the first reading.
-// Every version has its own tag, so a change cannot go unnoticed.
+// To get the values of one moment, all keys are read twice. If no key changed
+// in between, all keys had these values at the end of the first read. Every
+// version has its own tag, so every change is detected.
 #ifndef WR_ENGINE_CLIENT_UPDATES_H_
 #define WR_ENGINE_CLIENT_UPDATES_H_
 
@@ -58,8 +58,8 @@ struct UpdateResult {
 
 class Updates final : private env::TimerTarget {
  public:
-  // What to write, given the versions read. Called once for each attempt. All
-  // keys written must have been read. Tags are set by this class.
+  // Returns the writes for the versions that were read. Called once for each
+  // attempt. It may write only keys that were read. Updates sets the tags.
   using Decide =
       std::function<std::vector<txn::Op>(const std::vector<txn::Version>&)>;
   using Done = absl::AnyInvocable<void(UpdateResult result)>;
@@ -68,15 +68,15 @@ class Updates final : private env::TimerTarget {
   Updates(const UpdateOptions& options, env::Env* env, QueryGroups* groups);
   ~Updates() override;
 
-  // `op` is the tag of all that is written. `done` is called in a later event,
-  // once. REQUIRES: `keys` is not empty, and names no key twice.
+  // `op` becomes the version tag of all written values. `done` is called once,
+  // in a later event. REQUIRES: `keys` is not empty and has no duplicates.
   void Run(OpId op, std::vector<std::string> keys, Decide decide, Done done);
   // Reads without writing. At level `strong`, all values are from one moment.
   // If the values of one group are too many for one answer, the read fails with
   // the reason kOk.
   void Read(OpId op, std::vector<std::string> keys, wire::ReadLevel level,
             Done done);
-  // True if the completion is that of an operation which this object has sent.
+  // Handles the completion and returns true if this object sent the operation.
   bool Takes(const Completion& completion);
   TxnClient& transactions() { return transactions_; }
   const TxnClient& transactions() const { return transactions_; }
@@ -91,14 +91,14 @@ class Updates final : private env::TimerTarget {
     wire::ReadLevel level;
     Nanos began = 0;
     UpdateResult result{};
-    std::vector<OpId> first_tags{};  // of the first reading; empty: this is it
+    std::vector<OpId> first_tags{};  // tags of the previous read, if any
     std::size_t unread = 0;          // answers that are missing
     bool failed = false;             // a group did not answer this reading
     env::TimerId timer{};
   };
   struct Asked {
     std::uint64_t update = 0;
-    std::vector<std::size_t> keys;  // places in Update::keys
+    std::vector<std::size_t> keys;  // indexes into Update::keys
   };
 
   void OnTimer(std::uint64_t cookie) override;

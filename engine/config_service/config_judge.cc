@@ -252,7 +252,7 @@ NodeId ConfigJudge::LastResort(Nanos now, const View& view, bool fenced) const {
     const Member& member = members_.at(node);
     if (Silent(now, member.heard_at, member.arrivals)) return kNoNode;
     if (member.says_forgot) continue;
-    // Wait: its log may still grow until it has stored the seal.
+    // Wait, because this member's log may still grow until it stores the seal.
     if (fenced && member.kept < view.epoch) return kNoNode;
     if (best == kNoNode || member.durable > members_.at(best).durable) {
       best = node;

@@ -26,27 +26,28 @@
 //           At least one of them holds any given acknowledged write.
 //   floor   Writes of earlier epochs were acknowledged by earlier in-sync sets.
 //           Each primary held all of them when it was appointed, but perhaps no
-//           other member did. So the next primary must hold at least as much as
-//           the current one held then.
+//           other member did. So the log of the next primary must be at least
+//           as long as the current primary's log was at its appointment.
 // With copies == 0 (asynchronous), acknowledged writes at the end of the log
 // may be lost; this replication mode accepts that. If every in-sync backup
 // holds every acknowledged write (synchronous), any of them may be appointed.
 //
 // If the copies are not synced, a power loss of all members may destroy
-// acknowledged writes for good, and these rules would wait for them forever. So
-// if the service has heard from every in-sync member, all have stored the seal
-// (if there is one), and none may lead by the rules, it appoints the one with
-// the highest position.
+// acknowledged writes permanently, and these rules would block the failover
+// forever. So, as a last resort, the service appoints the member with the
+// highest position if all of this is true: it has heard from every in-sync
+// member, all have stored the seal (if there is one), and the rules exclude
+// them all.
 //
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge
 // assumes that its predecessor granted a lease just before it took over.
 //
-// If leases are shared, each member in sync gets one. A member that is replaced
-// as primary but stays in sync does no harm, because nothing is committed
-// without it. So the service only waits for the lease of a member before it
-// removes this member from the in-sync set. Meanwhile it does not renew that
-// lease.
+// With `shared_leases`, every in-sync member gets a lease. A former primary
+// that stays in sync is harmless, because no write commits without its
+// acknowledgement. So the service waits for a member's lease to expire only
+// before it removes that member from the in-sync set. While it waits, it does
+// not renew that lease.
 //
 // If `phi` is set, a phi accrual failure detector replaces `failover_after`: a
 // member is silent once its suspicion level reaches `phi`.
@@ -159,10 +160,10 @@ class ConfigJudge {
   // Returns the member to appoint, or kNoNode if no choice is safe yet.
   // `fenced`: consider only members that have stored the current epoch.
   NodeId Candidate(Nanos now, const View& view, bool fenced) const;
-  // Like Candidate, if the rules exclude all members although all were heard
-  // from.
+  // Fallback for Candidate, used when all members were heard from but the rules
+  // exclude them all.
   NodeId LastResort(Nanos now, const View& view, bool fenced) const;
-  // A lease forbids this view for now.
+  // True if an unexpired lease forbids the change to `primary` and `in_sync`.
   bool LeaseForbids(Nanos now, const View& view, NodeId primary,
                     const std::vector<NodeId>& in_sync);
   std::optional<ConfigCommand> Propose(Nanos now, NodeId primary,
@@ -176,14 +177,14 @@ class ConfigJudge {
   // When the primary last claimed to lead the current epoch.
   Nanos led_at_ = -1;
   failure_detector::PhiEstimator claims_;
-  bool begun_ = true;  // whether it has ever claimed to
-  int unbegun_ = 0;  // number of earlier epochs in a row that no primary began
+  bool begun_ = true;  // whether the primary has claimed to lead this epoch
+  int unbegun_ = 0;    // consecutive earlier epochs that no primary began
   // No other primary may be appointed before this time, by the judge's clock.
   // If leases are shared: no member may leave the in-sync set.
   Nanos leased_until_ = -1;
-  // The in-sync set for which the judge waits; members outside it get no more
-  // leases until this time. A primary that still wants the set repeats its
-  // request, which extends the time.
+  // The in-sync set that the judge will install once the leases expire. Members
+  // outside this set get no new leases until `awaited_until_`. If the primary
+  // still wants the set, it repeats its request, which extends that time.
   std::vector<NodeId> awaited_;
   Nanos awaited_until_ = -1;
 };

@@ -163,8 +163,8 @@ absl::Status WriteBackup(
     const BackupPlace& after, const std::string& folder) {
   const absl::Status done = WriteFiles(world, views, after, folder);
   if (done.ok()) return done;
-  // The program that asked for the backup waits until there is a file of the
-  // backup or this one.
+  // The program that requested the backup waits until either backup.toml or the
+  // file "failed" exists.
   WriteText(folder + "/failed", done.message()).IgnoreError();
   return done;
 }

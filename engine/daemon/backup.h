@@ -1,11 +1,11 @@
 // A backup of a running node: its data at one point in time.
 //
 //   backup/data.resp     commands that create the data (data_writer.h)
-//   backup/backup.toml   how many keys and bytes data.resp has, its CRC-32C,
-//                        and its place: the cluster, and the log entry up to
-//                        which each group had been executed. Written last, so a
-//                        folder without it is not complete
-//   backup/failed        instead of backup.toml: why there is no backup
+//   backup/backup.toml   key count, size and CRC-32C of data.resp, and the
+//                        BackupPlace: the cluster id and the last executed log
+//                        entry of each group. Written last, so a folder without
+//                        this file is incomplete
+//   backup/failed        the error message; written instead of backup.toml
 #ifndef WR_ENGINE_DAEMON_BACKUP_H_
 #define WR_ENGINE_DAEMON_BACKUP_H_
 
@@ -28,14 +28,14 @@ namespace wringer::daemon {
 struct BackupPlace {
   std::uint64_t cluster = 0;
   absl::btree_map<GroupId, LogIndex> entries{};
-  std::int64_t unix_ms = 0;  // 0: an earlier version did not record it
+  std::int64_t unix_ms = 0;  // 0 if written by an older version of Wringer
 };
 std::string PlaceText(const BackupPlace& place);
-// Nothing if the text is no place.
+// Returns nothing if `text` is not in the format of PlaceText.
 std::optional<BackupPlace> ReadPlace(Slice text);
 
-// Writes what `views` returns into `folder`, and removes what was there before.
-// Only what has changed after the entries in `after`, if it has any. May yield.
+// Replaces the contents of `folder` with a backup of the data from `views`. If
+// `after` has entries, writes only the changes made after them. May yield.
 absl::Status WriteBackup(
     posix::World* world,
     absl::FunctionRef<absl::StatusOr<std::vector<GroupView>>()> views,

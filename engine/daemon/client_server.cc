@@ -41,8 +41,8 @@ class ClientServer::Link final : private posix::SocketUser,
       Close();
     }
   }
-  // The socket closes in the next turn. Its memory no longer counts, or other
-  // clients would be disconnected for it.
+  // The socket closes in the next turn of the event loop. Stop counting its
+  // memory now, so that it does not cause other clients to be disconnected.
   void Close() {
     closing_ = true;
     server_->OnHeld(std::exchange(held_, 0), 0);
@@ -88,10 +88,10 @@ class ClientServer::Link final : private posix::SocketUser,
   const std::uint64_t id_;
   bool drained_ = false;
   bool closing_ = false;
-  // When the client was last seen reading; 0: not looked at yet.
+  // When the client was last seen reading; 0: not checked yet.
   Nanos slow_since_ = 0;
-  std::uint64_t sent_ = 0;  // of the socket, at that time
-  std::size_t held_ = 0;    // bytes, as the server knows them
+  std::uint64_t sent_ = 0;  // socket_.sent() at the last check
+  std::size_t held_ = 0;    // bytes last reported to OnHeld
   posix::Socket socket_;
   gateway::Connection connection_;
 };

@@ -26,11 +26,11 @@ struct ClientServerOptions {
   // The server stops reading from a client while either limit is exceeded.
   std::size_t waiting_bytes = 1 << 20;  // waiting commands
   std::size_t unread_bytes = 1 << 20;   // unread replies
-  // A client that has unread replies and reads nothing for so long is
+  // A client that has unread replies and reads nothing for this long is
   // disconnected.
   Nanos slow_for = 60 * kSecond;
-  // Limit for the commands and replies of all clients together. Above it, the
-  // client that needs most is disconnected.
+  // Memory limit for the commands and replies of all clients together. Above
+  // it, the client that uses the most memory is disconnected.
   std::size_t all_bytes = 512 << 20;
 };
 
@@ -60,7 +60,7 @@ class ClientServer final : private env::TimerTarget {
                gateway::Gateway* gateway);
   void OnAccept(int fd, std::string from, bool is_operator);
   void Drop(std::uint64_t id);
-  // The memory that a connection needs has changed.
+  // Called when the memory usage of a connection changes.
   void OnHeld(std::size_t before, std::size_t now);
   // Looks for clients that do not read their replies.
   void OnTimer(std::uint64_t cookie) override;
@@ -72,7 +72,7 @@ class ClientServer final : private env::TimerTarget {
   std::uint64_t turned_away_ = 0;
   std::uint64_t closed_slow_ = 0;
   std::uint64_t closed_large_ = 0;
-  std::size_t held_ = 0;  // bytes that all connections need
+  std::size_t held_ = 0;  // bytes used by all connections
   std::uint64_t last_ = 0;
   env::TimerId timer_;
   absl::btree_map<std::uint64_t, std::unique_ptr<Link>> links_;

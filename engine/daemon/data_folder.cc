@@ -44,8 +44,9 @@ std::string NotePath(const std::string& folder, GroupId group) {
 }
 std::string OriginPath(const std::string& folder) { return folder + "/origin"; }
 
-// Distinguishes node.id from every copy of it. File systems use the number of a
-// deleted file again, but not with the same time of birth. Empty if unknown.
+// Returns the inode number and creation time of node.id, which distinguish it
+// from every copy. File systems reuse inode numbers, so the number alone is not
+// enough. Empty if unknown.
 std::string OriginOf(const std::string& folder) {
   struct statx info{};
   if (::statx(AT_FDCWD, IdPath(folder).c_str(), 0, STATX_INO | STATX_BTIME,
@@ -74,7 +75,7 @@ absl::Status SyncFolder(const std::string& path) {
   return done ? absl::OkStatus() : posix::ErrorOf(error, path);
 }
 
-// True if the folder is empty, or holds what an interrupted Format left.
+// True if the folder is empty, or has only files from an interrupted Format.
 bool IsFree(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -96,7 +97,7 @@ absl::Status WriteNew(const std::string& path, Slice text) {
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   if (fd < 0) return posix::ErrorOf(errno, path);
   const bool done =
-      ::fchmod(fd, 0600) == 0 &&  // an interrupted Format may have left it
+      ::fchmod(fd, 0600) == 0 &&  // the file may already exist
       ::write(fd, text.data(), text.size()) == ssize_t(text.size()) &&
       ::fdatasync(fd) == 0;
   const int error = errno;
@@ -315,14 +316,15 @@ absl::Status DataFolder::NoticeCopy() {
   for (int group = 1; copied_; ++group) {
     const std::string log = absl::StrCat(path_, "/g", group, "/log");
     if (::access(log.c_str(), F_OK) != 0) {
-      if (group == 1) continue;  // only with several groups
+      if (group == 1) continue;  // g1 exists only with several groups
       break;
     }
     WR_RETURN_IF_ERROR(
         WriteNew(absl::StrCat(log, "/", log_store::kRestoredName), ""));
     WR_RETURN_IF_ERROR(SyncFolder(log));
   }
-  // A crash before this is harmless: the next start finds the same copy.
+  // A crash before this point is harmless: the next start detects the copy
+  // again.
   const std::string draft = OriginPath(path_) + ".new";
   WR_RETURN_IF_ERROR(WriteNew(draft, now));
   if (::rename(draft.c_str(), OriginPath(path_).c_str()) != 0) {

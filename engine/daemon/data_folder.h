@@ -7,11 +7,11 @@
 //   node.toml   options, edited by people
 //   secret      proves to other nodes that this one belongs to the cluster
 //   committed   a log entry that is known to be committed, see NoteCommitted;
-//               of other groups than the first one: g3-committed, ...
+//               further groups use g3-committed, ...
 //   exported    exists once the node must not run again, see SetExported
 //   lost        exists if the node was created to replace one with data: no
 //               group may trust its empty log
-//   origin      which file node.id was at the last start, see NoticeCopy
+//   origin      inode and creation time of node.id, see NoticeCopy
 //   split_at    how the keys are divided among groups, see KeepSplit
 //   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group
@@ -23,11 +23,11 @@
 // format is 2 if flag 2 is set, so that an older wringerd refuses the folder,
 // and else 1.
 //
-// `lives` counts the starts of the node, for people. No number of the engine is
-// derived from it: after a restore from a backup it repeats. `born` says
-// whether the node may have promised something to other nodes or clients.
-// Before that, an empty log is expected. Afterwards, an empty log means that
-// the node has lost its data, and it does not vote until it has caught up.
+// `lives` counts the starts of the node. It can repeat after a restore from a
+// backup, so no code may rely on it being unique. `born` is true once the node
+// may have promised something to other nodes or clients. Before that, an empty
+// log is expected. After that, an empty log means that the node has lost its
+// data, and it does not vote until it has caught up.
 #ifndef WR_ENGINE_DAEMON_DATA_FOLDER_H_
 #define WR_ENGINE_DAEMON_DATA_FOLDER_H_
 
@@ -104,11 +104,12 @@ class DataFolder {
   // Both changes are durable when these functions return.
   absl::Status CountStart();
   absl::Status SetHasServed();
-  // Finds out whether the folder was copied since the last start, for example
-  // restored from a backup. Its data may then be old, and nothing in them shows
-  // that. But a copied file has another inode and time of birth. The replica is
-  // told by a file in its log (log_store/meta_cell.h), and gets what it lacks
-  // from the other nodes before it votes. Call it before the replica starts.
+  // Detects whether the folder was copied since the last start, for example
+  // restored from a backup. The data may then be out of date, and its contents
+  // do not show that. But a copied file has a different inode and creation
+  // time. If so, this function puts a marker file into each log folder
+  // (log_store/meta_cell.h), and the replica catches up from the other nodes
+  // before it votes. Call it before the replica starts.
   absl::Status NoticeCopy();
   bool copied() const { return copied_; }
   // When the node first started with this copy of the folder, in milliseconds

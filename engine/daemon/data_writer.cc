@@ -54,7 +54,7 @@ absl::Status ReadIndexes(storage::Iterator* it, IndexOrders* indexes) {
 }  // namespace
 
 void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
-  // HSET would leave the former fields.
+  // Delete the key first, because HSET would keep its old fields.
   if (!version.value || version.is_record) {
     resp::AppendCommand({"DEL", key}, out);
   }
@@ -92,7 +92,7 @@ absl::Status WriteData(storage::StorageEngine* engine,
     if (all ? stored.tombstone : stored.position.index <= after) continue;
     ++written->keys;
     const Slice key = it->key().substr(1);
-    // HSET would leave the former fields.
+    // Delete the key first, because HSET would keep its old fields.
     if (!all && (stored.tombstone || stored.is_record)) {
       resp::AppendCommand({"DEL", key}, &commands);
     }

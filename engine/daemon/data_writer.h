@@ -1,5 +1,5 @@
-// Writes the data of a replica as commands that create them, for any other
-// cluster or for Redis.
+// Writes the data of a replica as Redis commands that recreate it, in another
+// cluster or in Redis.
 #ifndef WR_ENGINE_DAEMON_DATA_WRITER_H_
 #define WR_ENGINE_DAEMON_DATA_WRITER_H_
 
@@ -23,17 +23,18 @@ struct WrittenData {
   IndexOrders indexes{};
 };
 
-// Writes the state in `view`, while the replica goes on, and adds to
-// `*written`. If `after` is not 0, writes only what has changed after this log
-// entry, deletions too, for a cluster that has the state as it was then. Gives
-// the bytes to `put`, about 1 MiB at a time, and lets other fibers run in
-// between. Fails if `put` does, or if a value cannot be read. May yield.
+// Writes the state in `view` while the replica keeps running, and adds the
+// counts to `*written`. If `after` is not 0, writes only the changes after that
+// log entry, including deletions; the target cluster must already have the
+// state at that entry. Passes the bytes to `put`, about 1 MiB at a time, and
+// lets other fibers run in between. Fails if `put` fails or a value cannot be
+// read. May yield.
 absl::Status WriteData(storage::StorageEngine* engine,
                        const storage::ReadView* view, LogIndex after,
                        absl::FunctionRef<absl::Status(Slice bytes)> put,
                        absl::FunctionRef<void()> pause, WrittenData* written);
 
-// Appends the commands that give the key this version.
+// Appends the commands that set `key` to `version`.
 void AppendVersion(Slice key, const txn::Version& version, std::string* out);
 
 }  // namespace wringer::daemon

@@ -113,7 +113,7 @@ class Exporter final : private replica::ReplicaObserver {
   posix::World* const world_;
   const int file_;
   node::Node* node_ = nullptr;
-  std::size_t starting_ = 0;  // replicas
+  std::size_t starting_ = 0;  // replicas that are not serving yet
   absl::Status status_;
   Exported exported_;
 };

@@ -4,12 +4,12 @@
 //   redis-cli --pipe < saved.resp               into any other cluster, or
 //   Redis
 //
-// It needs no other node, so it also saves the data of a cluster that has lost
-// the majority of its disks. Then the log does not show which of its last
-// entries were committed, so all of them are executed. An acknowledged write is
-// lost only if this node did not have it. Because
-// this node may then have executed entries that its old cluster never commits,
-// it must not run again.
+// The export needs no other node, so it can also rescue the data of a cluster
+// that has lost the majority of its disks. The log does not show which of its
+// last entries were committed, so all of them are executed. An acknowledged
+// write is lost only if this node did not have it. The node must not run again
+// afterwards, because it may have executed entries that its old cluster never
+// commits.
 #ifndef WR_ENGINE_DAEMON_EXPORT_H_
 #define WR_ENGINE_DAEMON_EXPORT_H_
 

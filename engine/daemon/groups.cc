@@ -117,7 +117,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   resolver.nodes = first.replication.members;
   resolver.register_level = {wire::WriteLevelKind::kQuorum, 0};
   resolver.incarnation = incarnation;
-  // It tries until a group answers.
+  // The resolver retries until a group answers.
   resolver.deadline = 600 * kSecond;
   resolver.max_attempts = 10'000;
   options.transactions = {.client = ClientOf(resolver), .first_op = first_op};

@@ -2,9 +2,10 @@
 //
 //   split_at = "m t"
 //
-// in node.toml there are three, each with a log of its own: for the keys before
-// "m", for those from there up to "t", and for the rest. The file must be equal
-// on all nodes, and never changes. Group 1 then has the directory of shards.
+// in node.toml there are three, each with its own log: one for the keys before
+// "m", one for the keys from "m" up to "t", and one for the rest. The setting
+// must be equal on all nodes and must never change. Group 1 then holds the
+// directory of shards.
 #ifndef WR_ENGINE_DAEMON_GROUPS_H_
 #define WR_ENGINE_DAEMON_GROUPS_H_
 
@@ -32,8 +33,8 @@ class Groups {
  public:
   using HaltHandler = std::function<void(const replica::ReplicaHalted&)>;
 
-  // `folder` is that of the node. `on_halted` is called for every replica but
-  // that of the first data group.
+  // `folder` is the node's data folder. `on_halted` is called when a replica
+  // halts, except for the replica of the first data group.
   Groups(shard::Table born, std::string folder, HaltHandler on_halted);
   ~Groups();
 

@@ -30,7 +30,7 @@ struct CommandLine {
   std::string metrics;
   bool has_metrics = false;  // "" turns them off
   std::string log;
-  std::string to;  // of the command `export`
+  std::string to;  // output file of the command `export`
   // Options of the command `format`.
   std::uint32_t node = 1;
   std::string config;
@@ -227,8 +227,8 @@ int Open(const CommandLine& line, Opened* opened) {
   return 0;
 }
 
-// After damage a node starts again and gets its data from the other nodes.
-// After so many restarts within an hour it stops, because the machine may be
+// After data damage a node restarts and fetches its data from the other nodes.
+// After this many restarts within an hour it stops, because the machine may be
 // broken.
 constexpr int kMostRestarts = 3;
 constexpr Nanos kForgiveAfter = 3600 * kSecond;
@@ -297,8 +297,8 @@ int Serve(const CommandLine& line, Opened opened) {
 }
 
 int RunNode(const CommandLine& line) {
-  // Hold signals from the beginning: a signal must not end a node that is still
-  // starting.
+  // Block signals from the beginning, so that they cannot kill a node that is
+  // still starting.
   posix::HoldSignals({SIGTERM, SIGINT, SIGHUP});
   const absl::Status valid = CheckCommandLine(line);
   if (!valid.ok()) return Complain(kExitMistake, valid.message());
@@ -425,9 +425,9 @@ int Main(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   wringer::posix::UseLargePages();
-  // By default glibc collects small free blocks, and joins all of them whenever
-  // 1 KiB or more is allocated. Pipelines of commands allocate small and large
-  // blocks all the time, so that would cost much time.
+  // Turn off glibc's fastbins. By default glibc caches small free blocks and
+  // merges them all whenever 1 KiB or more is allocated. That is slow for
+  // command pipelines, which constantly allocate both small and large blocks.
   ::mallopt(M_MXFAST, 0);
   return wringer::daemon::Main(argc, argv);
 }

@@ -22,8 +22,8 @@ namespace wringer::daemon {
 
 class MetricsText {
  public:
-  // Begin a metric. Names get the prefix "wringer_"; those of counters end in
-  // "_total", and those of durations in "_seconds".
+  // Each of these begins a metric. Names get the prefix "wringer_". Counter
+  // names end in "_total", duration names in "_seconds".
   MetricsText& Counter(Slice name, Slice help);
   MetricsText& Gauge(Slice name, Slice help);
   MetricsText& Durations(Slice name, Slice help);

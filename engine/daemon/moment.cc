@@ -15,7 +15,7 @@ namespace {
 constexpr int kMostTries = 50;
 constexpr Nanos kPause = 20 * kMillisecond;
 constexpr Nanos kLook = kMillisecond / 2;
-// The groups end a pin after a second.
+// Less than the one second after which the groups release a pin themselves.
 constexpr Nanos kHoldMost = 700 * kMillisecond;
 
 std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
@@ -46,19 +46,19 @@ class Stop final : private gateway::OperationSink {
     Await([this] { return open_ == 0; });
   }
 
-  // True when no group accepts writes.
+  // Waits for the pin. True if all groups have stopped accepting writes.
   bool Holds() {
     Await([this] { return pin_.state() != txn::Pin::State::kAsking; });
     return pin_.state() == txn::Pin::State::kHolds;
   }
-  // True if no write came in between since Holds().
+  // Releases the pin. True if no group accepted a write since Holds().
   bool Release() {
     pin_.Release();
     Send();
     Await([this] { return pin_.state() != txn::Pin::State::kReleasing; });
     return pin_.state() == txn::Pin::State::kReleased;
   }
-  // The entry of the group's log behind which no write follows.
+  // The log index at which the pin stopped the group's writes.
   LogIndex EndOf(GroupId group) const {
     const auto end = ends_.find(group);
     return end == ends_.end() ? LogIndex{0} : end->second;
@@ -104,9 +104,10 @@ class Stop final : private gateway::OperationSink {
   absl::btree_map<GroupId, LogIndex> ends_;
 };
 
-// The entry up to which a group has executed its log, as a strong read sees it.
-// That covers every write that was answered, which the state of a leader does
-// not: it may be new, or deposed. Nothing if the read fails.
+// Returns the group's applied log index as seen by a strong read, or nothing if
+// the read fails. That index covers every acknowledged write. The leader's
+// local state may not, because the leader may be newly elected or already
+// replaced.
 std::optional<LogIndex> ReadEnd(posix::World* world,
                                 gateway::Cluster* cluster) {
   struct Answer final : gateway::OperationSink {
@@ -126,7 +127,8 @@ std::optional<LogIndex> ReadEnd(posix::World* world,
   return answer.end;
 }
 
-// False if a replica of this node is too far behind.
+// Waits until each replica has applied its log up to `end_of`. False on
+// timeout.
 bool AwaitEnds(posix::World* world,
                const std::vector<replica::Replica*>& replicas,
                absl::FunctionRef<LogIndex(GroupId)> end_of) {

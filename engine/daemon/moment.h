@@ -2,8 +2,8 @@
 //
 // With one group, a strong read shows how far the log is committed. With
 // several, a transaction stops the writes of all groups for some milliseconds
-// (engine/txn/pin.h). The node waits until its own replicas have executed
-// everything before that, and opens their views.
+// (engine/txn/pin.h). The node waits until its own replicas have executed all
+// earlier entries, and then opens a read view on each.
 #ifndef WR_ENGINE_DAEMON_MOMENT_H_
 #define WR_ENGINE_DAEMON_MOMENT_H_
 
@@ -26,8 +26,9 @@ struct GroupView {
   std::unique_ptr<const storage::ReadView> view{};
 };
 
-// `replicas`: those of the data groups. Waits on a fiber. kUnavailable if
-// transactions or failures prevent it for some seconds.
+// `replicas` are the replicas of the data groups. Blocks the calling fiber.
+// Returns kUnavailable if transactions or failures prevent a consistent view
+// for several seconds.
 absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
     posix::World* world, gateway::Cluster* cluster,
     const std::vector<replica::Replica*>& replicas);

@@ -143,7 +143,7 @@ void CollectDifferences(const Table& table, const void* a, const void* b,
   }
 }
 
-// Choices that only the simulator has are mistakes here.
+// Validates the settings, and rejects options that only the simulator supports.
 void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   const settings::ReplicationSpec& replication = file.replication;
   const std::string model = file.model();

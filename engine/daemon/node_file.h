@@ -1,5 +1,5 @@
-// node.toml: the settings of one real node. [storage], [wal] and [replication]
-// are the tables of scenario files:
+// node.toml: the settings of one real node. The tables [storage], [wal] and
+// [replication] are the same as in scenario files:
 //
 //   listen.clients = "127.0.0.1:6379"
 //
@@ -39,12 +39,13 @@ struct NodeFile {
   Listening listen;
   TlsFiles tls;
   std::string log = "info";
-  // All nodes and their addresses for each other, "n1=127.0.0.1:7379 n2=...".
+  // All nodes and their addresses for node-to-node traffic: "n1=127.0.0.1:7379
+  // n2=...".
   // Empty: a cluster of one node.
   std::string members;
   // The first keys of further groups; see groups.h. Never changes.
   std::string split_at;
-  // The same addresses for clients, which CLUSTER SLOTS shows. May be empty.
+  // The client addresses of all nodes, shown by CLUSTER SLOTS. May be empty.
   std::string announce;
   bool redirect = false;
   std::string password;
@@ -58,11 +59,11 @@ struct NodeFile {
   bool operator==(const NodeFile&) const = default;
 };
 
-// Returns the text of a new node's file: every setting with an explanation, but
-// for those of engines and models that are not chosen.
+// Returns node.toml for a new node: every setting with an explanation. Omits
+// the settings of engines and models that are not selected.
 std::string NodeFileText(const NodeFile& file);
-// Sets what `text` contains. On a mistake returns kInvalidArgument; the message
-// has all mistakes, each with its place in the file `name` and a remedy.
+// Parses `text` into `*file`. Returns kInvalidArgument if there are mistakes;
+// the message lists each with its place in the file `name` and a remedy.
 absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file);
 // The names of the settings whose values differ.
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b);

@@ -25,16 +25,16 @@ constexpr Nanos kDrainMax = 5 * kSecond;
 // How long a leader that stops tries to hand over to another node.
 constexpr Nanos kHandOverMax = 2 * kSecond;
 constexpr Nanos kDrainStep = 5 * kMillisecond;
-// A node that executes nothing for so long, although others are ahead, does not
-// follow them.
+// A replica is stuck if it executes nothing for this long although committed
+// entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
 // Number of keys to count before other fibers run.
 constexpr std::uint64_t kCountSlice = 1024;
 constexpr char kRecovers[] = "copies lost data from the others";
 
-// The first operation number. Random, because no counter in the folder is safe:
-// the folder may be restored from a backup. Two starts take numbers of one
-// range with a probability below 2^-26.
+// The first operation id. It is random because a counter in the folder could
+// repeat after a restore from a backup. The probability that the ids of two
+// starts overlap is below 2^-26.
 OpId FirstOp() { return OpId{posix::Entropy() >> 1 | 1}; }
 
 std::string SecondsText(Nanos d) {
@@ -93,7 +93,7 @@ absl::Status Process::Start() {
 absl::StatusOr<posix::NetworkOptions> Process::NetworkOptionsOf() const {
   posix::NetworkOptions network{.self = self_,
                                 .cluster = folder_->identity().cluster};
-  // A single node without an address has no others and cannot get any.
+  // A single node without an address has no peers, and none can be added.
   if (members_.at(self_).empty()) return network;
   WR_ASSIGN_OR_RETURN(network.secret, ReadSecret(folder_->path()));
   network.listen = members_.at(self_);
@@ -145,12 +145,13 @@ void Process::StartGateway() {
   client.read_routing = client::ReadRouting::kHome;
   client.reads_before_session = true;
   client.home = self_;
-  // If the leader has died, each lane learns it from such a timeout.
+  // Each lane detects a dead leader through this timeout.
   client.attempt_timeout = members_.size() == 1 ? kSecond : 300 * kMillisecond;
   client.leaderless = !capabilities.has_leader;
   client.sessions = capabilities.has_log;
   if (client.leaderless) {
-    // The coordinator answers after request_timeout, even if no other node has.
+    // The coordinator answers after request_timeout, even if no replica
+    // replied.
     client.attempt_timeout = 2 * quorum_.request_timeout;
     client.deadline = std::max(client.deadline, 2 * client.attempt_timeout);
   }
@@ -345,7 +346,7 @@ std::string Process::TransferLeadership(NodeId to) {
 
 std::string Process::Order(
     absl::FunctionRef<Slice(replica::Replica*)> give) const {
-  // A group that it does not lead says so.
+  // Ask a replica anyway, to get its "not the leader" refusal.
   if (!LeadsAny()) return std::string(give(replica_));
   std::string refused;
   for (const auto& replica : node_->replicas()) {
@@ -365,8 +366,8 @@ std::string Process::BackUp(Slice after) {
     if (!place || place->cluster != begin.cluster) {
       return "belongs to another cluster than that backup";
     }
-    // If older copies of the folders were put back, the log has other entries
-    // at the same indexes now.
+    // If the folders were restored from older copies, the log may now have
+    // different entries at the same indexes.
     if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
       return "got its folder after that backup was written";
     }

@@ -4,7 +4,8 @@
 //   other nodes   <──────────────────────────────> Network ┤
 //   monitoring    ──> StatusServer                         └──> Node ──> disk
 //
-// Clients may use any node of a cluster: the lanes find the leader.
+// Clients may use any node of a cluster: the lanes (the gateway's own cluster
+// clients) find the leader.
 //
 // Each member is declared after the members that it uses. When the process
 // exits, no destructors run. That is safe, because the node must survive kill
@@ -43,8 +44,8 @@ inline constexpr int kExitStopped = 0;
 // An invalid command line, option or address.
 inline constexpr int kExitMistake = 2;
 inline constexpr int kExitNotOurs = 3;  // the data folder cannot be used
-// The system refuses what it may allow later: a port that another program uses,
-// an address that this machine does not have yet.
+// A system error that may be temporary: the port is in use, or this machine
+// does not have the address yet.
 inline constexpr int kExitNotNow = 4;
 // The disk failed, or data is damaged.
 inline constexpr int kExitDiskFailed = 5;
@@ -63,9 +64,9 @@ class Process final : private replica::ReplicaObserver,
   absl::Status Start();
   // Serves until a signal or a disk error. Returns the exit code.
   int Run();
-  // Why a new process can go on after a failure. Damage: the replica has set
-  // its data aside, and gets them from the other nodes. Space: the disk was
-  // full.
+  // Whether the process should restart after a failure, and why. kDamage: the
+  // replica has moved its damaged data aside and will fetch it from the other
+  // nodes. kSpace: the disk was full.
   enum class Again : std::uint8_t { kNo, kDamage, kSpace };
   Again again() const { return again_; }
   Nanos uptime() const { return world_->loop().Monotonic() - started_; }
@@ -76,7 +77,8 @@ class Process final : private replica::ReplicaObserver,
   void StartGateway();
   absl::Status Listen();
   void OnSignal(int signal);
-  // Takes over what may change while the node runs: log, members, password.
+  // Applies the settings that may change at run time, such as log, members and
+  // password.
   absl::Status Reload();
   void TakeMembers(Members members);
   // Polls while the node shuts down.
@@ -84,8 +86,8 @@ class Process final : private replica::ReplicaObserver,
   void End(int code);
 
   void SetHasServed();
-  // Every second, on a fiber: notes what is committed, and whether the groups
-  // still follow the others.
+  // Runs on a fiber. Every second, it saves each group's committed position and
+  // records whether the group is making progress.
   void Watch();
   // Logs when the disk has too little space for writes, and when it has enough.
   void WatchSpace();
@@ -120,17 +122,19 @@ class Process final : private replica::ReplicaObserver,
   static bool Leads(const replica::Replica& replica);
   bool Leads() const { return Leads(*replica_); }
   bool LeadsAny() const;
-  // Gives each group that this node leads an order. Returns why one refused it.
+  // Calls `give` for each group that this node leads. Returns the first
+  // refusal.
   std::string Order(absl::FunctionRef<Slice(replica::Replica*)> give) const;
   NodeId Leader() const;  // 0 if unknown
   bool HasLeader() const { return replica_->capabilities().has_leader; }
   // Why clients cannot read and write now; empty if they can.
   std::string WhyNotServing() const;
-  // True while the node has lost data or an old copy, and has no vote again
-  // yet. Clients can use it, but the cluster has one copy less.
+  // True while the node catches up after data loss or a restore from an old
+  // copy, and may not vote yet. Clients can use it, but the cluster has one
+  // copy less.
   bool Recovers() const;
   std::string WhyNoLeader(const replication::Status& status) const;
-  // Why the replica does not execute what the others have; empty if it does.
+  // Returns a message if the replica is stuck behind the commit index, else "".
   std::string WhyBehind(const replica::Replica& replica) const;
 
   NodeFile options_;
@@ -138,7 +142,7 @@ class Process final : private replica::ReplicaObserver,
   const std::unique_ptr<DataFolder> folder_;
   const NodeId self_;
   Members members_;
-  Members announced_;                             // their addresses for clients
+  Members announced_;  // the members' addresses for clients
   std::shared_ptr<const posix::TlsContext> tls_;  // null: no encryption
   std::unique_ptr<posix::World> world_;
   std::unique_ptr<env::MessageBus> bus_;
@@ -146,7 +150,7 @@ class Process final : private replica::ReplicaObserver,
   std::optional<Groups> groups_;
   std::unique_ptr<node::Node> node_;
   replica::Replica* replica_ = nullptr;  // replica of the data group
-  replication::QuorumOptions quorum_;    // if there is no leader
+  replication::QuorumOptions quorum_;    // for the leaderless model
   std::vector<std::unique_ptr<env::MessageBus>> lane_buses_;
   std::vector<std::unique_ptr<env::Env>> lane_envs_;
   std::optional<gateway::Lanes> lanes_;
@@ -159,7 +163,7 @@ class Process final : private replica::ReplicaObserver,
   Nanos drain_until_ = 0;  // 0 until a signal arrives
   Nanos hand_over_until_ = 0;
   bool disk_full_ = false;
-  Nanos next_warning_ = 0;  // about HTTP requests, at most one a minute
+  Nanos next_warning_ = 0;  // limits HTTP warnings to one per minute
   struct Progress {
     LogPosition applied;
     // When the group last executed an entry, or had nothing to execute.

@@ -49,7 +49,7 @@ absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
 
 namespace {
 
-// Reads "write(orders:,stock:):secret", what stands behind the name of a user.
+// Parses the part after the user name, such as "write(orders:,stock:):secret".
 bool ReadRights(Slice text, gateway::User* user) {
   user->writes = absl::ConsumePrefix(&text, "write");
   if (!user->writes && !absl::ConsumePrefix(&text, "read")) return false;
@@ -149,7 +149,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   WR_RETURN_IF_ERROR(CheckModel(file, identity));
   WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
   options.cluster = identity.cluster;
-  // The leader raises it once all nodes know the next one.
+  // The leader raises the format once all nodes support the next one.
   options.born_format = kFirstFormat;
   if (file.format != 0) {
     options.newest_format = std::min(file.format, kNewestFormat);
@@ -176,8 +176,9 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.keep_log = file.replication.keep_log;
   options.keeps_digest = false;
   options.limits.backlog_entries = 16'384;
-  // A pipeline is one entry, so entries are large. Answer after a few, because
-  // their clients can then write again while the next ones are applied.
+  // A whole command pipeline is one entry, so entries are large. Reply after
+  // every few entries, so that their clients can write again while the next
+  // entries are applied.
   options.limits.apply_slice_entries = 8;
   // The gateway has a smaller limit for single values.
   options.limits.value_bytes = gateway::kMostBatchBytes;

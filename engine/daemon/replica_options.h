@@ -13,8 +13,8 @@
 
 namespace wringer::daemon {
 
-// All nodes of the cluster, with their addresses for each other. A cluster of
-// one node needs no address.
+// All nodes of the cluster, with their addresses for node-to-node traffic. A
+// cluster of one node needs no address.
 using Members = absl::btree_map<NodeId, std::string>;
 // Reads "ann:read:secret bob:write(orders:,stock:):secret": bob may use only
 // keys with these prefixes. Returns kInvalidArgument, with the remedy, if it is
@@ -24,7 +24,7 @@ absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text);
 // Reads "n1=127.0.0.1:7379 n2=...", the value of `option`. Returns
 // kInvalidArgument, with the remedy, if it is malformed.
 absl::StatusOr<Members> ReadMembers(Slice option, const std::string& text);
-// The same for `file.members`, which must contain `self`.
+// Like ReadMembers for `file.members`, which must contain `self`.
 absl::StatusOr<Members> MembersOf(const NodeFile& file, NodeId self);
 
 // Returns kInvalidArgument if clients or monitoring cannot use the addresses in

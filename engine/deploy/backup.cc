@@ -1,9 +1,9 @@
 // wringer deploy backup: all data of a running cluster, at one point in time.
 // wringer deploy restore: a new cluster with the data of a backup.
 //
-// The leader writes the files (engine/daemon/backup.h). They contain commands,
-// so any other cluster can read them, of another size or version, and Redis,
-// too.
+// The leader writes the files (engine/daemon/backup.h). They contain Redis
+// commands, so a cluster of any size or version can import them, and so can
+// Redis.
 #include <array>
 #include <filesystem>
 #include <fstream>
@@ -78,7 +78,7 @@ absl::Status CheckData(const std::string& file, const Manifest& manifest) {
                                           " were written"));
 }
 
-// Makes a backup durable where it is now.
+// Syncs the files and the folder of a backup to disk.
 absl::Status SyncBackup(const std::string& folder) {
   for (const Slice name : {"/data.resp", "/backup.toml", "/.", "/.."}) {
     WR_RETURN_IF_ERROR(SyncFile(absl::StrCat(folder, name)));
@@ -86,7 +86,7 @@ absl::Status SyncBackup(const std::string& folder) {
   return absl::OkStatus();
 }
 
-// Takes the files from the folder of the node. It may be on another machine or
+// Fetches the backup from the node's folder, which may be on another machine or
 // file system.
 absl::Status Take(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
@@ -163,8 +163,8 @@ Outcome BackUp(const Order& order) {
 
 namespace {
 
-// The files of the backups, which must be intact and continue each other. If
-// they do not, it complains.
+// Returns the data files of the backups. Reports an error and returns nothing
+// if a backup is damaged or does not continue the previous one.
 std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
   std::vector<Commands> files;
   std::string place;

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 constexpr Slice kNewKey =
     "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
 
-// `words` contain no names that a shell would change.
+// `words` is passed to a shell unquoted, so it must have no special characters.
 absl::Status OpenSsl(const std::string& folder, Slice words) {
   const Ended ended = RunProgram(
       {.words = {"sh", "-c",

@@ -9,11 +9,11 @@
 
 namespace wringer::deploy {
 
-// Makes a key and a certificate with the program openssl, for ten years. The
-// authority that signs it is created the first time, and stays in the folder
-// `authority`: who can read it can make further members. Returns the input of
-// the task `certify` (tasks.h), which stores node.pem, node.key and ca.pem in
-// the folder of the node.
+// Creates a key and a certificate, valid for ten years, with the program
+// openssl. The signing certificate authority is created on first use and stays
+// in the folder `authority`. Anyone who can read that folder can create
+// certificates for new members. Returns the input of the task `certify`
+// (tasks.h), which stores node.pem, node.key and ca.pem in the node's folder.
 absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                            const DeployedNode& node);
 

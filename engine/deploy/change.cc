@@ -3,12 +3,13 @@
 //   1. All nodes learn the address of the new node (node.toml and SIGHUP).
 //   2. The new node starts like one that has lost its data. It joins as a
 //      learner: it copies the data and has no vote.
-//   3. When it has caught up, one change of the members gives it a vote and
-//      takes that of the node that leaves. A leader hands over first.
+//   3. When it has caught up, one membership change makes it a voter and
+//      removes
+//      the leaving node. If that node is the leader, it hands over first.
 //   4. The node that left is stopped. Its folder stays.
 //
-// Every step looks at what is already true and does only what is missing, so
-// the command can be interrupted anywhere and repeated.
+// Every step checks the current state and does only the missing work, so the
+// command can be interrupted anywhere and repeated.
 #include <algorithm>
 #include <functional>
 #include <initializer_list>
@@ -26,7 +27,7 @@ namespace {
 constexpr int kStepSeconds = 60;
 constexpr int kCopySeconds = 3600;
 constexpr int kElectionSeconds = 10;
-// A node that is so many log entries behind has caught up.
+// A node that is at most this many log entries behind has caught up.
 constexpr std::uint64_t kCaughtUp = 100;
 
 using Stay = DeployedNode::Stay;
@@ -47,8 +48,8 @@ class Changer {
       WR_RETURN_IF_ERROR(StartJoining());
       WR_RETURN_IF_ERROR(CopyData());
     }
-    // The last voter of a cluster cannot pass its vote to a node that has none:
-    // then both vote for a moment.
+    // If the only voter is being replaced, it cannot hand its leadership to a
+    // non-voter. So first make both nodes voters.
     const bool alone = std::all_of(
         deployment_.nodes.begin(), deployment_.nodes.end(),
         [](const DeployedNode& node) { return node.stay != Stay::kStays; });
@@ -58,8 +59,8 @@ class Changer {
   }
 
  private:
-  // Looks at the nodes until `done` returns true for all groups. It gets the
-  // group and the node that leads it, and may give orders.
+  // Polls the nodes until `done` returns true for all groups. `done` gets a
+  // group and its leader, and may send commands to the leader.
   bool AwaitLeaders(
       int seconds,
       const std::function<bool(Slice group, const NodeState& leader,
@@ -157,7 +158,7 @@ class Changer {
     return absl::OkStatus();
   }
 
-  // The voter that has executed most, of those that do not leave.
+  // Of the voters that do not leave, the one that has applied the most entries.
   std::string NextLeader(const NodeState& leader, Slice group) const {
     const DeployedNode* best = nullptr;
     std::uint64_t most = 0;
@@ -245,8 +246,8 @@ std::optional<Refusal> CheckLeader(const Order& order) {
       absl::StrCat("start what is down: ", order.CommandFor("up"))};
 }
 
-// The voters of the changed cluster that run, and the new node, must be a
-// majority.
+// Checks that the running voters, counting the new node, are a majority of the
+// changed cluster.
 std::optional<Refusal> CheckMajority(const Order& order,
                                      const Deployment& after) {
   std::vector<std::string> down;
@@ -266,7 +267,7 @@ std::optional<Refusal> CheckMajority(const Order& order,
       "start what is down, with `up`, or replace it first"};
 }
 
-// The folders of the nodes, with the options for the changed cluster.
+// Prints what the change would do, without doing it.
 void ShowChange(const Order& order, const Deployment& after) {
   std::size_t voters = 0;
   std::string text;
@@ -290,7 +291,8 @@ void ShowChange(const Order& order, const Deployment& after) {
                          text));
 }
 
-// A new node gets the settings of the file, so they must fit the other nodes.
+// A new node gets the settings of the deployment file, so check that they match
+// the data of the existing nodes.
 std::optional<Refusal> CheckFolders(const Order& order) {
   const std::vector<NodeState> states = order.deployment.LookAtAll();
   for (std::size_t i = 0; i < states.size(); ++i) {

@@ -8,7 +8,7 @@
 namespace wringer::deploy {
 namespace {
 
-// node.toml leaves out engines and models that are not chosen.
+// Compares the text of node.toml, which omits unused engines and models.
 bool SameSettings(const daemon::NodeFile& a, const daemon::NodeFile& b) {
   return daemon::NodeFileText(a) == daemon::NodeFileText(b);
 }

@@ -32,7 +32,7 @@ struct DeployedNode {
 std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const daemon::NodeFile& settings,
                                   const Roster& roster);
-// Where the other nodes reach `node`.
+// The address at which the other nodes reach `node`.
 std::string PeerAddressOf(const DeployedNode& node);
 // Why the addresses of the nodes cannot be used; nothing if they can.
 std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes);
@@ -45,33 +45,34 @@ enum class Step : std::uint8_t {
   kRestart,  // it runs with other options
   kHangs,    // it runs but does not answer: the user must kill it
   kAway,     // its machine cannot be reached
-  kChange,   // it joins or leaves: only the command for that goes on with it
+  kChange,   // it joins or leaves: left to add, replace or remove
 };
 
 struct Plan {
   std::vector<Step> steps;  // of each node
-  // Why the nodes cannot run as the file says. Then nothing may be done.
+  // Reasons why the nodes cannot run as configured. If any, no step is
+  // executed.
   std::vector<Refusal> refusals;
 };
 
-// `states` are those of `nodes`, in their order. If up to `spare` nodes lose
-// their data, the other nodes still have all of it.
+// `states[i]` is the state of `nodes[i]`. `spare` is the number of nodes that
+// may lose their data while the other nodes still have all of it.
 Plan MakePlan(const std::vector<DeployedNode>& nodes,
               const std::vector<NodeState>& states, std::size_t spare);
 
 // Whether clients can use the cluster.
 struct Service {
-  std::size_t voters = 0;   // if no node leads: all but one that joins
+  std::size_t voters = 0;   // without a leader: all non-joining nodes
   std::size_t serving = 0;  // voters that serve clients
   std::size_t needed = 0;   // voters that must serve
   bool works = false;
 };
-// `spare` says how many of so many nodes may fail.
+// `spare(n)` returns how many of n nodes may fail.
 Service ServiceOf(const std::vector<DeployedNode>& nodes,
                   const std::vector<NodeState>& states,
                   const std::function<std::size_t(std::size_t)>& spare);
 
-// Refuses a file that divides the keys in another way than the node's data.
+// Returns a refusal if split_at differs from the split of the node's data.
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
                                   const NodeState& state);
 

@@ -22,20 +22,21 @@ struct DeploymentSpec {
   // the first, n2 on the second, and so on. The addresses above then have these
   // hosts. Empty: all nodes run on this machine.
   std::string hosts;
-  // With PEM files on each of these machines: node.pem, node.key, ca.pem.
-  // Empty: `wringer deploy` makes them.
+  // A folder on each of these machines with node.pem, node.key and ca.pem.
+  // Empty: `wringer deploy` creates the certificates.
   std::string certificates;
-  // Nodes are services of systemd, which starts them again.
+  // Run the nodes as systemd services, so that systemd restarts them.
   bool systemd = false;
-  // With several groups: the first keys of all but the first (daemon/groups.h).
+  // The first key of each group except the first group (daemon/groups.h).
   std::string split_at;
-  // The newest format of the log that the nodes may use; 0: all that they know.
+  // The newest log format that the nodes may use; 0: the newest they support.
   std::uint32_t format = 0;
   bool operator==(const DeploymentSpec&) const = default;
 };
 
-// The address of node `node`, from that of n1. Empty if `first` is not
-// "host:port" or the port would be above 65535. REQUIRES: node > 0.
+// The address of node `node`, derived from n1's address `first`. Empty if
+// `first` is not "host:port" or the port would be above 65535. REQUIRES: node >
+// 0.
 std::string AddressOfNode(Slice first, std::uint32_t node);
 
 std::vector<std::string> HostsOf(const DeploymentSpec& spec);

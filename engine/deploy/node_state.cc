@@ -38,8 +38,8 @@ void SetPatience(int fd) {
 
 // Connects to admin.sock in `folder`; -1 if no process listens there.
 int ConnectToSocketFile(const std::string& folder) {
-  // An address has room for 107 bytes, and the path may be longer. So name the
-  // folder by its descriptor.
+  // A Unix socket address holds only 107 bytes, and the path may be longer. So
+  // refer to the folder by its file descriptor.
   const int place = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (place < 0) return -1;
   const std::string path = absl::StrCat("/proc/self/fd/", place, "/admin.sock");
@@ -112,10 +112,10 @@ void ReadMetrics(Slice text, NodeState* state) {
   }
 }
 
-// Without an answer for so long, an import has failed.
+// An import fails if the node does not answer for this long.
 constexpr int kImportPatienceMs = 10'000;
 
-// Gives complete lines to `on_reply`. True at the reply to the last command.
+// Passes complete lines to `on_reply`. True once the last reply has arrived.
 bool TakeLines(std::string* replies,
                const std::function<void(Slice reply)>& on_reply) {
   std::size_t at = 0;
@@ -233,7 +233,7 @@ std::string GiveOrder(const std::string& folder, Slice order) {
 absl::Status SendCommands(const std::string& folder, const std::string& file,
                           const std::function<void(Slice reply)>& on_reply) {
   constexpr std::size_t kPiece = 256 << 10;
-  // Its reply is the last one.
+  // Sent last; its reply marks the end of all replies.
   constexpr Slice kLast = "ECHO end-of-file\r\n";
   std::ifstream in(file, std::ios::binary);
   const int fd = ConnectToSocketFile(folder);
@@ -271,11 +271,12 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
 }
 
 int PidOf(const std::string& folder) {
-  // Do not try the lock itself: a node that starts just now would not get it.
+  // Do not take the lock to test it: a node that is starting would then fail to
+  // get it.
   const absl::StatusOr<std::string> lock = ReadFile(folder + "/lock");
   int pid = 0;
   if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
-  // Empty if the process has ended and only its parent has not noticed yet.
+  // Empty for a zombie: a process that has exited but was not reaped yet.
   const absl::StatusOr<std::string> command =
       ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
   if (!command.ok() || !absl::StrContains(*command, "wringerd")) return 0;

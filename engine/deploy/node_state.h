@@ -19,7 +19,8 @@
 namespace wringer::deploy {
 
 struct NodeState {
-  // Why its machine cannot be asked; empty: it was. Then nothing else is known.
+  // Why its machine is unreachable, or empty. If set, the other fields are
+  // unknown.
   std::string unreachable{};
   // The folder.
   bool formatted = false;
@@ -28,7 +29,7 @@ struct NodeState {
   daemon::NodeFile options;  // node.toml
   // The process; 0: none runs.
   int pid = 0;
-  // The process accepts connections and answers nothing for seconds.
+  // The process accepts connections but does not answer for several seconds.
   bool hangs = false;
   // What /metrics says, without "wringer_"; empty if it does not answer.
   absl::btree_map<std::string, std::uint64_t> metrics;
@@ -46,48 +47,49 @@ struct NodeState {
   std::uint64_t AppliedIn(Slice group) const {
     return In(group, "applied_index");
   }
-  // It leads the first data group, or the group with this number.
+  // True if the node leads the first data group (leads) or `group` (Leads).
   bool leads() const { return Leads("2"); }
   bool Leads(Slice group) const {
     return Metric(absl::StrCat("role{group=\"", group,
                                "\",role=\"leader\"}")) == 1;
   }
-  // The numbers of all groups; one if it does not answer.
+  // The ids of all groups; only "2" if the node does not answer.
   std::vector<std::string> Groups() const;
-  // What `node` is for the others, as this node knows it: "voter", "learner",
-  // "demoted" or "next_voter". Empty if it is no member.
+  // The role of `node` in `group`, as this node sees it: "voter", "learner",
+  // "demoted" or "next_voter". Empty if `node` is not a member.
   std::string RoleOf(Slice node, Slice group = "2") const;
-  // It answers, and clients can use it. Older versions say only who leads.
+  // True if clients can use the node. Older versions have no `serving` metric;
+  // for them, a known leader is enough.
   bool serves() const {
     const auto serving = metrics.find("serving{group=\"2\"}");
     return serving == metrics.end() ? leader() != 0 : serving->second == 1;
   }
   // It copies lost data from the others, and does not vote yet.
   bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
-  // It has started with a copy of its folder.
+  // True if the node started from a copy of its folder.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
   // The node is connected to all nodes but `except`. Leaderless nodes need each
   // other for every operation.
   bool ReachesAllBut(Slice except) const;
 
  private:
-  // Of all metrics that begin so.
+  // Sum of all metrics whose name starts with `begin`.
   std::uint64_t Sum(Slice begin) const;
 };
 
-// `binary` is wringerd, which reads the folder. `metrics` is the address of
-// /metrics if node.toml, with which the node was started, has none.
+// `binary` is the path of wringerd, which is used to read the folder. `metrics`
+// is the address of /metrics to use if the node's node.toml cannot be read.
 NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics);
 
-// Calls `done` for each group with the place of its leader in `states`. True if
-// each group has a leader and `done` returned true for all. `done` may give
-// orders, so it is also called after it has returned false for another group.
+// Calls `done` for each group with the index of its leader in `states`. True if
+// every group has a leader and every call returned true. `done` may send
+// commands, so it is called for all groups even after it has returned false.
 bool AskLeaders(const std::vector<NodeState>& states,
                 absl::FunctionRef<bool(Slice group, std::size_t leader)> done);
 
-// Gives the node an order through its admin.sock, such as "GROUP LEADER".
-// Returns the reply, such as "+OK"; empty if there is none within a second.
+// Sends the node a command, such as "GROUP LEADER", through its admin.sock.
+// Returns the reply, such as "+OK"; empty on timeout.
 std::string GiveOrder(const std::string& folder, Slice order);
 
 // Sends the commands in `file` through the node's admin.sock, many at once.

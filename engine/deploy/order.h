@@ -19,33 +19,33 @@ namespace wringer::deploy {
 enum class Outcome : std::uint8_t {
   kDone,
   kRefused,    // nothing was done
-  kUnhealthy,  // done, but not all nodes are well, or interrupted halfway
-  kFailed,     // this machine refused something
+  kUnhealthy,  // done but some nodes are unhealthy, or interrupted
+  kFailed,     // a system error on this machine
 };
 
 struct Order {
   std::string name;  // of the cluster, in results
   DeploymentSpec spec;
-  std::uint32_t first_nodes = 0;  // with which the cluster begins
+  std::uint32_t first_nodes = 0;  // initial number of nodes
   daemon::NodeFile settings;      // common to all nodes
   Deployment deployment;
   std::vector<std::size_t> chosen;  // indexes of the nodes that the user named
   Roster roster;
-  std::optional<Change> change;  // of add, replace and remove
+  std::optional<Change> change;  // for add, replace and remove
   bool plans = false;            // only say what the change would do
-  // The folders of restore, in order; of backup the new one, and the earlier
-  // one if only changes since then are wanted.
+  // For restore: the backup folders, in order. For backup: the new folder,
+  // followed by the earlier backup if only the changes since then are wanted.
   std::vector<std::string> backups;
 
   std::string program;  // "wringer", for the commands in messages
-  std::string file;     // the deployment, as the user wrote it
+  std::string file;     // the deployment file as the user named it
   std::function<void(Slice line)> say;   // progress and results
   std::function<void(Slice line)> warn;  // what the command waits for
   std::function<void(Slice what, Slice remedy)> report;  // what went wrong
 
   std::string CommandFor(Slice verb) const;  // "wringer deploy up FILE"
   void Complain(Slice what, Slice remedy = Slice()) const;
-  // Complains, and returns what the command then returns.
+  // These report an error and return the outcome for the command.
   Outcome Refuse(Slice what, Slice remedy) const;
   Outcome Fail(const absl::Status& status) const;
 };
@@ -56,7 +56,7 @@ std::size_t Spare(const Order& order, std::size_t nodes);
 // What `up` must do, and what would prevent it.
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
 
-// A line that says how to start a node again that does not answer.
+// A line that tells the user how to kill and restart a hanging node.
 std::string HowToEnd(const Order& order, const DeployedNode& node, int pid);
 
 Outcome Up(const Order& order);
@@ -69,10 +69,10 @@ Outcome Restore(const Order& order);
 // add, replace, remove. REQUIRES: order.change.
 Outcome ChangeNodes(const Order& order);
 
-// Complains if a node is being added or removed. False if not.
+// Reports an error and returns true if a node is being added or removed.
 bool ComplainAboutChange(const Order& order);
 
-// Complains if the nodes cannot run as the file says. False if they can.
+// Reports the plan's refusals. Returns true if there are any.
 bool ComplainAbout(const Order& order, const Plan& plan);
 
 }  // namespace wringer::deploy

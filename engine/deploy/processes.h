@@ -15,11 +15,11 @@ namespace wringer::deploy {
 
 struct Deployment {
   std::string binary;  // wringerd, on this machine
-  // Where the certificates of the nodes are made and signed; empty: nowhere.
+  // Folder of the authority that signs node certificates; empty if not needed.
   std::string authority;
   std::vector<DeployedNode> nodes;
 
-  // Gives the machine of the node a task for its folder: see tasks.h.
+  // Runs a task (tasks.h) for the node's folder on the node's machine.
   absl::StatusOr<std::string> Do(const DeployedNode& node, Slice task,
                                  const std::vector<std::string>& words = {},
                                  const std::string& input = "") const;
@@ -35,7 +35,7 @@ absl::Status CreateFolder(const Deployment& deployment, std::size_t i,
 // Tells all nodes, whether they run or not, the addresses of the others.
 absl::Status TellNodes(const Deployment& deployment);
 
-// Nothing if the node, which does not run, can open its ports.
+// Returns a refusal if a port of the node is in use. The node must be stopped.
 std::optional<Refusal> CheckPorts(const Deployment& deployment,
                                   const DeployedNode& node);
 
@@ -47,7 +47,7 @@ absl::Status Start(const Deployment& deployment, const DeployedNode& node);
 // a leader first transfers its leadership.
 absl::Status Stop(const Deployment& deployment, const DeployedNode& node);
 
-// Looks again and again until `done` returns true. False after `seconds`.
+// Polls `done` until it returns true. Returns false after `seconds`.
 bool WaitUntil(int seconds, const std::function<bool()>& done);
 
 // The last line that the node has logged.

@@ -36,7 +36,7 @@ int FileWith(Slice text) {
   return fd;
 }
 
-// Gives the child the files that it wants. False if one cannot be opened.
+// Redirects the child's stdin and stdout. False if a file cannot be opened.
 bool Redirect(const Subprocess& program) {
   int in = -1;
   if (!program.input.empty()) {

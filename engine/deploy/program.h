@@ -11,8 +11,8 @@ struct Subprocess {
   std::vector<std::string> words;  // the program is searched on PATH
   std::string folder;              // working directory; empty: the current one
   bool capture = true;  // return stdout in the result; else inherit it
-  // What the program reads from stdin: this text, or this file. Without both it
-  // inherits stdin.
+  // The program's stdin: the text `input`, or the file `in_file`. If both are
+  // empty, stdin is inherited.
   std::string input{};
   std::string in_file{};
   std::string out_file{};  // gets stdout, if that is not captured

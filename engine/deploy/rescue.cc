@@ -1,5 +1,5 @@
-// wringer deploy rescue: a new cluster with the data that is left of one that
-// has lost most of its disks.
+// wringer deploy rescue: creates a new cluster from the remaining data of a
+// cluster that has lost most of its disks.
 //
 //   1. Each node that has data writes it to a file (`wringerd export`). It can
 //      not run again afterwards.
@@ -8,8 +8,8 @@
 //   3. The folder of the deployment gets another name. Nothing is deleted.
 //   4. `up` creates a new cluster, and the file is imported.
 //
-// Writes that were answered can be missing if only the lost disks had them. So
-// the command refuses while a majority is left.
+// Acknowledged writes are lost if only the lost disks had them. So the command
+// refuses to run while a majority of the nodes still has its data.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -132,7 +132,7 @@ Outcome Rescue(const Order& order) {
                         "is lost");
   }
   const auto served = [](const NodeState& state) { return state.served; };
-  // A node that still waits for the data of the others does not help them.
+  // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
       std::count_if(states.begin(), states.end(), [](const NodeState& state) {
         return state.served && !state.recovers();

@@ -1,6 +1,6 @@
-// wringer deploy restart: one node at a time, the leader last. Each node hands
-// its leadership over before it stops, and the next one has to wait until it
-// has caught up, so the cluster serves all the time.
+// wringer deploy restart: restarts one node at a time, the leader last. A node
+// hands over its leadership before it stops, and must catch up before the next
+// node stops. So the cluster serves all the time.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -11,9 +11,9 @@ namespace wringer::deploy {
 namespace {
 
 constexpr int kCatchUpSeconds = 60;
-// A node that is so many log entries behind has caught up.
+// A node that is at most this many log entries behind has caught up.
 constexpr std::uint64_t kNear = 1'000;
-// After so many looks at the nodes, the user learns what the command waits for.
+// After this many polls, the command prints what it is waiting for.
 constexpr int kShortWait = 50;
 
 std::uint64_t NewestOf(const std::vector<NodeState>& states) {
@@ -24,7 +24,8 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
   return newest;
 }
 
-// Why `other` needs time before another node may stop; empty if it does not.
+// Why the node with `state` is not ready for node `stops` to stop; empty if it
+// is ready.
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
   if (!state.serves()) return "does not serve yet";
@@ -77,8 +78,8 @@ absl::Status RestartOne(const Order& order, std::size_t i) {
   return stopped.ok() ? Start(deployment, node) : stopped;
 }
 
-// A node that is down will not become ready, so waiting for it is useless. The
-// only one may be restarted itself.
+// Reports an error and returns true if a node is down, because waiting for it
+// is useless. Exception: a single down node that is itself to be restarted.
 bool ComplainAboutDown(const Order& order,
                        const std::vector<NodeState>& states) {
   std::vector<std::string> down;

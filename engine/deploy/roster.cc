@@ -158,7 +158,7 @@ std::optional<Refusal> Begin(const Change& change, Roster* roster) {
       return {};
     }
     if (change.removes == roster->joining && roster->leaving == 0) {
-      // Gives up the node that is being added.
+      // Cancel the addition: the joining node now leaves.
       roster->leaving = std::exchange(roster->joining, 0);
       return {};
     }

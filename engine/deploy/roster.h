@@ -41,9 +41,9 @@ std::string RosterText(const Roster& roster);
 // kDataLoss, with the line, if `text` is malformed.
 absl::StatusOr<Roster> ReadRoster(Slice text);
 
-// The roster of the deployment in `folder`. If the file is missing, the nodes
-// are those that node.toml of one of n1 to n`nodes` lists, or else n1 to
-// n`nodes`.
+// Loads the roster of the deployment in `folder`. If nodes.toml is missing,
+// uses the members in the first readable node.toml of n1 to n`nodes`. If there
+// is none, the roster is n1 to n`nodes`.
 absl::StatusOr<Roster> LoadRoster(const std::string& folder,
                                   std::uint32_t nodes);
 // The file is on disk when this returns.
@@ -61,8 +61,7 @@ struct Refusal {
   std::string remedy;
 };
 
-// The command that makes the change that is not complete, such as
-// "replace FILE n3".
+// The command that continues the unfinished change, such as "replace FILE n3".
 std::string CommandOf(const Roster& roster, Slice file);
 
 // Begins the change, or leaves the roster alone if it has begun already.

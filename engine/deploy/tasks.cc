@@ -43,7 +43,7 @@ struct Task {
   Slice Word(std::size_t i) const {
     return i < others.size() ? Slice(others[i]) : Slice();
   }
-  // A program without output that must succeed.
+  // Runs a program and returns an error if it fails.
   static absl::Status Run(const std::vector<std::string>& words) {
     const Ended ended =
         RunProgram({.words = words, .folder = "", .capture = true});
@@ -61,7 +61,7 @@ Result Look(const Task& task) {
       LookAt(task.binary, task.folder, std::string(task.Word(0))));
 }
 
-// The service of the node: the Debian package has a template for it.
+// The name of the node's systemd unit. The Debian package has its template.
 absl::StatusOr<std::string> UnitOf(const std::string& folder) {
   const Ended ended =
       RunProgram({.words = {"systemd-escape", "--path",
@@ -108,7 +108,8 @@ Result Pattern(const Task& task) {
   return pattern;
 }
 
-// Writes the files of a pattern into `folder`. Returns what follows it.
+// Writes the pattern (node.id and secret of another node) at the start of
+// `input` into `folder`. Returns the rest of `input`.
 absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
   std::error_code error;  // ReplaceFile reports a folder that is missing
   fs::create_directories(folder, error);
@@ -123,8 +124,8 @@ absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
   return input;
 }
 
-// The input begins with a pattern, or with an empty line: then a new cluster
-// begins.
+// The input begins with a pattern, or with an empty line to start a new
+// cluster.
 Result Format(const Task& task) {
   const std::string like = task.folder + ".like";
   Slice options = task.input;
@@ -180,8 +181,8 @@ Result MoveTo(const Task& task) {
 
 // ---- processes ----
 
-// True if another process listens on the address. Ignores addresses that are
-// not of this machine or invalid: the node names them when it starts.
+// True if another process listens on the address. Ignores invalid and non-local
+// addresses: the node reports those when it starts.
 bool IsTaken(Slice address) {
   const std::size_t colon = address.rfind(':');
   const std::string host(address.substr(0, colon));
@@ -193,7 +194,7 @@ bool IsTaken(Slice address) {
     return false;
   }
   const int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  // As wringerd does: connections that have ended do not count.
+  // Set SO_REUSEADDR as wringerd does, so that closed connections do not count.
   const int yes = 1;
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   const bool taken =
@@ -220,7 +221,8 @@ Result Ports(const Task& task) {
   return taken;
 }
 
-// A session of its own: Ctrl-C in this terminal does not reach the node.
+// Starts the program in its own session, so that Ctrl-C in this terminal does
+// not reach it.
 absl::Status Spawn(const std::vector<std::string>& words,
                    const std::string& log) {
   std::vector<char*> argv;
@@ -322,13 +324,13 @@ Result BackUpNode(const Task& task) {
 Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
-  fs::remove(file, error);  // of an interrupted command
+  fs::remove(file, error);  // left by an interrupted command
   const Ended ended = RunProgram(
       {.words = {task.binary, "export", "--data", task.folder, "--to", file},
        .folder = "",
        .capture = true});
   if (ended.ok()) return ended.out;
-  return absl::UnavailableError("its data cannot be read");  // it has said why
+  return absl::UnavailableError("its data cannot be read");  // reason printed
 }
 
 constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {

@@ -1,6 +1,6 @@
-// What has to be done on the machine of a node. If that is another machine, ssh
-// runs `wringer deploy task` there with the same words, so both ways use the
-// same code.
+// Tasks: actions that must run on the machine of a node. For a remote machine,
+// ssh runs `wringer deploy task` there with the same arguments, so local and
+// remote tasks use the same code.
 //
 //   look FOLDER METRICS            the state of the node, for DecodeState
 //   why FOLDER [systemd]           the last line that it has logged
@@ -35,15 +35,15 @@ absl::StatusOr<std::string> DoTask(const std::vector<std::string>& words,
                                    const std::string& input,
                                    const std::string& binary);
 
-// The same on `host`, which ssh knows; empty: on this machine. kUnavailable if
-// ssh cannot reach it.
+// Like DoTask, but on `host` through ssh; on this machine if `host` is empty.
+// Returns kUnavailable if ssh cannot reach the host.
 absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                      const std::vector<std::string>& words,
                                      const std::string& input,
                                      const std::string& binary);
 
-// Copies a file from the host, which is not this machine, or sends one to a
-// task there as /dev/stdin.
+// Fetch copies a file from a remote host. SendTo runs a task on a remote host
+// with `file` as its /dev/stdin.
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to);
 absl::StatusOr<std::string> SendTo(const std::string& host,

@@ -1,5 +1,5 @@
-// wringer deploy up: creates what is new, starts what is down, and waits until
-// it serves. Can be interrupted anywhere, and run again.
+// wringer deploy up: creates new nodes, starts stopped nodes, and waits until
+// the cluster serves. Can be interrupted anywhere, and run again.
 #include <algorithm>
 #include <chrono>
 
@@ -35,8 +35,8 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
   return absl::OkStatus();
 }
 
-// Waits until nodes that had lost data vote again: only then may the next node
-// fail. With much data that takes longer than this command waits.
+// Waits until nodes that had lost data can vote again; only then is it safe for
+// another node to fail. With much data this times out and prints a note.
 void AwaitRecovery(const Order& order,
                    const std::vector<std::size_t>& started) {
   for (const std::size_t i : started) {

@@ -30,7 +30,7 @@ class DurationCounts {
     sum_ += duration * Nanos(times);
   }
 
-  // Of each bucket alone.
+  // The count of each bucket, not cumulative.
   const std::array<std::uint64_t, kUpTo.size() + 1>& counts() const {
     return counts_;
   }

@@ -108,8 +108,8 @@ struct DeviceInfo {
   bool power_safe_overwrite = true;
   // Largest write in bytes that File::WriteAtomically accepts; 0: none.
   std::uint32_t atomic_write_max = 0;
-  // Whether a file never has a new size without the data that was appended
-  // before, also after a crash.
+  // True if a file's size grows only after the appended data is on disk, so
+  // that a crash never leaves the new size without the data.
   bool safe_append = false;
 };
 

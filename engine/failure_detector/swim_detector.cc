@@ -233,7 +233,7 @@ void SwimDetector::PutNews(Writer& w) {
     ++self_told_;
     news.push_back({options_.self, {State::kAlive, incarnation_, 0, 0}});
   }
-  // Send the news first that was sent least often (section 4.1).
+  // Prefer the news that has been sent least often (section 4.1).
   std::vector<NodeId> told;
   for (const auto& [times, node] : fresh_) {
     if (news.size() + told.size() >= kNewsPerMessage) break;

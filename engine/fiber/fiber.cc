@@ -59,8 +59,8 @@ void FiberPool::Destroy(Fiber* fiber) {
   WR_CHECK(fiber != current_);
   WR_CHECK(fiber->done_ || !fiber->started_);
   const Stack stack = fiber->stack_;
-  // If the stack was given up, keep the function's objects: the frames of the
-  // stack were never unwound and still use them.
+  // If the stack was abandoned, do not destroy the function's objects: the
+  // frames were never unwound and still use them.
   if (!fiber->given_up_) fiber->~Fiber();
   stacks_.Give(stack);
 }

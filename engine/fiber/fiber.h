@@ -11,8 +11,8 @@
 // intact.
 //
 // How stacks are switched depends on the platform: frames_native.h,
-// frames_wasm.h. A WebAssembly program cannot unwind a stack. It gives the
-// stack up, and no destructor runs.
+// frames_wasm.h. A WebAssembly program cannot unwind a stack, so it abandons
+// the stack and no destructor runs.
 #ifndef WR_ENGINE_FIBER_FIBER_H_
 #define WR_ENGINE_FIBER_FIBER_H_
 
@@ -42,7 +42,7 @@ class Fiber {
   // Returns control to the caller of Resume. REQUIRES: this fiber runs now, and
   // no exception is in flight. Does not return if the fiber is being unwound.
   void Suspend();
-  // Unwinds the fiber from the current call, as Suspend does if needed.
+  // Unwinds the running fiber from this call. Suspend calls it after Unwind().
   // REQUIRES: this fiber runs now, and may_leave().
   // Inline, because each frame of an unwound stack costs hundreds of
   // instructions.
@@ -75,9 +75,9 @@ class Fiber {
 
   Fiber(FiberPool* pool, Stack stack, FiberBody body);
   ~Fiber() = default;
-  // The function has ended: destroys it.
+  // Destroys the fiber's function after it has ended.
   void DropBody();
-  // The frames will never run again, and nothing in them is destroyed.
+  // Abandons the stack: its frames never run again, and no destructor runs.
   void GiveUp();
   bool exception_in_flight() const;
   [[noreturn, gnu::cold, gnu::noinline]] static void FailInFlight();

@@ -1,4 +1,5 @@
-// What a suspended fiber of a native program keeps, and the two switches.
+// The saved state of a suspended fiber in native builds, and the stack switches
+// between fiber and event loop.
 //
 // Boost.Context switches the registers. The exception state of the C++ runtime
 // is saved here: otherwise two fibers that suspend inside catch blocks would
@@ -24,7 +25,7 @@ struct ExceptionState {
   unsigned uncaught = 0;
 };
 
-// Of the thread that runs the fibers.
+// The exception state of the thread that runs the fibers.
 struct ThreadFrames {
   ThreadFrames();
   bool exception_in_flight() const { return exceptions->uncaught > 0; }
@@ -69,9 +70,10 @@ class Frames {
   Unwinding forced_unwinding_{};
 };
 
-// Both sides of a switch are inline, for speed. The processor predicts a return
-// from the matching call, and after a switch these predictions are wrong, so
-// fewer returns are better. Each unwound fiber also has one frame less.
+// Both switch functions are inline, for speed. The processor predicts each
+// return address from the matching call. After a stack switch these predictions
+// are wrong, so fewer returns are faster. Inlining also saves one frame when a
+// fiber is unwound.
 inline void Frames::ToFiber(Fiber* fiber, const ThreadFrames& thread) {
   const ExceptionState mine = *thread.exceptions;
   *thread.exceptions = exceptions_;

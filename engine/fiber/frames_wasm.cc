@@ -24,12 +24,13 @@ void wr_set_stack_pointer(void* to);
 namespace wringer::fiber {
 namespace {
 
-// Memory for stored variables. Between it and the stack stands a mark: nothing
-// else would notice that one of them was too long.
+// Memory for saved variables. kMark is a canary between this memory and the
+// stack; it is the only way to detect that one of them has overflowed.
 constexpr std::size_t kStoredBytes = 24 << 10;
 constexpr std::uint64_t kMark = 0x5afe57ac5afe57ac;
 
-// What the frames do now. One for all fibers: only one runs.
+// Whether frames are being saved or restored. Global, because only one fiber
+// runs at a time.
 bool storing = false;
 bool coming_back = false;
 
@@ -42,8 +43,8 @@ struct Frames::Entry {
     fiber->DropBody();
   }
 
-  // Makes the frames above ToFiber store themselves and return. Called again
-  // when they have come back.
+  // Makes the frames above ToFiber save their variables and return. Called
+  // again when the frames have been restored.
   [[gnu::noinline]] static void Switch(Frames* self) {
     if (coming_back) {
       coming_back = false;
@@ -85,7 +86,8 @@ Frames::Frames(Stack stack, Fiber* fiber)
 void Frames::ToLoop(bool) { Entry::Switch(this); }
 
 void Frames::Leave(Fiber* fiber) {
-  // Who waits for the end of the function learns of it from its captures.
+  // Destroy the function's captures: their destructors tell waiting code that
+  // the function has ended.
   fiber->DropBody();
   fiber->GiveUp();
   Entry::Switch(this);

@@ -1,14 +1,15 @@
-// What a suspended fiber of a WebAssembly program keeps, and the two switches.
+// The saved state of a suspended fiber in WebAssembly builds, and the switches
+// between fiber and event loop.
 //
-// WebAssembly cannot switch stacks. The asyncify pass of Binaryen changes every
-// function that may be active when a fiber suspends: it can store its local
-// variables, return, and later go on from there. So ToFiber calls the fiber
-// like any function; ToLoop makes all its frames store themselves and return.
-// The loop's own frames stay as they are.
+// WebAssembly cannot switch stacks. Binaryen's asyncify pass rewrites every
+// function that may be active when a fiber suspends, so that it can save its
+// local variables, return, and later continue from there. ToFiber calls the
+// fiber like any function. ToLoop makes all frames of the fiber save their
+// variables and return. The frames of the event loop are not affected.
 // https://kripken.github.io/blog/wasm/2019/07/16/asyncify.html
 //
-// The fiber's memory holds the stored variables, at its bottom, and the stack
-// for C++ objects whose address is taken, from its top.
+// The bottom of the fiber's memory holds the saved variables. The top holds the
+// stack for C++ objects whose address is taken.
 #ifndef WR_ENGINE_FIBER_FRAMES_WASM_H_
 #define WR_ENGINE_FIBER_FRAMES_WASM_H_
 
@@ -25,8 +26,8 @@ struct ThreadFrames {
 
 class Frames {
  public:
-  // Destructors run only if a function returns or throws. Fiber::Unwind gives
-  // the frames up instead, with all memory that they own.
+  // Destructors run only if a function returns or throws. So Fiber::Unwind
+  // abandons the frames, and leaks the memory that they own.
   static constexpr bool kCanUnwind = false;
 
   Frames(Stack stack, Fiber* fiber);
@@ -36,7 +37,7 @@ class Frames {
   // As in frames_native.h.
   void ToFiber(Fiber* fiber, const ThreadFrames&);
   void ToLoop(bool last);
-  // Gives up the frames of the fiber that runs now, and ends it.
+  // Abandons the frames of the running fiber, and ends it.
   [[noreturn]] void Leave(Fiber* fiber);
 
   const void* context() const { return nullptr; }

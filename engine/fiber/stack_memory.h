@@ -15,7 +15,7 @@ void UnmapStacks(std::byte* memory, std::size_t bytes);
 // Call once for each stack. The lowest `guard` bytes become inaccessible, where
 // the platform can do that.
 void SetUpStack(std::byte* low, std::size_t bytes, std::size_t guard);
-// How much of it is in physical memory.
+// How many bytes of this range are in physical memory.
 std::size_t ResidentBytes(std::byte* memory, std::size_t bytes);
 
 }  // namespace wringer::fiber

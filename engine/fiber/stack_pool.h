@@ -37,12 +37,11 @@ class StackReserve {
 };
 
 struct StackPoolOptions {
-  // An odd number of pages: at distances of a power of two, the pages in use
-  // would compete for the same few entries of the processor's TLB, its cache of
-  // page addresses. Stack frames of unoptimized and sanitized builds are
-  // several times larger.
-  // In WebAssembly, a part of the memory is for stored variables
-  // (frames_wasm.h).
+  // The size is an odd number of pages. If stacks were a power of two apart,
+  // their pages would compete for the same few entries of the TLB (the
+  // processor's cache of page addresses). Stack frames of unoptimized and
+  // sanitized builds are several times larger. In WebAssembly, part of the
+  // memory holds saved variables (frames_wasm.h).
 #if defined(__wasm__)
   static constexpr std::size_t kStackBytesDefault = 25 * 4096;
 #elif defined(__OPTIMIZE__) && !defined(WR_ASAN) && !defined(WR_TSAN)

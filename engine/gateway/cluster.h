@@ -24,24 +24,24 @@ class OperationSink {
 // The newest version of a key.
 struct NearValue {
   bool found = false;
-  bool is_record = false;  // `value` is that of a record of fields
+  bool is_record = false;  // `value` is an encoded record of fields
   Slice value{};
 };
 
 class Cluster {
  public:
   virtual ~Cluster() = default;
-  // Reads a key at once, as exactly as the read level `strong` asks. Returns
-  // false if that is not possible: then submit a read. `found->value` is valid
-  // until the next call.
+  // Reads a key immediately, with the guarantees of the read level `strong`.
+  // Returns false if that is not possible; the caller must then submit a read.
+  // `found->value` is valid until the next call.
   virtual bool ReadNow(Slice /*key*/, NearValue* /*found*/) { return false; }
-  // Gives the operation its number and starts it. `sink` gets the result later,
-  // never within the call, and must live until then. Operations with an equal
+  // Assigns the operation an id and starts it. `sink` gets the result later,
+  // never during this call, and must live until then. Operations with the same
   // `spread` use the same session.
   virtual void Submit(std::uint64_t spread, client::Operation operation,
                       OperationSink* sink) = 0;
-  // Reserves `count` consecutive operation numbers and returns the first: the
-  // tags of what a batch writes.
+  // Reserves `count` consecutive operation ids and returns the first. They are
+  // used as version tags for the writes of a batch.
   virtual OpId TakeNumbers(std::size_t count) = 0;
   // Which group owns which keys, for queries: they ask each group for its part.
   // Valid until the next event.

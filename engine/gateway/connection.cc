@@ -246,7 +246,7 @@ bool Connection::Begin() {
     StartList();
   } else if (command->access == Access::kConnection) {
     Reply(Answer(*command));
-    // They take no time, so they are kept only if every command is.
+    // These commands take no time, so log them only if the threshold is 0.
     if (gateway_->slow.Wants(0)) {
       NoteWords();
       NoteSlow(0);
@@ -258,7 +258,7 @@ bool Connection::Begin() {
 }
 
 bool Connection::AnswerNow(const CommandInfo& command) {
-  // A client that does not read its replies gets more only when it does.
+  // Do not add replies while the client has too many unread ones.
   if (command.id != CommandId::kGet || transaction_ || !run_.empty() ||
       sink_->full() || parser_[1].size() > gateway_->options.limits.key_bytes) {
     return false;
@@ -302,7 +302,8 @@ std::string Connection::ReadArguments(const CommandInfo& command,
 
 void Connection::AddToRun(const CommandInfo& command) {
   const RequestLimits& limits = gateway_->options.limits;
-  // The first command stays as it is: alone it needs no batch.
+  // The first command is not encoded as a batch put: if it stays alone, it
+  // needs no batch.
   const bool is_put = command.id == CommandId::kSet && parser_.size() == 3 &&
                       run_.ops > 0 && !gateway_->options.leaderless &&
                       parser_[1].size() <= limits.key_bytes &&

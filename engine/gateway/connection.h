@@ -1,9 +1,9 @@
 // One connection of a Redis client: bytes in, bytes out.
 //
-// Every command gets one reply, in order. Commands that have arrived together,
-// and that only read or only write, make a run (run.h): one read, or one log
-// entry. Only one run is executed at a time. So a client that sends many
-// commands at once does not wait for each, and still reads what it wrote.
+// Every command gets one reply, in order. Commands that arrive together and are
+// all reads or all writes form a run (run.h): one read request, or one log
+// entry. Only one run is executed at a time. So a client that pipelines
+// commands does not wait for each one, and still reads its own writes.
 #ifndef WR_ENGINE_GATEWAY_CONNECTION_H_
 #define WR_ENGINE_GATEWAY_CONNECTION_H_
 
@@ -28,12 +28,12 @@ namespace wringer::gateway {
 class ReplySink {
  public:
   virtual ~ReplySink() = default;
-  // Replies are appended here ...
+  // The buffer to which replies are appended.
   virtual std::string* output() = 0;
-  // ... and then this is called. `last`: close when they are sent.
+  // Called after replies were appended. `last`: close once they are sent.
   virtual void OnReplies(bool last) = 0;
-  // The client has so many unread replies that longer ones should wait until
-  // Connection::OnRead.
+  // True if the client has too many unread replies. Further replies should then
+  // wait until Connection::OnRead.
   virtual bool full() const { return false; }
 };
 
@@ -81,7 +81,7 @@ class Connection final : private TaskOwner {
   // A transaction between MULTI and EXEC.
   struct Transaction {
     Run run;
-    bool broken = false;  // a command was refused: EXEC will be as well
+    bool broken = false;  // a command was refused, so EXEC will fail
   };
 
   Caller AsCaller() {
@@ -96,9 +96,9 @@ class Connection final : private TaskOwner {
   bool TakeCommand();
   // False if the command must wait for earlier ones.
   bool Begin();
-  // The same for a command that the parser has skipped.
+  // Like Begin, for a command that the parser skipped because it is too large.
   bool RefuseSkipped();
-  // Waits for `task`, which executes so many commands.
+  // Waits for `task`. `commands` is the number of commands that it executes.
   void Await(Task* task, Work work, std::size_t commands = 1);
   bool MustWait(const resp::CommandInfo* command) const;
   // The error if the command cannot be executed at all, else empty.
@@ -107,10 +107,10 @@ class Connection final : private TaskOwner {
   // cannot execute it, else an empty string.
   std::string ReadArguments(const resp::CommandInfo& command,
                             Request* request) const;
-  // Answers a GET at once. False if the value is not near.
+  // Answers a GET immediately from the local replica. False if it cannot.
   bool AnswerNow(const resp::CommandInfo& command);
-  // Starts a GET, or a SET without options, to which no other command can be
-  // joined. False if it is another command.
+  // Fast path: starts a GET, or a SET without options, that arrived alone.
+  // Returns false for any other command.
   bool StartAlone(const resp::CommandInfo& command);
   void AddToRun(const resp::CommandInfo& command);
   void StartList();
@@ -161,9 +161,9 @@ class Connection final : private TaskOwner {
   void SetConfig(resp::Writer& out);
   void Info(resp::Writer& out) const;
   void ShowSlow(resp::Writer& out);
-  // Remembers the command that begins, unless it joins others.
+  // Saves the current command's words for SLOWLOG, unless it joins a run.
   void NoteWords();
-  // Keeps that command if it took long.
+  // Adds the saved command to the slow log if it took long enough.
   void NoteSlow(Nanos took);
   // True if the connection needs no password.
   bool IsFree() const {
@@ -198,23 +198,23 @@ class Connection final : private TaskOwner {
   wire::ReadLevel read_level_;
   wire::WriteLevel write_level_;
   resp::Parser parser_;
-  const resp::CommandInfo* named_ = nullptr;  // by the latest request
+  const resp::CommandInfo* named_ = nullptr;  // cache of the last lookup
   bool has_command_ = false;  // parser_ holds a command that has not started
-  bool skipped_ = false;      // and has skipped its arguments
+  bool skipped_ = false;      // the parser skipped its arguments
   bool closing_ = false;
   bool pumping_ = false;
   bool paused_ = false;  // until the client has read its replies
   bool input_ended_ = false;
-  Run run_;               // commands that have not started
-  Task* task_ = nullptr;  // what is being executed: a run, a listing or a count
+  Run run_;                  // commands that have not started
+  Task* task_ = nullptr;     // the task being executed, or null
   Work work_ = Work::kRead;  // of task_
   std::size_t commands_ = 0;
-  std::size_t task_bytes_ = 0;  // of its commands
+  std::size_t task_bytes_ = 0;  // size of task_'s commands
   Nanos began_ = 0;
-  std::vector<std::string> words_;  // of its first command, shortened
+  std::vector<std::string> words_;  // task_'s first command, shortened
   std::optional<Transaction> transaction_;
   std::shared_ptr<Watched> watched_;  // null: no key
-  std::size_t watched_bytes_ = 0;     // of its keys
+  std::size_t watched_bytes_ = 0;     // size of the watched keys
 };
 
 }  // namespace wringer::gateway

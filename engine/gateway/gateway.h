@@ -27,7 +27,7 @@
 
 namespace wringer::gateway {
 
-// A user beside "default", whose password is that of the options.
+// A user other than "default". The default user has GatewayOptions::password.
 struct User {
   std::string name;
   std::string password;
@@ -43,16 +43,16 @@ struct GatewayOptions {
   std::vector<User> users{};
   RequestLimits limits;
   Nanos deadline = 3 * kSecond;  // of an operation; shown in error messages
-  // Commands on keys are sent to the node that leads (cluster_command.cc).
+  // Redirect commands on keys to the leader (cluster_command.cc).
   bool redirect = false;
   // The cluster executes single operations only: see single_run.h.
   bool leaderless = false;
   // A leaderless cluster that merges changes of counters (versions = "merge").
   bool merges = false;
-  // Of a connection that chooses none.
+  // The default levels of a new connection.
   wire::WriteLevel write_level;
   wire::ReadLevel read_level;
-  // Those that a connection may choose.
+  // The levels that a connection may choose.
   std::vector<wire::WriteLevelKind> write_levels;
   std::vector<wire::ReadLevelKind> read_levels;
   // The answers of CONFIG GET, by name.
@@ -76,11 +76,11 @@ class GatewayHost {
     std::int64_t applied = 0;  // log index, if it is known
   };
   virtual NodeId Self() { return NodeId{1}; }
-  // The nodes whose addresses are known, the leader first. Without a leader,
-  // nothing; without one by design, this node is first.
+  // The nodes whose addresses are known, the leader first. Empty while there is
+  // no leader. In a leaderless cluster, this node is first.
   virtual std::vector<Member> Nodes() { return {}; }
-  // Orders of an operator to the replicas. They return why the order was
-  // refused; empty if it was accepted. A host without replicas refuses all.
+  // Operator commands for the replicas. Each returns the reason for a refusal,
+  // or an empty string if accepted. A host without replicas refuses all.
   virtual std::string ChangeMembers(std::vector<NodeId> /*voters*/,
                                     std::vector<NodeId> /*learners*/) {
     return "has no replica";
@@ -89,21 +89,21 @@ class GatewayHost {
   virtual std::string TransferLeadership(NodeId /*to*/) {
     return "has no replica";
   }
-  // Starts to write a backup into the folder of the node: of all data, or of
-  // what has changed since the backup with the place `after`.
+  // Starts writing a backup into the node's folder. If `after` is the log
+  // position of an earlier backup, only the changes since then are written.
   virtual std::string BackUp(Slice /*after*/) { return "has no replica"; }
   // The client at the address `from` has sent an HTTP request. Its connection
   // is closed.
   virtual void OnWebRequest(Slice /*from*/) {}
 };
 
-// What clients wait for.
+// The kinds of requests, for latency statistics.
 enum class Work : std::uint8_t { kRead, kWrite, kScan };
 
 struct GatewayStats {
   std::uint64_t connections = 0;  // accepted so far
   std::uint64_t commands = 0;
-  // Of the commands that exist, by CommandId.
+  // Number of calls of each known command, by CommandId.
   std::array<std::uint64_t, resp::kCommandIds> by_command{};
   // From the start of a command to its reply, by Work. Commands that are
   // executed together take equally long.

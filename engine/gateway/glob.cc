@@ -43,8 +43,8 @@ bool MatchesOne(Slice pattern, std::size_t* at, unsigned char c) {
 
 }  // namespace
 
-// When a character does not match, the last '*' takes one more. Earlier '*'
-// need not be tried again, so the time is bounded by the product of the
+// On a mismatch, backtrack: the last '*' consumes one more character. Earlier
+// '*' need not be tried again, so the time is at most the product of the
 // lengths.
 bool Matches(Slice pattern, Slice text) {
   std::size_t p = 0;

@@ -89,13 +89,13 @@ class KeyTask : public Task, protected OperationSink {
 
   Gateway* const gateway_;
   const Caller caller_;
-  bool writes_ = false;  // what the current operation does
+  bool writes_ = false;  // the current operation is a write
 };
 
-// A run with RENAME or RENAMENX. What they do depends on values, maybe of
-// another group, that no operation of the log can copy. So this reads the
-// values, translates each RENAME into a deletion and a put, and executes the
-// run if none of these values has changed since.
+// A run with RENAME or RENAMENX. No log operation can copy a value, which may
+// even belong to another group. So this task reads the values, translates each
+// RENAME into a delete and a put, and executes the run on the condition that
+// none of these values has changed.
 class Renames final : public KeyTask {
  public:
   Renames(Gateway* gateway, const Caller& caller, Run run)
@@ -169,7 +169,7 @@ class Renames final : public KeyTask {
     Write(batch);
   }
 
-  // Replaces RENAME by the operations that it means now. Returns their size.
+  // Replaces a RENAME by a delete and a put. Returns the size of the value.
   std::size_t Move(Run::Item* item) {
     const bool if_free =
         item->request.command->id == resp::CommandId::kRenamenx;
@@ -198,8 +198,8 @@ class Renames final : public KeyTask {
     return moved.value->size();
   }
 
-  // A time to live that this run has given stays relative, because the clock of
-  // the leader counts.
+  // A time to live that this run has set stays relative, because the leader's
+  // clock determines the expiry time.
   Op::End EndOf(const std::string& key, const txn::Version& version) const {
     const auto given = given_.find(key);
     if (given != given_.end() && now_ + given->second == version.expires) {
@@ -208,7 +208,8 @@ class Renames final : public KeyTask {
     return {.time = version.expires};
   }
 
-  // Executes `op` on what was read, for the commands behind it.
+  // Applies `op` to the local copy `state_`, so that later commands see its
+  // effect.
   void Foresee(const Op& op) {
     if (!state_.contains(op.key)) return;
     if (op.end.from_now) given_[op.key] = op.end.time;
@@ -242,10 +243,10 @@ class Renames final : public KeyTask {
   }
 
   const Run run_;
-  std::vector<std::string> keys_;  // whose values matter, in order
-  std::vector<Expect> tags_;       // of those that were read
+  std::vector<std::string> keys_;  // keys to read, sorted
+  std::vector<Expect> tags_;       // versions of the keys read so far
   std::size_t read_ = 0;           // bytes
-  // What the run is expected to see and to do.
+  // The translated run, and the state that it is expected to produce.
   Run plan_;
   absl::btree_map<std::string, txn::Version> state_;
   absl::btree_map<std::string, std::int64_t> given_;  // times to live, in ms

@@ -1,4 +1,4 @@
-// Commands that read first, and then write what follows from it.
+// Commands that read values first, and then write based on those values.
 #ifndef WR_ENGINE_GATEWAY_KEY_TASKS_H_
 #define WR_ENGINE_GATEWAY_KEY_TASKS_H_
 
@@ -19,8 +19,8 @@ Task* StartRenames(Gateway* gateway, const Caller& caller, Run run);
 Task* StartUpdate(Gateway* gateway, const Caller& caller,
                   resp::CommandId command, std::vector<std::string> words);
 
-// Deletes all keys, some hundred in each step. Other clients see the steps, and
-// keys that they write meanwhile may stay.
+// Deletes all keys, a few hundred in each step. This is not atomic: other
+// clients see the steps, and keys that they write meanwhile may remain.
 Task* StartFlush(Gateway* gateway, const Caller& caller);
 
 }  // namespace wringer::gateway

@@ -1,8 +1,8 @@
 // The clients of the cluster inside this process, called lanes: every operation
 // of every connection goes through one of them.
 //
-// There are several, because each command writes the whole record of its
-// session, with every answer that the client has not acknowledged yet.
+// There are several lanes to keep session records small: each command rewrites
+// its session's whole record, including all unacknowledged answers.
 #ifndef WR_ENGINE_GATEWAY_LANES_H_
 #define WR_ENGINE_GATEWAY_LANES_H_
 
@@ -20,10 +20,10 @@ namespace wringer::gateway {
 
 class Lanes final : public Cluster, private client::CompletionSink {
  public:
-  // Makes one lane for each env. Every env must be that of a separate party on
-  // the message bus. `first_op` begins a range of operation numbers that no
-  // other process uses, and no earlier run of this one has used. `first_txn`
-  // begins such a range for transactions.
+  // Creates one lane for each env. Each env must have its own address on the
+  // message bus. `first_op` starts a range of operation ids that no other
+  // process and no earlier start of this process uses. `first_txn` starts such
+  // a range for transactions.
   Lanes(const client::ShardedOptions& options, std::vector<env::Env*> parties,
         OpId first_op, OpId first_txn);
 

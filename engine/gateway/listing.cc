@@ -22,7 +22,7 @@ namespace wringer::gateway {
 namespace {
 
 constexpr std::int64_t kMostInStep = 10'000;
-// Of KEYS. Other clients wait for one step, and not for all.
+// Keys per step of KEYS. Small, so that other clients wait only for one step.
 constexpr std::uint32_t kKeysInStep = 250;
 
 std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
@@ -115,7 +115,7 @@ class ListingTask final : public Task, private OperationSink {
     Finish(reply + keys);
   }
 
-  // The head of the reply has the number of keys, so it comes last.
+  // Buffers the keys: the reply starts with their count, known only at the end.
   void Keep(std::string keys) {
     if (keys.empty() && !parts_.empty()) return;
     kept_ += keys.size();
@@ -123,7 +123,7 @@ class ListingTask final : public Task, private OperationSink {
     parts_.push_back(std::move(keys));
   }
 
-  // Sends as much as the client reads.
+  // Sends the buffered parts until the client's output buffer is full.
   void Send() {
     for (;;) {
       const std::string part = std::move(parts_.front());

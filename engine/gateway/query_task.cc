@@ -159,7 +159,7 @@ class QueryTask final : public GroupTask {
   client::QueryRunner runner_;
 };
 
-// An order for indexes.
+// Executes an index command (query::IndexOrder).
 class IndexTask final : public GroupTask {
  public:
   IndexTask(Gateway* gateway, const Caller& caller,
@@ -185,7 +185,7 @@ class IndexTask final : public GroupTask {
                   });
   }
 
-  // Goes on without the client, until the index is complete.
+  // Continues until the index is complete, even if the client disconnects.
   void OnPart(client::Completion& completion) override {
     runner_.OnCompleted(completion);
   }

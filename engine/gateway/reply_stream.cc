@@ -53,7 +53,7 @@ bool ReplyStream::WriteItem(const Run::Item& item, std::size_t* used,
     return true;
   }
   if (left < count) {
-    // EXISTS must only know which keys have a value.
+    // Free the values: EXISTS only needs to know which keys exist.
     for (std::size_t i = *used; i < results_.size(); ++i) {
       std::string().swap(results_[i].value);
     }

@@ -1,5 +1,5 @@
-// The replies of a run, made while its results arrive. So a long reply, such as
-// that of an MGET with thousands of long values, is never in memory as a whole.
+// Builds the replies of a run incrementally, as its results arrive. So a long
+// reply, such as an MGET of thousands of long values, is never fully in memory.
 #ifndef WR_ENGINE_GATEWAY_REPLY_STREAM_H_
 #define WR_ENGINE_GATEWAY_REPLY_STREAM_H_
 
@@ -19,16 +19,16 @@ class ReplyStream {
 
   // Takes the result of the next operation.
   void Add(txn::OpResult result) { results_.push_back(std::move(result)); }
-  // No operation was executed: a key had a value although none should.
+  // Call if no operation was executed because MSETNX found an existing key.
   void SkipAll() { skipped_ = true; }
 
   // Appends the replies that are complete, and the known part of the next one.
   void Write(std::string* out);
-  // The client has the beginning of a reply, but not its end.
+  // True if a reply was started but not finished.
   bool torn() const { return begun_ || open_; }
-  // Appends the replies that are complete, then `first` as the reply to the
-  // next command, and `others` to those after it, except where the reply is
-  // already known. Returns the number of errors. REQUIRES: !torn().
+  // Appends the complete replies, then the error `first` for the next command,
+  // and the error `others` for each later command whose reply is not already
+  // known. Returns the number of errors. REQUIRES: !torn().
   std::size_t Fail(Slice first, Slice others, std::string* out);
 
  private:
@@ -37,11 +37,11 @@ class ReplyStream {
 
   const Run* const run_;
   const int protocol_;
-  std::vector<txn::OpResult> results_;  // that are in no reply yet
-  std::size_t item_ = 0;                // the current one
+  std::vector<txn::OpResult> results_;  // not yet used in a reply
+  std::size_t item_ = 0;                // index of the current item
   std::size_t given_ = 0;  // elements of its array that were written
   bool open_ = false;      // the head of its array was written
-  bool whole_ = false;     // begin no array that cannot be completed
+  bool whole_ = false;     // start an array only if it is complete
   bool begun_ = false;     // the head of a transaction's array was written
   bool skipped_ = false;
 };

@@ -26,7 +26,7 @@ using txn::OpResult;
 
 namespace {
 
-// Kind, number and condition of an operation, in a message and in the log.
+// Size of an operation's kind, id and condition, in a message and in the log.
 constexpr std::size_t kOpBytes = 24;
 
 constexpr char kNotDecimal[] = "ERR value is not a valid float";
@@ -68,7 +68,7 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
     } else if (word == "GET") {
       op->returns = true;
     } else if (op->kind == Op::Kind::kPutUntil) {
-      return "ERR syntax error";  // it may have only one of the others
+      return "ERR syntax error";  // only one expiry option is allowed
     } else if (word == "KEEPTTL") {
       op->kind = Op::Kind::kPutUntil;
     } else if (const auto unit = UnitOf(word);
@@ -311,8 +311,8 @@ void ScanRecord(const std::vector<std::string>& words, Slice record,
   for (const Slice text : found) out.Bulk(text);
 }
 
-// The reply to a command that reads a record; a key without a value is one
-// without fields.
+// The reply to a command that reads a record. A missing key is treated as a
+// record without fields.
 void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
   const CommandId id = request.command->id;
   const std::vector<std::string>& asked = request.fields;
@@ -321,8 +321,8 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
     return out.Integer(txn::FindField(record, asked[0]) ? 1 : 0);
   }
   if (id == CommandId::kHmget) {
-    // A request can name one large field thousands of times. The records that
-    // are read at once have a limit, so this limits the replies, too.
+    // A request can name one large field thousands of times. The size of the
+    // records in one read is limited, so this check also limits the replies.
     std::size_t bytes = 0;
     for (const std::string& name : asked) {
       bytes += txn::FindField(record, name).value_or("").size();
@@ -381,7 +381,7 @@ void WriteObject(const Request& request, const OpResult& result,
                                               : "raw");
 }
 
-// What is asked about a key: OBJECT ENCODING key.
+// Parses the subcommand of OBJECT or MEMORY, as in OBJECT ENCODING key.
 std::string ReadAspect(const CommandInfo& command, const Parser& arguments,
                        Request* request) {
   const std::string what = absl::AsciiStrToUpper(arguments[1]);

@@ -35,13 +35,13 @@ struct RequestLimits {
   // Limit for all keys and values together, because a batch is one message and
   // one log entry.
   std::size_t command_bytes = 3 << 20;
-  // Of the replies of KEYS that a node collects, for all clients together.
+  // Limit for the KEYS replies that a node buffers, for all clients together.
   std::size_t listed_bytes = 128 << 20;
 };
 
-// SETRANGE, INCRBYFLOAT and HSETNX. Inside MULTI they are operations of format
-// 2 (engine/base/format.h). Outside they read first (key_tasks.h), so that they
-// work during an upgrade, too.
+// SETRANGE, INCRBYFLOAT and HSETNX. Inside MULTI they are operations of log
+// format 2 (engine/base/format.h). Outside MULTI they read first and then write
+// (key_tasks.h), so that they also work during an upgrade.
 inline bool IsUpdate(resp::CommandId id) {
   return id == resp::CommandId::kSetrange ||
          id == resp::CommandId::kIncrbyfloat || id == resp::CommandId::kHsetnx;
@@ -53,7 +53,8 @@ inline bool IsRename(resp::CommandId id) {
 
 struct Request {
   const resp::CommandInfo* command = nullptr;
-  // Op::op is set later. Those of RENAME only name its keys: see key_tasks.h.
+  // Op::op is set later. For RENAME the ops only name the keys: see
+  // key_tasks.h.
   std::vector<txn::Op> ops;
   std::size_t bytes = 0;  // approximate size of the operations
   // The arguments behind the key, if the reply depends on them: the fields of
@@ -80,8 +81,8 @@ std::string ReadRequest(const resp::CommandInfo& command,
 
 // One element of the reply to MGET.
 void WriteValue(const txn::OpResult& result, resp::Writer& out);
-// `results` has one result for each operation, or none if the request needed
-// absence and a key had a value.
+// `results` has one result for each operation. It is empty if the request
+// needs_absence() and one of its keys exists.
 void WriteReply(const Request& request, absl::Span<const txn::OpResult> results,
                 resp::Writer& out);
 

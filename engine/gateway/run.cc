@@ -34,8 +34,8 @@ void Run::Add(int protocol, Request request) {
   bytes += request.bytes;
   writes |= request.writes();
   renames |= IsRename(request.command->id);
-  // The value that a write returns may be as long as all values that a batch
-  // may return. So a run has at most one such write, and the value always fits.
+  // A write that returns a value may use up a batch's whole limit for returned
+  // bytes. So a run has at most one such write, and the value always fits.
   complete |= request.needs_absence() ||
               (request.writes() && request.ops.front().returns);
   items.push_back(
@@ -86,8 +86,8 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
 
 namespace {
 
-// Limits of the keys in one read, because it is one message, and because a
-// replica answers it without a pause.
+// Limits for the keys of one read, because the read is one message and a
+// replica answers it without yielding.
 constexpr std::size_t kMostKeysAtOnce = 16 << 10;
 constexpr std::size_t kMostKeyBytesAtOnce = 3 << 20;
 

@@ -29,8 +29,9 @@ struct Run {
     int protocol = 2;
     Request request;  // without a command: `reply` is already known
     std::string reply;
-    // This many SET without options instead of `request`, already encoded. A
-    // pipeline of them is the most common load, so they need no object each.
+    // If `puts` > 0, this item is that many SETs without options, in `encoded`,
+    // and `request` is unused. Pipelined SETs are the most common load, so this
+    // avoids one object per command.
     std::size_t puts = 0;
     std::string encoded{};
   };
@@ -46,7 +47,7 @@ struct Run {
   bool empty() const { return items.empty(); }
 
   std::vector<Item> items;
-  // Nothing is executed unless all hold. Only for transactions.
+  // Conditions from WATCH: the transaction executes only if all of them hold.
   std::vector<txn::Expect> watched{};
   std::size_t commands = 0;
   std::size_t ops = 0;
@@ -60,8 +61,8 @@ struct Run {
 // Executes a run. REQUIRES: it has an operation, or watched keys.
 Task* StartRun(Gateway* gateway, const Caller& caller, Run run);
 
-// Execute a GET, or a SET without options, that has arrived alone. They are the
-// most common load, so they need none of the objects of a run.
+// Fast paths for a GET, or a SET without options, that arrived alone. These are
+// the most common load, so they avoid building a Run.
 Task* StartGet(Gateway* gateway, const Caller& caller, Slice key);
 Task* StartSet(Gateway* gateway, const Caller& caller, Slice key, Slice value);
 // The reply to GET.

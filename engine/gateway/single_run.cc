@@ -76,7 +76,7 @@ class SingleRun final : public Task, private OperationSink {
     operation.value = op.value;
     operation.write_level = caller_.write_level;
     if (op.kind == Op::Kind::kPutUntil) {
-      // Without a leader, the clock of this node has to do.
+      // There is no leader, so use the clock of this node.
       const Nanos now = op.end.from_now ? gateway_->env->clock->Wall() : 0;
       operation.time = op.end.time + now / kMillisecond;
     }
@@ -130,7 +130,7 @@ class SingleRun final : public Task, private OperationSink {
 
   void OnResume() override { Next(); }
 
-  // The newest value, and those that were written at the same time.
+  // Replies with the newest value and the values written concurrently with it.
   void ShowVersions(const wire::ClientReply& reply) {
     Run::Item& item = run_.items[item_];
     resp::Writer out(item.protocol, &item.reply);

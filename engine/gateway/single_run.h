@@ -1,5 +1,5 @@
-// Runs on a leaderless cluster, which has neither batches nor conditions: it
-// reads or writes one key at a time.
+// Executes runs (run.h) on a leaderless cluster, which has neither batches nor
+// conditions: it reads or writes one key at a time.
 //
 //   MGET a b   ->  kGet a, then kGet b
 //   SET k v    ->  kPut k v
@@ -7,11 +7,12 @@
 //                  (after a read that is not strong, kDelete k in any case)
 //   INCR k     ->  a batch of one kAdd, if the cluster merges counters
 //
-// The operations are executed in order, each after the answer to the one before
-// it. After one without an answer, the rest of the run is not executed.
+// The operations are executed in order, one at a time. If one gets no answer,
+// the rest of the run is not executed.
 //
-// Commands that would need several keys, or a read and a write, in one step are
-// refused. DEL is not: if two clients delete a key together, both may count it.
+// Commands that need an atomic step over several keys, or an atomic read and
+// write, are refused. DEL is an exception: if two clients delete a key at the
+// same time, both may count it as deleted.
 #ifndef WR_ENGINE_GATEWAY_SINGLE_RUN_H_
 #define WR_ENGINE_GATEWAY_SINGLE_RUN_H_
 

@@ -19,8 +19,8 @@ class TaskOwner {
   virtual ~TaskOwner() = default;
   // The task has ended. `replies` are the bytes for the client.
   virtual void OnTaskDone(const std::string& replies) = 0;
-  // The first part of the replies; more follows. False if the client must read
-  // first: then call Resume.
+  // Delivers a part of the replies; more follows. Returns false if the client
+  // must read first; the owner then calls Task::Resume later.
   virtual bool OnTaskPart(const std::string& replies) = 0;
   // The task has ended in the middle of a reply, so the connection must end.
   virtual void OnTaskTorn() = 0;
@@ -39,13 +39,13 @@ class Task {
  public:
   Task(const Task&) = delete;
   Task& operator=(const Task&) = delete;
-  // From now on the owner is not called. The task may be gone afterwards.
+  // Detaches the owner, which is never called again. May delete the task.
   void Abandon() {
     owner_ = nullptr;
     if (waits_) delete this;
   }
-  // The client has read what it was sent. Does nothing if the task does not
-  // wait for that.
+  // Call when the client has read its replies. Does nothing unless the task is
+  // waiting for that.
   void Resume() {
     if (std::exchange(waits_, false)) OnResume();
   }
@@ -69,8 +69,8 @@ class Task {
     delete this;
     if (owner != nullptr) owner->OnTaskTorn();
   }
-  // Deletes the task and calls the owner. Never called before the owner has got
-  // the task.
+  // Deletes the task and calls the owner. Must not be called before the owner
+  // has received the pointer to the task.
   void Finish(const std::string& replies) {
     TaskOwner* const owner = owner_;
     delete this;

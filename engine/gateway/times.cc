@@ -34,7 +34,7 @@ std::string ReadTime(const CommandInfo& command, Slice text, TimeUnit unit,
     return absl::StrCat("ERR invalid expire time in '", command.name,
                         "' command");
   }
-  // 0 would mean that there is no end.
+  // 0 would mean "never expires".
   if (time == 0 && !unit.from_now) time = -1;
   op->end.time = time;
   op->end.from_now = unit.from_now;
@@ -129,7 +129,7 @@ std::int64_t EndOf(CommandId command, std::int64_t now,
                    const OpResult& result) {
   if (!result.found) return -2;
   if (result.number == 0) return -1;
-  // A value that has ended is there until the log deletes it.
+  // An expired value remains until a log entry deletes it.
   const std::int64_t left = std::max<std::int64_t>(result.number - now, 0);
   constexpr std::int64_t kSecondMs = 1000;
   switch (command) {

@@ -1,8 +1,8 @@
 // Commands about times to live: EXPIRE, PERSIST, TTL, GETEX, SETEX and their
-// siblings, and the times in the options of SET. Pure.
+// variants, and the expiry options of SET. Pure.
 //
-// A time to live stays relative on its way to the log, because the leader's
-// clock decides when the value ends (wire::Command::time).
+// A time to live stays relative until it reaches the log, because the leader's
+// clock decides when the value expires (wire::Command::time).
 #ifndef WR_ENGINE_GATEWAY_TIMES_H_
 #define WR_ENGINE_GATEWAY_TIMES_H_
 
@@ -23,14 +23,14 @@ struct TimeUnit {
   std::int64_t factor = 1;  // ms
   bool from_now = false;
 };
-// EX, PX: a time to live. EXAT, PXAT: the time when the value ends. Nothing for
+// EX, PX: a time to live. EXAT, PXAT: an absolute expiry time. Nothing for
 // other words.
 std::optional<TimeUnit> UnitOf(Slice word);
 
-// Sets the end in `*op`. `least` is the smallest number that the command
-// allows. `now` is the clock of this node, in ms since 1970: good enough to see
-// whether the end lies beyond all times. Returns the error for the client, or
-// an empty string.
+// Parses `text` and sets the expiry time in `*op`. `least` is the smallest
+// number that the command allows. `now` is this node's clock, in ms since 1970;
+// it is used only to detect overflow. Returns the error for the client, or an
+// empty string.
 std::string ReadTime(const resp::CommandInfo& command, Slice text,
                      TimeUnit unit, std::int64_t now, std::int64_t least,
                      txn::Op* op);
@@ -41,7 +41,8 @@ std::optional<std::string> ReadTimed(const resp::CommandInfo& command,
                                      const resp::Parser& arguments,
                                      std::int64_t now, txn::Op* op);
 
-// The reply to TTL and its siblings: -2 without a value, -1 without an end.
+// The reply to TTL and its variants: -2 if the key is missing, -1 if it never
+// expires.
 std::int64_t EndOf(resp::CommandId command, std::int64_t now,
                    const txn::OpResult& result);
 

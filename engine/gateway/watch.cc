@@ -56,7 +56,7 @@ class WatchTask final : public Task, private OperationSink {
   const Caller caller_;
   const std::vector<std::string> keys_;
   std::size_t next_ = 0;
-  const std::shared_ptr<Watched> watched_;  // the connection may forget it
+  const std::shared_ptr<Watched> watched_;  // the connection may drop it
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// WATCH: a transaction is executed only if its keys were not changed since.
+// WATCH: a transaction is executed only if the watched keys have not changed.
 //
 // Nothing is locked. The connection keeps the version tags of the keys, and
 // EXEC expects them to be the same. Every write has a tag of its own, so a key

@@ -44,8 +44,8 @@ void LogImage::DropPrefix(LogPosition upto) {
   if (upto.index <= base_.index) return;
   // Keep the entries after `upto` only if the log holds the entry at `upto`
   // (Raft, section 7: retain the entries that follow a matching one). If that
-  // entry is damaged, its term is unknown. Then keep them, because they may
-  // have been acknowledged.
+  // entry is damaged, its term is unknown. Then keep the later entries too,
+  // because they may have been acknowledged.
   const bool continues =
       Holds(upto.index) &&
       (At(upto.index).verdict != replication::SlotVerdict::kOk ||
@@ -57,8 +57,8 @@ void LogImage::DropPrefix(LogPosition upto) {
     slots_.clear();
   }
   base_ = upto;
-  // Terms never decrease along a log, and a damaged entry only has the term
-  // that was known when it was added.
+  // The term of a damaged entry is only a lower bound, copied from the entry
+  // before it. Terms never decrease along a log, so raise it to upto.term.
   for (LogSlot& slot : slots_) {
     if (slot.verdict == replication::SlotVerdict::kOk) break;
     slot.term = std::max(slot.term, upto.term);

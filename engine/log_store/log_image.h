@@ -46,8 +46,8 @@ class LogImage {
   // Removes all entries after `after`. REQUIRES: after >= base().index.
   void TruncateSuffix(LogIndex after);
   // Removes the entries up to `upto`. Removes all entries if the log does not
-  // hold an entry with this index and term. Damaged entries right behind `upto`
-  // get its term, if theirs is lower.
+  // hold an entry with this index and term. Damaged entries directly after
+  // `upto` have their term raised to at least upto.term.
   void DropPrefix(LogPosition upto);
   // Makes the log empty with a new base, which may be before or after the old
   // one.

@@ -8,8 +8,8 @@
 // segment, at every start of the node, and to drop a prefix of the log. It
 // describes the whole log except the entries.
 //
-// Lineage = (number of truncations so far, last index that the latest one
-// kept). With it, replay detects a truncation whose own record was damaged.
+// Lineage = (number of truncations so far, last index kept by the latest
+// truncation). It lets replay detect a truncation whose record was damaged.
 #ifndef WR_ENGINE_LOG_STORE_LOG_RECORDS_H_
 #define WR_ENGINE_LOG_STORE_LOG_RECORDS_H_
 

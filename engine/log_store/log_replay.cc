@@ -48,8 +48,9 @@ void LogReplay::OnEntry(const LogRecord& record,
   // An entry for an existing index means that the log was truncated here, even
   // if the record of the truncation is lost.
   if (index <= image_.last().index) TruncateTo(index.prev());
-  // The disk may have lost records without a trace. Terms never decrease along
-  // a log, so entries of greater terms had been truncated.
+  // The disk may have lost a truncation record without any sign of damage.
+  // Terms never decrease along a log, so earlier entries with a higher term
+  // than this one must have been truncated.
   if (record.last.term < image_.base().term) return;
   while (image_.last().term > record.last.term) {
     TruncateTo(image_.last().index.prev());
@@ -72,9 +73,9 @@ void LogReplay::OnTruncate(const LogRecord& record) {
 
 void LogReplay::OnState(const LogRecord& record) {
   CloseHole(record);
-  // The base moves only forward, except when the log was restarted, which
-  // counts as a truncation. Without one, an earlier start could not read the
-  // record of the newer base.
+  // The base moves backward only when the log was restarted, and a restart
+  // changes the lineage. An older base with an unchanged lineage is ignored: it
+  // means that an earlier start could not read the record with the newer base.
   const LogPosition base = image_.base();
   const bool restarted = record.lineage != lineage_;
   if ((restarted && record.base.index < base.index) ||

@@ -79,9 +79,9 @@ class LogStore {
   virtual void SubmitTruncateSuffix(LogIndex after) = 0;
   // Replaces the hard state. REQUIRES: version grows.
   virtual void SubmitMeta(replication::Meta meta) = 0;
-  // Stores durably that the state beside the log is lost: the next Open reports
-  // the replica as blank, until the model has stored new hard state. Call it
-  // after the last SubmitMeta. May yield.
+  // Durably records that the replica's data (its state apart from the log) is
+  // lost. Open then reports the replica as blank, until the replication model
+  // has stored new hard state. Call it after the last SubmitMeta. May yield.
   virtual absl::Status NoteStateLost() = 0;
   // Removes the entries up to `upto`, which a durable checkpoint or snapshot
   // covers. If `upto` is beyond last(), the log is empty afterwards and base()
@@ -105,7 +105,7 @@ class LogStore {
   // At most durable().log.
   virtual LogPosition proven() const = 0;
 
-  // How many bytes the entries after `index` have on disk, about.
+  // Approximate size on disk of the entries after `index`.
   virtual std::uint64_t BytesAfter(LogIndex index) const = 0;
 
   // Appends the entries of [from, to] to the empty `*out`: about `max_bytes` at

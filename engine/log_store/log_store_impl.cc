@@ -84,8 +84,8 @@ absl::StatusOr<wal::Recovered> LogStoreImpl::OpenWal(LogReplay* replay) {
   return found;
 }
 
-// Also stores that the disk was empty, or is an old copy. The node may crash
-// before the replication model stores it, and then the next start must know it.
+// Also stores whether the disk was empty or is an old copy. If the node crashes
+// before the replication model stores this, the next start still needs it.
 absl::Status LogStoreImpl::CountBoot() {
   const bool empty = meta_.incarnation == Incarnation{};
   meta_.forgot |= empty && !options_.bootstrap;
@@ -201,7 +201,7 @@ void LogStoreImpl::Promise(Lsn end, LogPosition log, bool drop) {
   pending_.push_back({.end = end, .log = log, .drop = drop});
 }
 
-// Lowers everything reported, or about to be reported, to at most `position`.
+// Lowers every reported or pending log position to at most `position`.
 void LogStoreImpl::LowerTo(LogPosition position) {
   if (durable_.log.index > position.index) durable_.log = position;
   if (written_.index > position.index) written_ = position;
@@ -286,7 +286,7 @@ void LogStoreImpl::DropSegments() {
 // ---- reading ----
 
 std::uint64_t LogStoreImpl::BytesAfter(LogIndex index) const {
-  // The place of a damaged entry is not known.
+  // Skip damaged entries: their position in the WAL is unknown.
   const auto intact = [this](LogIndex i) {
     return image_.At(i).verdict == SlotVerdict::kOk;
   };

@@ -104,7 +104,7 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   DurableMark durable_;
   LogPosition written_;
   std::deque<Pending> pending_;
-  // How many of pending_, from the front, are written.
+  // Number of elements at the front of pending_ that are already written.
   std::size_t pending_written_ = 0;
   LogPosition proven_;
   std::deque<Pending> unproven_;  // durable, but after proven_

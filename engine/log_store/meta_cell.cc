@@ -100,8 +100,9 @@ absl::StatusOr<std::unique_ptr<MetaCell>> MetaCell::Open(env::FileSystem* files,
   }
   WR_ASSIGN_OR_RETURN(cell->file_, files->Open(path, {}));
   WR_RETURN_IF_ERROR(cell->Load());
-  // What was read may exist only in the page cache, for example after a failed
-  // sync. The next put overwrites the other bank, so write this bank again now.
+  // The data just read may exist only in the page cache, for example after a
+  // failed sync. The next put overwrites the other bank, so write this bank
+  // again now.
   WR_RETURN_IF_ERROR(files->Device().power_safe_overwrite
                          ? cell->WriteBank()
                          : cell->WriteMissingCopies(files->Device()));
@@ -170,8 +171,9 @@ absl::Status MetaCell::WriteBank() {
   return done;
 }
 
-// No other bank has these contents, and a power loss may destroy what is being
-// written. So a copy that the device has is left as it is.
+// Only this bank has the newest contents, and a power loss may destroy a sector
+// that is being written. So do not overwrite copies that are already on the
+// device.
 absl::Status MetaCell::WriteMissingCopies(const env::DeviceInfo& device) {
   const std::string bank = EncodeBank(generation_);
   for (std::size_t at = 0; at < bank.size(); at += kMetaCopyBytes) {

@@ -1,8 +1,8 @@
 // A small durable register for the state that a node must never lose.
 //
-// Besides the replication model's hard state, it holds the number of starts,
-// the id of the WAL that belongs to it, and the node. So a node notices if its
-// disk was wiped, or is the disk of another node.
+// It holds the replication model's hard state, the number of starts, the id of
+// its WAL, and the id of the node. So a node notices if its disk was wiped, or
+// is the disk of another node.
 //
 // The file has two banks of two copies; each copy has a physical sector of its
 // own. A put overwrites the bank with the older value, in one write and one
@@ -16,8 +16,8 @@
 //
 // A copy: u64 magic, u32 format version, u32 payload bytes, u32 CRC-32C of
 // (path of the file, u32 copy number, payload), then the payload. So a copy
-// that the disk has written to another place, even to the cell of another
-// replica of the node, is damage. Version 2 did not include the path. The
+// that the disk wrote to the wrong place fails its checksum, even in the cell
+// of another replica of this node. Version 2 did not include the path. The
 // payload:
 //   u64 generation, u32 incarnation, u64 WAL id, u32 node, u8 flags (1 =
 //   forgot, 2 = copied), u64 meta version, meta bytes.
@@ -41,10 +41,11 @@
 
 namespace wringer::log_store {
 
-// A file of this name beside the cell says that the files were restored from a
-// copy, which may be old. The files themselves do not show that, so the process
-// that starts the replica detects it (engine/daemon/data_folder.h) and writes
-// this file. The next start stores that in the cell and removes the file.
+// A file with this name next to the cell means that the files were restored
+// from a copy, which may be old. The restored files do not show this, so the
+// process that starts the replica detects it (engine/daemon/data_folder.h) and
+// creates this file. The next start sets `copied` in the cell and removes the
+// file.
 inline constexpr char kRestoredName[] = "restored";
 
 inline constexpr std::uint64_t kMetaCopyBytes = 4096;
@@ -56,7 +57,7 @@ struct MetaContents {
   // 0: the first start has not completed, so the node has acknowledged nothing.
   Incarnation incarnation{};
   wal::WalId wal{};
-  NodeId node{};  // that wrote it; 0: unknown
+  NodeId node{};  // the node that wrote the cell; 0: unknown
   // The disk was found empty (forgot), or restored from a copy, and the
   // replication model has not stored anything since. So the model may not have
   // handled it yet.

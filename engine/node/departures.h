@@ -1,10 +1,10 @@
 // Finds out whether this node has left a group, so that it may delete its
 // replica.
 //
-// It asks the members. Only their answers are a proof (HasLeft in
-// engine/shard/members.h). The replica may also have become a member again
-// while the answers were under way, and have promised something. Then a leader
-// has sent it entries in the meantime, and the answers do not count.
+// It asks the members, because only their answers prove this (HasLeft in
+// engine/shard/members.h). While the answers are in flight, the replica may
+// become a member again and acknowledge something. So the answers are ignored
+// if a leader has contacted the replica since the question was sent.
 #ifndef WR_ENGINE_NODE_DEPARTURES_H_
 #define WR_ENGINE_NODE_DEPARTURES_H_
 
@@ -28,8 +28,8 @@ class Departures {
         env_(env),
         last_question_(env->entropy) {}
 
-  // The directory does not name this node as a member of the replica's group,
-  // but `members`. Asks them, unless they were asked a short time ago.
+  // Call when the directory lists `members`, and not this node, for the
+  // replica's group. Asks those members, unless they were asked recently.
   void Ask(const replica::Replica& replica, const std::vector<NodeId>& members);
   // Returns true if the node has left the group of `replica`.
   bool OnAnswer(NodeId from, Slice body, const replica::Replica& replica);

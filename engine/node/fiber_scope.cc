@@ -7,7 +7,7 @@
 namespace wringer::node {
 namespace {
 
-// A timer id has the number of the timer, and below it its slot.
+// A timer id has the slot in its low bits and the timer's number above them.
 constexpr int kSlotBits = 20;
 
 }  // namespace

@@ -5,10 +5,10 @@
 //   scope.Close();      // its timers never fire, and its fibers end
 //   scope.AwaitEnd();   // then the part can be destroyed
 //
-// A fiber ends when it waits, or at the end of a wait that has begun. Calls of
-// the disk end as usual, because the disk may still use the caller's memory.
-// Its stack is unwound as in a crash (engine/env/fibers.h), so a part that can
-// crash can also be closed.
+// After Close, a fiber ends when it starts to wait, or when its current wait
+// ends. Disk calls finish as usual, because the disk may still use the caller's
+// memory. The fiber's stack is unwound as in a crash (engine/env/fibers.h), so
+// any part that can crash can also be closed.
 #ifndef WR_ENGINE_NODE_FIBER_SCOPE_H_
 #define WR_ENGINE_NODE_FIBER_SCOPE_H_
 
@@ -50,8 +50,8 @@ class FiberScope final : public env::Fibers, private env::TimerTarget {
   struct Timer {
     env::TimerTarget* target = nullptr;  // null: not armed
     std::uint64_t cookie = 0;
-    std::uint64_t number = 0;  // tells the timers of one slot apart
-    env::TimerId id{};         // of `fibers_`
+    std::uint64_t number = 0;  // differs for each use of the slot
+    env::TimerId id{};         // the timer's id in `fibers_`
   };
   // Destroyed together with the function of a fiber.
   class Running {

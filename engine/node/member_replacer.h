@@ -1,6 +1,6 @@
-// Finds members of groups that are dead, and writes into the directory which
-// nodes replace them. Works for the manager of the shards, while that leads.
-// engine/shard/members.h has the whole way of a replacement.
+// Finds dead members of groups, and writes into the directory which nodes
+// replace them. ShardManager uses it while this node leads group 1.
+// engine/shard/members.h describes all steps of a replacement.
 #ifndef WR_ENGINE_NODE_MEMBER_REPLACER_H_
 #define WR_ENGINE_NODE_MEMBER_REPLACER_H_
 
@@ -23,13 +23,13 @@ class MemberReplacer {
   MemberReplacer(const ShardManagerOptions& options, const env::Env* env,
                  client::ShardedClient* client);
 
-  // `from` is alive, and leads these groups.
+  // Records that `from` is alive and leads the groups in `reports`.
   void OnReport(NodeId from, const std::vector<shard::GroupReport>& reports);
   // Begins a change of the directory, if one is needed.
   void Look();
 
  private:
-  // The row of every group, also of those that have not changed yet.
+  // One row for every group, including groups whose members never changed.
   std::vector<shard::GroupMembers> Rows() const;
   std::vector<shard::NodeState> Nodes() const;
   static bool ReplacesDead(const shard::GroupMembers& row,
@@ -43,11 +43,11 @@ class MemberReplacer {
   Nanos next_look_;
   absl::btree_map<NodeId, Nanos> reported_;  // when each node last reported
   absl::btree_map<GroupId, shard::GroupReport> reports_;  // of the newest term
-  // Groups that should have another node instead of a dead member.
+  // Groups in which a dead member is being replaced.
   absl::btree_set<GroupId> replacing_;
-  // A change of the directory is under way. A second one would wait behind it,
-  // and moves of shards behind both. Shared with the change, which may end
-  // after this replacer.
+  // True while a directory change is in flight. Only one is allowed, because
+  // more would queue up and delay moves of shards. Shared with the change's
+  // callback, which may outlive this replacer.
   std::shared_ptr<bool> writing_ = std::make_shared<bool>(false);
 };
 

@@ -52,8 +52,8 @@ class Node final : public env::MessageReceiver {
   // frames once its recovery is done. Does not yield. Call once.
   void Boot();
 
-  // Nodes have joined the cluster or left it: from now on, the node looks for
-  // the members of all groups among these.
+  // Call when nodes have joined or left the cluster. From now on, this node
+  // looks for the members of all groups among `nodes`.
   void SetNodes(const std::vector<NodeId>& nodes) {
     if (transactions_ != nullptr) transactions_->SetNodes(nodes);
   }
@@ -63,8 +63,8 @@ class Node final : public env::MessageReceiver {
 
   // Null if the node has no replica of `group`.
   replica::Replica* Find(GroupId group) const { return replicas_.Find(group); }
-  // In the order of the options, and behind them those that were created
-  // later. Empty if the node has left all its groups.
+  // In the order of the options, followed by replicas that were created later.
+  // Empty if the node has left all its groups.
   const ReplicaSet::Replicas& replicas() const { return replicas_.all(); }
   // Replicas that the node is about to delete.
   const ReplicaSet::Replicas& closing() const { return replicas_.closing(); }
@@ -73,9 +73,9 @@ class Node final : public env::MessageReceiver {
  private:
   Node(const NodeOptions& options, env::Env* env, ObserverOf observer_of);
 
-  // The node has this replica of group 1; null: it has none any more.
+  // Called when this node's replica of group 1 changes. Null: it has none now.
   void OnDirectory(const replica::Replica* directory);
-  // Takes frames that are not for a replica. False: this frame is for one.
+  // Handles a frame that is not for a replica. Returns false for other frames.
   bool TakeFrame(NodeId from, const wire::FrameHeader& header, Slice frame,
                  Slice body);
   void OnReport(NodeId from, Slice body);

@@ -11,7 +11,7 @@
 
 namespace wringer::node {
 
-// `group`: the one that the frame is about.
+// `group` is the group that the frame is about.
 void SendToNode(env::Env* env, std::uint64_t cluster, GroupId group, NodeId to,
                 wire::FrameKind kind, Slice body);
 

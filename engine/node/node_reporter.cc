@@ -37,7 +37,7 @@ bool Contains(const Nodes& nodes, NodeId node) {
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const Nodes& wanted, bool joint) {
   if (!leader.voters_next.empty()) return std::nullopt;
-  // A demoted member votes again by itself when it has caught up.
+  // A demoted member becomes a voter again automatically when it catches up.
   const Nodes voters = Joined(leader.voters, leader.demoted);
   const Nodes joining = Without(wanted, voters);
   const Nodes leaving = Without(voters, wanted);
@@ -152,8 +152,8 @@ void NodeReporter::Follow(const shard::GroupMembers& row) {
   }
   auto change = NextChange(*status, row.wanted, options_.joint);
   if (!change) return;
-  // If the leader refuses, for example because the last change is not committed
-  // yet, the next answer of the manager repeats the order.
+  // The leader may refuse, for example because the last change is not committed
+  // yet. The manager's next answer then causes a retry.
   replica->ChangeMembers(*std::move(change));
 }
 

@@ -1,14 +1,15 @@
-// Reports to the manager of the shards what this node does, and does what the
-// directory says (engine/shard/members.h):
+// Reports this node's state to the shard manager, and follows the directory
+// (engine/shard/members.h):
 //
 //   * creates a replica if the node should be a member of another group
-//   * as leader of a group, gives it the members that it should have
+//   * as leader of a group, changes its members to match the directory
 //   * deletes its replica of a group that it has left
 //
-// The reports also show that the node is alive. Every answer contains the rows
-// of the directory that differ from the beginning, so a lost message only costs
-// time. Any node answers reports with the rows that it knows: so a node that
-// was away finds the manager, even if all members of group 1 have changed.
+// The reports also show that the node is alive. Every answer contains all rows
+// of the directory that differ from the initial configuration, so a lost
+// message only causes a delay. Every node answers reports with the rows that it
+// has. So a node that was away finds the manager, even if all members of group
+// 1 have changed.
 #ifndef WR_ENGINE_NODE_NODE_REPORTER_H_
 #define WR_ENGINE_NODE_NODE_REPORTER_H_
 
@@ -25,10 +26,10 @@
 
 namespace wringer::node {
 
-// The next order for the leader of a group that should have the voters
-// `wanted`: first the new members become learners, then they vote. Nothing: the
-// group has these voters, or a change is under way. Without `joint`, one voter
-// changes at a time.
+// Returns the next membership change that brings the leader's group closer to
+// the voters `wanted`. New members first become learners, then voters. Returns
+// nothing if the group has these voters, or a change is in progress. Without
+// `joint`, one voter changes at a time.
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const std::vector<NodeId>& wanted,
     bool joint);
@@ -51,8 +52,8 @@ class NodeReporter final : private env::TimerTarget {
   void OnRows(Slice body);
   // Another node has sent a report, but this one does not manage the shards.
   void AnswerReport(NodeId from);
-  // Another node asks whether it is a member of `group`, or has answered such a
-  // question of this one (departures.h).
+  // Handle the messages of departures.h. OnQuestion: another node asks whether
+  // it is a member of `group`. OnAnswer: it answers this node's question.
   void OnQuestion(NodeId from, GroupId group, Slice body);
   void OnAnswer(NodeId from, GroupId group, Slice body);
 
@@ -61,7 +62,7 @@ class NodeReporter final : private env::TimerTarget {
   void Report();
   // The nodes that may manage the shards.
   std::vector<NodeId> Managers() const;
-  // Does what this node has to do according to `row`.
+  // Joins, leaves or reconfigures the group as `row` requires.
   void Follow(const shard::GroupMembers& row);
 
   const ReporterOptions options_;

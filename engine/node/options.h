@@ -26,7 +26,7 @@ struct ShardManagerOptions {
 };
 
 struct TxnResolverOptions {
-  // As in ShardManagerOptions, but with another `lane`.
+  // As in ShardManagerOptions, but with a different `lane`.
   client::ShardedOptions client;
   OpId first_op;
 };
@@ -35,9 +35,8 @@ struct NodeOptions {
   // One for each group in which the node takes part. All must have the same
   // node id and cluster, and different directories.
   std::vector<replica::ReplicaOptions> replicas;
-  // One for each other group of which the node may become a member while it
-  // runs. Such a replica is never the first of its group, so `bootstrap` must
-  // not be set.
+  // One for each other group that the node may join while it runs. Such a
+  // replica never starts a new group, so `bootstrap` must not be set.
   std::vector<replica::ReplicaOptions> spares{};
   // In a cluster with shards, for nodes that have a replica of group 1 or may
   // get one.

@@ -1,5 +1,5 @@
-// The bus of a node, for a client inside the node: it may send, but the node
-// stays the receiver and hands the replies on.
+// Wraps a node's bus for a client inside the node. The client may send, but the
+// node stays the receiver and forwards the replies to the client.
 #ifndef WR_ENGINE_NODE_OWN_BUS_H_
 #define WR_ENGINE_NODE_OWN_BUS_H_
 

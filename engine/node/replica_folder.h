@@ -8,10 +8,10 @@
 //   /g2.1/log, /g2.1/data   replica 1
 //
 // The empty file makes the deletion atomic. While it is absent, replica 0 is
-// whole. Once it is durable, the folder is garbage, and if the node dies before
-// all of it is removed, the next start removes the rest. So no number is used
-// twice. The node has promised things as replica 0, so later replicas are never
-// the first of their group: like the replica of a node that has lost its disk,
+// intact. Once it is durable, the folder is garbage; if the node crashes while
+// removing the folder, the next start removes the rest. So no number is used
+// twice. Replica 0 may have voted and acknowledged entries, so later replicas
+// never bootstrap the group. Like the replica of a node that has lost its disk,
 // they vote only when the group has accepted them as empty (rule 7 in
 // engine/replication/raft/raft.h).
 #ifndef WR_ENGINE_NODE_REPLICA_FOLDER_H_
@@ -29,8 +29,8 @@ namespace wringer::node {
 
 class ReplicaFolder {
  public:
-  // `options`: those of replica 0. REQUIRES: its log and its engine have
-  // folders in one folder, which has nothing else.
+  // `options` are the options of replica 0. REQUIRES: the folders of its log
+  // and its engine have the same parent folder, which contains nothing else.
   explicit ReplicaFolder(replica::ReplicaOptions options);
 
   // Reads which replicas are deleted. The functions below that return a status
@@ -40,7 +40,7 @@ class ReplicaFolder {
   std::uint32_t number() const { return number_; }
   // The present replica has stored something, or was about to.
   bool exists() const { return exists_; }
-  // Those of the present replica.
+  // The options of the present replica.
   replica::ReplicaOptions options() const;
   // Call it before the present replica writes its first file.
   void NoteCreated() { exists_ = true; }
@@ -48,7 +48,7 @@ class ReplicaFolder {
   // The present replica is deleted when this returns OK, also after a power
   // loss. Its files are still there.
   absl::Status MarkDeleted(env::FileSystem* files);
-  // Deleted replicas have left files.
+  // True if files of deleted replicas still exist.
   bool has_garbage() const { return !garbage_.empty(); }
   absl::Status RemoveGarbage(env::FileSystem* files);
 

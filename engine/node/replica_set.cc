@@ -15,7 +15,7 @@ namespace {
 using replica::Replica;
 using replica::ReplicaOptions;
 
-// The wait before a call of the disk that failed is tried again.
+// The delay before a failed disk call is retried.
 constexpr Nanos kRetry = 100 * kMillisecond;
 
 template <typename Call>
@@ -106,7 +106,7 @@ void ReplicaSet::FindReplicas() {
 }
 
 void ReplicaSet::BootPresent(GroupId group, Place* place) {
-  // Create() has made it for replica 0.
+  // Create() made replica 0. Drop it if the disk says that it was deleted.
   if (Find(group) != nullptr && place->folder.number() > 0) {
     if (group == kClusterGroup) on_directory_(nullptr);
     Take(group, &all_).reset();

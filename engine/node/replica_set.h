@@ -30,8 +30,8 @@ class ReplicaSet {
   using Replicas = std::vector<std::unique_ptr<replica::Replica>>;
   // Returns the observer for the replica of a group; may return null.
   using ObserverOf = std::function<replica::ReplicaObserver*(GroupId)>;
-  // The node now has this replica of group 1; null: it is about to leave that
-  // group.
+  // Called with the node's new replica of group 1, or with null when the node
+  // is about to leave that group.
   using OnDirectory = std::function<void(const replica::Replica*)>;
 
   // `changes`: the node may join and leave groups. `env` and the observers must
@@ -53,21 +53,20 @@ class ReplicaSet {
     return nullptr;
   }
   const Replicas& all() const { return all_; }
-  // Replicas that are being closed. Their files are still whole.
+  // Replicas that are being closed. Their files are still intact.
   const Replicas& closing() const { return closing_; }
 
-  // Both do nothing before the node knows its folders, and while a replica of
+  // Both do nothing until the node has read its folders, and while a replica of
   // this group is being deleted. Neither yields.
   void Join(GroupId group);
   void Leave(GroupId group);
 
  private:
-  // What the node keeps for a group of which it may become a member, or stop
-  // being one.
+  // The state for one group that this node may join or leave.
   struct Place {
     explicit Place(const replica::ReplicaOptions& options) : folder(options) {}
     ReplicaFolder folder;
-    // Those of the present replica. Destroyed after it.
+    // The fibers and Env of the present replica. They outlive the replica.
     std::unique_ptr<FiberScope> fibers;
     env::Env env;
     bool deleting = false;
@@ -75,7 +74,7 @@ class ReplicaSet {
 
   Place* PlaceOf(GroupId group);
   absl::Status Add(const replica::ReplicaOptions& options);
-  // Takes the replica out of `from`, which has it.
+  // Removes the group's replica from `from`, where it must be, and returns it.
   static std::unique_ptr<replica::Replica> Take(GroupId group, Replicas* from);
 
   // These run on fibers.
@@ -89,7 +88,7 @@ class ReplicaSet {
   env::Env* const env_;
   const ObserverOf observer_of_;
   const OnDirectory on_directory_;
-  bool found_ = false;  // the node knows its folders
+  bool found_ = false;  // the folders have been read
   absl::btree_map<GroupId, std::unique_ptr<Place>> places_;
   Replicas all_;
   Replicas closing_;

@@ -87,7 +87,7 @@ std::vector<shard::ShardLoad> ShardBalancer::Loads(const shard::Table& later,
   return loads;
 }
 
-// Shards that move already count for the groups that get them.
+// A shard that is being moved counts for its destination group.
 void ShardBalancer::Decide() {
   const Nanos now = env_->clock->Monotonic();
   const shard::Table later = directory_.Outcome();

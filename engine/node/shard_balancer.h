@@ -1,7 +1,7 @@
-// Keeps the groups equally full and busy: asks them now and then what they hold
-// and serve, lets the balancer decide (engine/shard/balancer.h), and gives its
-// order to the directory. Works for the manager of the shards, while that leads
-// and has nothing else to do.
+// Balances data size and load between the groups. It periodically measures the
+// groups, lets the policy in engine/shard/balancer.h decide, and writes the
+// resulting order into the directory. ShardManager uses it while this node
+// leads group 1 and has no other task.
 #ifndef WR_ENGINE_NODE_SHARD_BALANCER_H_
 #define WR_ENGINE_NODE_SHARD_BALANCER_H_
 
@@ -18,27 +18,28 @@ namespace wringer::node {
 
 class ShardBalancer {
  public:
-  // `groups` are all that may own shards. Pointers must outlive the balancer.
+  // `groups` lists all groups that may own shards. Pointers must outlive the
+  // balancer.
   ShardBalancer(const shard::BalancerOptions& options,
                 std::vector<GroupId> groups, const env::Env* env,
                 client::ShardedClient* client);
 
-  // Begins to ask the groups, if it is time for it. The known directory must be
-  // new.
+  // Starts a survey of the groups if one is due. The client's copy of the
+  // directory must be up to date.
   void Look();
   // The answer to an operation of kind kMeasure.
   void OnCompleted(const client::Completion& completion);
 
  private:
   struct Shard {
-    Nanos rests_until = 0;  // after a move
-    Nanos busy_until = 0;   // not merged before
+    Nanos rests_until = 0;  // not moved again before this time
+    Nanos busy_until = 0;   // not merged before this time
   };
 
   void Ask(GroupId group, std::vector<shard::KeyRange> ranges);
   void Decide();
-  // What the balancer has to know of the shards, in the order of the table.
-  // `later` is the table when all tasks are done.
+  // The balancer's input for each shard, in the order of the table. `later` is
+  // the table as it will be when all tasks are done.
   std::vector<shard::ShardLoad> Loads(const shard::Table& later, Nanos now);
   void Order(const shard::Order& order, Nanos now);
 

@@ -16,7 +16,8 @@ constexpr Nanos kLookEvery = 20 * kMillisecond;
 constexpr std::uint64_t kLook = 0;
 // The wait before a step without a definite answer is tried again.
 constexpr Nanos kPause = 10 * kMillisecond;
-// Movers of one term are told apart by the lower part of their terms.
+// The low bits of a move's term hold the mover's number, so that movers of one
+// leader term differ.
 constexpr int kMoverBits = 20;
 
 }  // namespace
@@ -102,7 +103,8 @@ void ShardManager::Begin() {
     client_ = std::make_unique<client::ShardedClient>(options, &env_, answers);
     client_->Start();
   }
-  // The members that this node was told when it started may all have left.
+  // All members from the start options may have left, so use the current
+  // voters.
   client_->directory().SetNodes(directory_->status()->voters);
   if (shard::Replaces(options_.balancer)) {
     replacer_.emplace(options_, &env_, client_.get());
@@ -123,7 +125,8 @@ void ShardManager::ReadTasks() {
       /*called=*/0, [this, at, term = term_,
                      finished = finished_](const absl::Status& status) {
         reading_ = false;
-        // A directory that was read before a task was finished still has it.
+        // If a task finished during the read, the result may still list that
+        // task.
         const bool old = term != term_ || finished != finished_;
         if (!status.ok() || old) return;
         seen_ = at;
@@ -133,7 +136,7 @@ void ShardManager::ReadTasks() {
 
 void ShardManager::BeginTasks() {
   for (const shard::Task& task : client_->directory().known().tasks()) {
-    if (task.epoch == ShardEpoch()) return;  // it and all after it still wait
+    if (task.epoch == ShardEpoch()) return;  // later tasks also wait
     const bool has_mover =
         std::any_of(movers_.begin(), movers_.end(), [&task](const auto& mover) {
           return mover.second.move().epoch == task.epoch;
@@ -262,7 +265,8 @@ void ShardManager::Finish(std::uint64_t number) {
       });
 }
 
-// If another manager is at work, this one is deposed and will notice it soon.
+// Drops the mover, so that the tasks are read again. If another manager is
+// active, this node has lost leadership and will notice it soon.
 void ShardManager::BeginAnew(std::uint64_t mover) {
   WR_MARK(kShardMoveBegunAnew);
   Log("shard.move_refused", *Find(mover));

@@ -1,13 +1,13 @@
 // Carries out the tasks of the directory: moves and merges shards, up to two at
 // a time.
 //
-// Every node that may have a replica of group 1 has a manager, and the one
-// whose replica leads works. It talks to all groups as their client. Nothing
-// that matters is in its memory: the directory has the task, and the logs of
-// both groups have the progress (engine/shard/mover.h). So when the leader
-// changes, the manager of the next one continues. A deposed manager may still
-// be at work then; the groups refuse its steps, because its term is older, or
-// take them as done.
+// Every node that may have a replica of group 1 has a manager, but only the
+// manager on the leader of group 1 is active. It acts as a client of all
+// groups. It keeps no important state in memory: the directory has the task,
+// and the logs of both groups have the progress (engine/shard/mover.h). So when
+// the leader changes, the manager on the new leader continues. The old manager
+// may still be running then; the groups refuse its steps because its term is
+// older, or treat them as already done.
 #ifndef WR_ENGINE_NODE_SHARD_MANAGER_H_
 #define WR_ENGINE_NODE_SHARD_MANAGER_H_
 
@@ -36,13 +36,14 @@ class ShardManager final : public env::MessageReceiver,
   // `env` must outlive the manager.
   ShardManager(const ShardManagerOptions& options, env::Env* env);
 
-  // The node has this replica of group 1, which must stay until the next call;
-  // null: it has none, and the manager rests. The manager itself lives as long
-  // as the process, because its sessions and operation numbers must not repeat.
+  // Sets this node's replica of group 1, which must live until the next call.
+  // Null: the node has none, and the manager is idle. The manager itself lives
+  // as long as the process, because its sessions and operation numbers must not
+  // repeat.
   void SetDirectory(const replica::Replica* directory);
   // Takes the replies of the groups.
   void OnMessage(NodeId from, Slice bytes) override;
-  // A node reports what it does. False if this manager does not lead.
+  // Handles a node's report. Returns false if this node does not lead group 1.
   bool OnReport(NodeId from, Slice body);
 
  private:
@@ -50,16 +51,16 @@ class ShardManager final : public env::MessageReceiver,
   void OnCompleted(client::Completion& completion) override;
   // The term in which this node's replica leads group 1; 0: it does not.
   Term Leads() const;
-  // Gives up the work of a leader, and begins it if `term` is not 0.
+  // Drops all work of the old term. Starts work for `term` unless it is 0.
   void GoTo(Term term);
   // Follows the replica's term, and looks for new tasks.
   void Look();
   void Begin();
   void ReadTasks();
-  // Begins the tasks that are under way and have no mover here.
+  // Starts a mover for each running task that has none on this node.
   void BeginTasks();
   void BeginTask(const shard::Task& task);
-  // Null if the mover with this number has been given up.
+  // Null if the mover with this number was dropped.
   shard::Mover* Find(std::uint64_t mover);
   // These perform the next step of a mover. REQUIRES: Find(mover) != nullptr.
   void Go(std::uint64_t mover);
@@ -77,16 +78,16 @@ class ShardManager final : public env::MessageReceiver,
   const replica::Replica* directory_ = nullptr;
   env::TimerId look_{};  // for the next Look()
   OpId last_op_;
-  // Made when the replica leads for the first time.
+  // Created when the replica becomes leader for the first time.
   std::unique_ptr<client::ShardedClient> client_;
-  std::optional<ShardBalancer> balancer_;   // for the term in which it leads
-  std::optional<MemberReplacer> replacer_;  // for that term, too
+  std::optional<ShardBalancer> balancer_;   // only while this node leads
+  std::optional<MemberReplacer> replacer_;  // only while this node leads
 
-  Term term_;             // in which it leads; 0: it does not
+  Term term_;             // term as leader of group 1; 0: not the leader
   LogIndex seen_;         // log index of group 1 at which the tasks were read
   bool reading_ = false;  // the tasks are being read
-  // One for each task that is under way, by the number of the mover. Answers to
-  // steps of movers that were given up are dropped.
+  // One for each running task, by the number of the mover. Replies for dropped
+  // movers are ignored.
   std::map<std::uint64_t, shard::Mover> movers_;
   std::uint64_t last_mover_ = 0;  // number of the newest mover in this process
   std::uint64_t finished_ = 0;    // number of finished tasks

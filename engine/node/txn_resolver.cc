@@ -10,15 +10,16 @@ namespace {
 using State = txn::TxnRecord::State;
 
 constexpr Nanos kResolveEvery = 250 * kMillisecond;
-// A client decides within milliseconds. One that takes longer loses nothing: if
-// all groups have voted yes, the transaction is committed anyway.
+// A client normally decides within milliseconds. A slower client is not harmed:
+// if all groups have voted yes, the transaction is committed anyway.
 constexpr Nanos kClientIsGone = 1 * kSecond;
-// Clients let the groups forget committed transactions much earlier.
+// Normally the client tells the groups much earlier to forget a committed
+// transaction.
 constexpr Nanos kForgetCommitted = 10 * kSecond;
 // Until then, a part of an aborted transaction may arrive and must be refused.
 constexpr Nanos kForgetAborted = 600 * kSecond;
-// So many transactions of the same groups are ended at the same time. If more
-// are left, a group with too much work would only get more of it.
+// At most this many transactions over the same groups are ended at once. More
+// would only add load to a group that is already overloaded.
 constexpr std::size_t kAtOnce = 6;
 
 Nanos PatienceFor(State state) {

@@ -1,12 +1,12 @@
 // Ends transactions whose client has stopped.
 //
 // A transaction over several groups locks its keys until the client's decision
-// arrives. If it does not come in time, the node that leads a group with such
-// locks asks all groups how they have voted, and tells them the result
-// (engine/txn/coordinator.h). Several nodes may do so at once: all learn the
-// same. This class also removes what is left of old transactions.
+// arrives. After a timeout, the node that leads a group with such locks asks
+// all groups how they voted, and tells them the result
+// (engine/txn/coordinator.h). Several nodes may do so at once, because all get
+// the same result. This class also removes the records of old transactions.
 //
-// It needs no state that survives: the records are in the logs of the groups.
+// It needs no durable state: the records are in the logs of the groups.
 #ifndef WR_ENGINE_NODE_TXN_RESOLVER_H_
 #define WR_ENGINE_NODE_TXN_RESOLVER_H_
 
@@ -52,7 +52,7 @@ class TxnResolver final : private client::CompletionSink,
   struct Seen {
     Nanos since = 0;
     txn::TxnRecord::State state = txn::TxnRecord::State::kPrepared;
-    bool under_way = false;  // this node ends it
+    bool under_way = false;  // this node is ending it
     bool present = true;
   };
 
@@ -75,14 +75,14 @@ class TxnResolver final : private client::CompletionSink,
   OwnBus bus_;
   env::Env env_;
   const ReplicaSet* const replicas_;
-  std::vector<NodeId> nodes_;  // empty: those of the options
+  std::vector<NodeId> nodes_;  // empty: use the nodes in `options_`
   env::TimerId timer_;
   // Transactions of the groups that this node leads.
   absl::btree_map<Key, Seen> seen_;
-  // How many transactions this node is ending, by all their groups. A group
-  // that does not answer delays only those in which it takes part.
+  // How many transactions this node is ending, for each set of participating
+  // groups. So a group that does not answer delays only its own transactions.
   absl::btree_map<std::vector<GroupId>, std::size_t> ending_;
-  // Made when they are needed for the first time.
+  // Created on first use.
   std::unique_ptr<client::ShardedClient> client_;
   std::unique_ptr<client::TxnClient> transactions_;
 };

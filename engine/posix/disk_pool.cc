@@ -16,7 +16,7 @@ namespace {
 
 constexpr Nanos kSlow = 1 * kMillisecond;
 constexpr Nanos kSlowFor = 1 * kSecond;
-// After a slow call, so many are watched more closely.
+// After a slow call, this many calls are checked for blocking in the kernel.
 constexpr int kWatched = 100;
 
 // How often this thread has given up the processor in order to wait.
@@ -37,7 +37,8 @@ absl::StatusOr<std::unique_ptr<DiskPool>> DiskPool::Create(
 
 DiskPool::DiskPool(Loop* loop, int event, std::size_t threads)
     : loop_(loop), event_(event) {
-  // Edge-triggered: the next event comes although the counter was not read.
+  // Edge-triggered, so each write causes an event and we need not read the
+  // counter.
   loop_->Watch(event_, EPOLLIN | EPOLLET, this);
   threads_.reserve(threads);
   for (std::size_t i = 0; i < threads; ++i) {

@@ -27,9 +27,9 @@
 
 namespace wringer::posix {
 
-// What the files of a process have done so far.
+// Totals over all files of the process.
 struct DiskStats {
-  DurationCounts syncs;  // of files; how long their callers waited
+  DurationCounts syncs;  // how long callers waited for file syncs
   std::uint64_t bytes_written = 0;
 };
 
@@ -41,15 +41,15 @@ class DiskPool final : private Watcher {
   ~DiskPool() override;
 
   // Runs `work` on a disk thread while the calling fiber waits. May yield. If
-  // nothing else needs the thread of the loop, it runs there: to wake another
-  // thread and to wait for it takes twice the processor time of a sync.
+  // the loop is idle, runs `work` on the loop's thread instead: waking another
+  // thread and waiting for it costs twice the CPU time of a sync.
   void Run(absl::FunctionRef<void()> work);
-  // Runs `work`, which only copies some kilobytes to the page cache. That takes
-  // microseconds, and passing it to a thread takes longer: so it usually runs
-  // here. But the kernel lets writers wait while too much waits for the disk:
-  // after such calls, the next ones use the threads for a while. A call is also
-  // slow if other programs had the processor meanwhile, which does not count.
-  // May yield.
+  // Runs `work`, which only copies a few kilobytes to the page cache. That
+  // takes microseconds, less than a handoff to a disk thread, so it usually
+  // runs on the calling thread. But the kernel blocks writers while there are
+  // too many dirty pages. After such a blocked call, the next calls use the
+  // disk threads for a while. A call that was slow only because other programs
+  // had the CPU does not count as blocked. May yield.
   void RunBriefly(absl::FunctionRef<void()> work);
   // Runs `work` later on a disk thread. Does not wait for it and does not
   // yield.
@@ -63,7 +63,7 @@ class DiskPool final : private Watcher {
 
   Nanos Now() const { return loop_->Monotonic(); }
 
-  // Kept by the files. Only for the loop's thread.
+  // Updated by the files. Use it only on the loop's thread.
   DiskStats stats;
 
  private:
@@ -81,8 +81,8 @@ class DiskPool final : private Watcher {
   Loop* const loop_;
   const int event_;
   std::size_t waiting_ = 0;
-  Nanos slow_until_ = 0;  // RunBriefly uses the threads
-  int watched_ = 0;       // calls of RunBriefly that are watched
+  Nanos slow_until_ = 0;  // until then RunBriefly uses the threads
+  int watched_ = 0;       // RunBriefly calls left to check for blocking
   std::mutex mutex_;      // guards jobs_, done_ and stopped_
   std::condition_variable wake_;
   std::deque<Job*> jobs_;

@@ -28,7 +28,7 @@ constexpr mode_t kFileMode = 0600;
 constexpr mode_t kDirectoryMode = 0700;
 // Direct I/O needs memory, offsets and lengths that are multiples of a sector.
 constexpr std::size_t kDirectAlignment = 4096;
-// Larger writes take so long that they use a disk thread.
+// Larger writes are slow enough to need a disk thread.
 constexpr std::size_t kMostBytesBriefly = 64 << 10;
 
 // Memory for direct I/O.
@@ -147,8 +147,8 @@ class PosixFile final : public env::File {
       return WriteFully(fd_, offset, buffer.data(), bytes.size());
     });
   }
-  // One visit to a disk thread: to pass a job there and back takes longer than
-  // most writes.
+  // Writes and syncs in one job, because the handoff to a disk thread and back
+  // takes longer than most writes.
   absl::Status WriteBeforeSync(std::uint64_t offset, Slice bytes,
                                std::optional<absl::Status>* synced) override {
     synced->reset();

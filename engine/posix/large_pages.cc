@@ -23,7 +23,8 @@ constexpr int kHeapBlockMax = 32 << 20;
 void UseLargePages() {
   ::mallopt(M_MMAP_THRESHOLD, kHeapBlockMax);
   ::mallopt(M_TOP_PAD, kReserve);
-  // More than a new heap has left, so the heap grows now, by the whole reserve.
+  // A new heap has less free space than this, so it grows now by all of
+  // kReserve.
   void* const block = std::malloc(kLargePage);
   if (block == nullptr) {  // the process has a memory limit
     ::mallopt(M_TOP_PAD, kUsualReserve);

@@ -5,8 +5,8 @@
 namespace wringer::posix {
 
 // Places all memory that is allocated from now on in pages of 2 MiB, if the
-// system has them. A memtable of a server takes half the time with large pages.
-// Call it first in main.
+// system has them. Large pages make a server's memtable twice as fast. Call it
+// first in main.
 void UseLargePages();
 
 }  // namespace wringer::posix

@@ -19,7 +19,7 @@ namespace wringer::posix {
 
 class LogTrace final : public env::Trace {
  public:
-  // `name` is that of the process, such as "n1". `clock` must outlive the log.
+  // `name` names the process, such as "n1". `clock` must outlive the log.
   LogTrace(const env::Clock* clock, std::string name)
       : clock_(clock), name_(std::move(name)) {}
 

@@ -83,8 +83,8 @@ void Loop::Turn(Nanos max_wait) {
   if (worked > kSlowTurn) ++stats_.slow_turns;
   stats_.longest_turn = std::max(stats_.longest_turn, worked);
   const bool busy = !ready_.empty() || !turn_ends_.empty();
-  // Fibers that only use files would otherwise spend much time on looking for
-  // events.
+  // Skip the poll. Otherwise fibers that only use files would spend much of
+  // their time polling.
   if (busy && !stopped_ && began + worked < polled_ + kPollEvery) return;
   Poll(stopped_ || busy ? 0 : std::min(max_wait, UntilNextTimer()));
   polled_ = Monotonic();

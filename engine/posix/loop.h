@@ -2,15 +2,15 @@
 //
 // One turn of the loop:
 //   1. Run everything that is ready, in order: due timers, woken fibers, posted
-//      handlers. What becomes ready during this step follows in the same turn,
-//      in up to kRounds rounds: a request passes through several handlers and
-//      fibers, and a look at all file descriptors between them takes longer
-//      than most of them.
+//      handlers. Work that becomes ready during this step runs in the same
+//      turn, in up to kRounds rounds. This is faster, because a request passes
+//      through several handlers and fibers, and polling the file descriptors
+//      takes longer than most of those steps.
 //   2. Call the TurnEnds registered in this turn: sockets send the data that
 //      was collected for them.
 //   3. Wait for file descriptors until the next timer is due, or not at all if
-//      something is ready. Then call the watchers of the ready descriptors. A
-//      turn that leaves work behind soon after the last look skips this step.
+//      something is ready. Then call the watchers of the ready descriptors.
+//      This step is skipped if work is left and the last poll was very recent.
 //
 // The loop also implements env::Clock, env::Fibers and env::Cpu. Only DiskPool
 // has other threads; they must not call anything here.
@@ -54,7 +54,7 @@ class TurnEnd {
 
 struct LoopStats {
   std::uint64_t turns = 0;
-  // Turns that took more than 10 ms, without waiting.
+  // Turns that took more than 10 ms, not counting the wait for events.
   std::uint64_t slow_turns = 0;
   Nanos longest_turn = 0;
 };
@@ -85,10 +85,10 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   // Watches `fd` for these epoll events. Replaces an earlier Watch of `fd`.
   void Watch(int fd, std::uint32_t events, Watcher* watcher);
   void Unwatch(int fd);
-  // No other fiber is ready, and no message can arrive: at most one descriptor
-  // is watched, that of the disk threads.
+  // True if no other fiber is ready and no message can arrive, because at most
+  // one descriptor is watched (the DiskPool's eventfd).
   bool is_idle() const { return ready_.empty() && watched_ <= 1; }
-  // A buffer for one read at a time, shared so that each socket needs none.
+  // A read buffer shared by all sockets, for one read at a time.
   std::string& scratch() { return scratch_; }
   const LoopStats& stats() const { return stats_; }
 
@@ -148,7 +148,7 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   std::deque<Ready> ready_;
   std::vector<TurnEnd*> turn_ends_;  // null: removed by Forget
   std::vector<Watcher*> watchers_;   // indexed by file descriptor
-  std::size_t watched_ = 0;          // those that are not null
+  std::size_t watched_ = 0;          // number of non-null watchers
   absl::btree_map<TimerKey, Timer> timers_;
   absl::flat_hash_map<std::uint64_t, Nanos> deadlines_;  // by timer id
   std::uint64_t last_timer_ = 0;

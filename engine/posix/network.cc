@@ -13,8 +13,8 @@ namespace {
 // How many buffers are kept for reuse, and the size of the largest one kept.
 constexpr std::size_t kBuffers = 256;
 constexpr std::size_t kBufferBytes = 64 << 10;
-// Incoming connections that have not proved yet that they come from a node. The
-// oldest one is closed if there are more, or if it takes too long.
+// Limits for incoming connections that have not authenticated yet. The oldest
+// are closed if there are too many, or if authentication takes too long.
 constexpr std::size_t kUnprovenConnections = 64;
 constexpr Nanos kProofWithin = 10 * kSecond;
 

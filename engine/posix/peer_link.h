@@ -30,7 +30,7 @@ void EncodeOpening(const Opening& opening, std::string* out);
 std::optional<Opening> DecodeOpening(Slice bytes);
 
 enum class Side : char { kConnected = 'C', kAccepted = 'A' };
-// What `side` sends to prove that it knows the secret.
+// Returns the HMAC that `side` sends to prove that it knows the secret.
 std::string OpeningProof(Slice secret, Side side, const Opening& connected,
                          const Opening& accepted);
 
@@ -109,7 +109,7 @@ class IncomingLink final : private SocketUser {
   const Nanos since_;
   Socket socket_;
   NodeId peer_;        // 0 until the opening was received
-  std::string proof_;  // that the peer must send next; empty once it has
+  std::string proof_;  // expected from the peer; empty once received
   std::string input_;
 };
 

@@ -13,8 +13,8 @@ inline constexpr std::size_t kProofBytes = 32;
 
 // HMAC-SHA256 of `text` with `secret` as the key.
 std::string ProofOf(Slice secret, Slice text);
-// Takes equally long for all proofs, so that a proof cannot be guessed byte by
-// byte.
+// Compares in constant time, so that an attacker cannot guess a proof byte by
+// byte from the timing.
 bool SameProof(Slice a, Slice b);
 
 }  // namespace wringer::posix

@@ -73,7 +73,7 @@ absl::Status CheckAddress(Slice text) {
         "\"", text,
         "\" is not an address; expected HOST:PORT, such as 127.0.0.1:6379"));
   }
-  // The system would use the lower 16 bits.
+  // Without this check, the system would silently use the port's low 16 bits.
   if (port <= 65'535) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", text, "\" is not an address: the highest port is 65535"));
@@ -214,7 +214,7 @@ bool Socket::Decrypt(Slice arrived) {
     Flush();  // steps of the handshake, and what waited for its end
     return true;
   }
-  // The other side learns the reason, if it still listens.
+  // Try to send the TLS alert, so that the other side learns the reason.
   const Slice alert = tls_->output();
   [[maybe_unused]] const ssize_t put =
       ::send(fd_, alert.data(), alert.size(), MSG_NOSIGNAL);
@@ -274,7 +274,8 @@ void Socket::Send() {
   user_->OnSent();
 }
 
-// A stream that never stops would otherwise keep all that it has ever sent.
+// Drops the sent prefix of output_. Otherwise output_ would grow forever on a
+// stream that is never fully drained.
 void Socket::ForgetSent() {
   if (sent_ < kKeptBytes || sent_ < output_.size() / 2) return;
   output_.erase(0, sent_);

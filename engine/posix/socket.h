@@ -24,11 +24,11 @@ struct Address {
   bool loopback = false;
 };
 
-// Returns kInvalidArgument, with the reason, if `text` is not HOST:PORT. Looks
-// up no name.
+// Returns kInvalidArgument, with the reason, if `text` is not HOST:PORT. Does
+// no DNS lookup.
 absl::Status CheckAddress(Slice text);
-// Parses "127.0.0.1:6379", "[::1]:6379" or "localhost:6379". Looking up a host
-// name may take seconds, so call it on a disk thread then.
+// Parses "127.0.0.1:6379", "[::1]:6379" or "localhost:6379". A DNS lookup may
+// take seconds, so resolve host names on a disk thread.
 absl::StatusOr<Address> ResolveAddress(Slice text);
 std::string AddressText(const Address& address);
 
@@ -72,7 +72,7 @@ class Socket final : private Watcher, private TurnEnd {
   std::size_t unsent() const {
     return output_.size() - sent_ + (tls_ ? tls_->output().size() : 0);
   }
-  // Number of bytes that it has accepted so far.
+  // Number of bytes that the operating system has accepted so far.
   std::uint64_t sent() const { return sent_before_ + sent_; }
   // Turns receiving on or off. While it is off, the other side has to wait.
   void SetReading(bool reading);
@@ -89,7 +89,7 @@ class Socket final : private Watcher, private TurnEnd {
   // False if the socket must not be used any more.
   bool Decrypt(Slice arrived);
   void Send();
-  // What the operating system gets next; empty if nothing can be sent.
+  // The next bytes to pass to send(); empty if nothing can be sent.
   Slice Next();
   void ForgetSent();
   void Finish(const absl::Status& why);
@@ -107,7 +107,7 @@ class Socket final : private Watcher, private TurnEnd {
   int failure_ = 0;  // errno of a failed connect, to be reported in OnTurnEnd
   std::string output_;
   std::size_t sent_ = 0;           // number of bytes of output_ already sent
-  std::uint64_t sent_before_ = 0;  // and before them
+  std::uint64_t sent_before_ = 0;  // bytes sent and removed from output_
 };
 
 // Sends `words` on an accepted connection and closes it.

@@ -13,10 +13,10 @@
 namespace wringer::posix {
 namespace {
 
-// A record of TLS has at most so many bytes.
+// The maximum size of a TLS record.
 constexpr std::size_t kRecordBytes = 16 << 10;
 
-// Why the last call failed. Forgets all earlier errors of this thread.
+// The error text of the last OpenSSL call. Clears this thread's error queue.
 std::string WhyNot() {
   std::array<char, 256> text{};
   const unsigned long error = ::ERR_get_error();
@@ -102,7 +102,7 @@ void TlsStream::Sent(std::size_t bytes) {
   sent_ = 0;
 }
 
-// Judges the result of a call that may need more bytes.
+// Converts the result of an OpenSSL call. Needing more bytes is not an error.
 absl::Status TlsStream::Step(int result) {
   const int error = ::SSL_get_error(ssl_, result);
   if (error == SSL_ERROR_ZERO_RETURN) ended_ = true;
@@ -122,7 +122,7 @@ absl::Status TlsStream::Take(Slice arrived,
   absl::Status status;
   std::array<char, kRecordBytes> plain{};
   for (int n = 1; n > 0;) {
-    // Also makes the steps of the handshake.
+    // SSL_read also advances the handshake.
     n = ::SSL_read(ssl_, plain.data(), int(plain.size()));
     if (n > 0) {
       give(Slice(plain.data(), std::size_t(n)));

@@ -1,5 +1,5 @@
-// TLS for the bytes of a socket, by OpenSSL. Only turns bytes into bytes:
-// Socket sends and receives them.
+// TLS for a socket, using OpenSSL. This code only encrypts and decrypts
+// buffers; Socket does the I/O.
 #ifndef WR_ENGINE_POSIX_TLS_H_
 #define WR_ENGINE_POSIX_TLS_H_
 
@@ -18,14 +18,14 @@ struct ssl_st;
 
 namespace wringer::posix {
 
-// The identity of this process, and whom it trusts.
+// The certificate and key of this process, and the authority that it trusts.
 class TlsContext {
  public:
   // Names of PEM files.
   struct Files {
-    std::string certificate{};  // of this node, then those that signed it
+    std::string certificate{};  // this node's certificate and its chain
     std::string key{};
-    std::string authority{};  // the certificate that signs those of all nodes
+    std::string authority{};  // the CA certificate, which signs all nodes
   };
   // An error names the file and the reason.
   static absl::StatusOr<std::shared_ptr<const TlsContext>> Create(
@@ -53,20 +53,21 @@ class TlsStream {
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 
-  // Takes what has arrived, and gives the decrypted bytes to `give`, which must
+  // Decrypts the received bytes and passes the plaintext to `give`, which must
   // not destroy the stream. After an error, send output() and close.
   absl::Status Take(Slice arrived, absl::FunctionRef<void(Slice)> give);
-  // Both sides know the keys. Before, nothing can be encrypted.
+  // True once the handshake is done. Nothing can be encrypted before that.
   bool open() const;
-  // The other side has said that it sends no more.
+  // True once the other side has sent TLS close_notify.
   bool ended() const { return ended_; }
-  // Encrypts the beginning of `plain`, and returns its length.
+  // Encrypts a prefix of `plain`, and returns the length of that prefix.
   std::size_t Encrypt(Slice plain);
-  // Says that this side sends no more. False if it has said so before.
+  // Queues TLS close_notify. Returns false if it was queued before, or if the
+  // handshake is not done.
   bool End();
 
-  // What the other side must get next. Call Sent() with the number of bytes
-  // that were sent.
+  // The encrypted bytes to send next. Call Sent() with the number of bytes that
+  // were sent.
   Slice output() const { return Slice(output_).substr(sent_); }
   void Sent(std::size_t bytes);
 

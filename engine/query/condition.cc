@@ -21,7 +21,7 @@ int CompareWith(Slice seen, const Literal& literal) {
   return seen.compare(literal.text);
 }
 
-// Texts of different lengths need no comparison.
+// For texts, == is faster than compare(), because it checks the lengths first.
 bool Equals(Slice seen, const Literal& literal) {
   return literal.number ? CompareWith(seen, literal) == 0
                         : seen == literal.text;

@@ -1,7 +1,7 @@
 // The first rows of a scan, in the order that the query asks for.
 //
-// Rows may be added in any order. If some are left out, `end` is the last known
-// row: nothing is known of the rows after it.
+// Rows may be added in any order. If some rows were left out, end() is the key
+// up to which the rows are complete; rows after it are unknown.
 #ifndef WR_ENGINE_QUERY_FIRST_ROWS_H_
 #define WR_ENGINE_QUERY_FIRST_ROWS_H_
 
@@ -26,17 +26,18 @@ class FirstRows {
 
   // Ignores a row after the end, and a second one with the same key.
   void Add(Row row);
-  // Leaves out the last rows until `rows` with `bytes` are left, or one.
+  // Drops rows from the end until at most `rows` rows and `bytes` bytes are
+  // left. Keeps at least one row.
   void Limit(std::size_t rows, std::size_t bytes);
-  // There are rows after `key` that are not known.
+  // Records that rows after `key` may be missing, and drops the rows after it.
   void EndAt(const std::string& key);
-  // The same for the last row. REQUIRES: there is one.
+  // Calls EndAt with the key of the last row. REQUIRES: there is a row.
   void EndHere() { EndAt(Last()->first); }
 
   std::size_t size() const { return rows_.size(); }
   std::size_t bytes() const { return bytes_; }
   const std::optional<std::string>& end() const { return end_; }
-  // All rows in ascending order. Leaves none.
+  // Removes and returns all rows, in ascending order.
   std::vector<Row> Take();
 
  private:

@@ -19,7 +19,8 @@ constexpr char kText = '\2';
 constexpr char kAfterTexts = '\3';
 constexpr std::size_t kNumberBytes = 16;
 constexpr std::size_t kMostTextBytes = 64;
-// Ends a text. Greater than the end of all longer texts, less than any letter.
+// A text ends with 0x00 kEnd, which sorts before every continuation of the
+// text.
 constexpr char kEnd = '\1';
 constexpr char kAfterEnd = '\2';
 
@@ -37,7 +38,7 @@ std::string PlaceOfNumber(const Number& number) {
   return place;
 }
 
-// Without the end.
+// The place of `text`, without the end marker.
 std::string TextBytes(Slice text) {
   std::string place(1, kText);
   for (const char byte : text.substr(0, kMostTextBytes)) {
@@ -62,7 +63,8 @@ KeyRange Exactly(Slice text, const std::optional<Number>& number) {
   if (number) {
     std::string begin = PlaceOfNumber(*number);
     std::string end = begin;
-    // The next number. No number has only the highest bits.
+    // Increment `end` to the next number. This cannot overflow, because no
+    // number is encoded as all 0xff.
     for (std::size_t i = end.size(); i-- > 1 && ++end[i] == '\0';) {
     }
     return {std::move(begin), std::move(end)};
@@ -224,7 +226,7 @@ std::optional<IndexUse> ChooseIndex(const std::vector<Index>& indexes,
                         Covers(index.spec, page);
     if (!usable) continue;
     std::optional<std::vector<KeyRange>> places;
-    int rank = 0;  // how narrow it probably is
+    int rank = 0;  // higher: probably fewer candidates
     for (const Condition* one : Needed(page.select.where)) {
       const bool field = one->left.kind == Operand::Kind::kField &&
                          one->left.field == index.spec.field;

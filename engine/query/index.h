@@ -2,23 +2,24 @@
 //
 //   create index by_city on user:* field city
 //
-// Every group has an index of its own records, beside them. The log entry that
-// changes a record also changes its place in the index, so both always agree,
-// and a query by index is as new as any other. Only records have fields;
-// strings are in no index.
+// Every group indexes its own records and stores the index next to them. The
+// log entry that changes a record also updates the index. So both always agree,
+// and a query that uses an index sees data as fresh as any other query. Only
+// records have fields, so strings are never indexed.
 //
 // An index is built in steps, each one a log entry, while clients read and
 // write. Queries use it when it is complete.
 //
-// Every indexed record has one place:
+// Every indexed record has one index key, called its place. It begins with:
 //
 //   number(16, BE)   0x01 and the value as a number, if it is one
 //   text             0x02 and the first 64 bytes, 0x00 as 0x00 0xff, and then
 //                    0x00 0x01
 //
-// followed by the key. So the places of equal values lie together, in the order
-// of keys, and those of a range of values, too. An index only finds candidates:
-// the query then reads the records and checks its whole condition.
+// The record's key follows. So the places of equal values are adjacent and
+// sorted by key, and a range of values is a range of places. An index only
+// finds candidates: the query then reads the records and checks its whole
+// condition.
 #ifndef WR_ENGINE_QUERY_INDEX_H_
 #define WR_ENGINE_QUERY_INDEX_H_
 
@@ -40,12 +41,12 @@ namespace wringer::query {
 
 inline constexpr std::size_t kMostIndexes = 16;
 inline constexpr std::size_t kMostIndexNameBytes = 64;
-// Records that one step of building reads.
+// Number of records that one build step reads.
 inline constexpr std::size_t kIndexedAtOnce = 500;
 
 struct IndexSpec {
   std::string name;
-  std::string prefix{};  // of the keys whose records it has
+  std::string prefix{};  // only keys with this prefix are indexed
   std::string field{};
   shard::Placement placement = shard::Placement::kRange;
   bool operator==(const IndexSpec&) const = default;
@@ -56,13 +57,14 @@ struct Index {
   IndexSpec spec;
   // The log entry that completed it; 0: it is being built.
   LogIndex complete{};
-  // Until then: records before this routing key are in it. Later writes are in
-  // it everywhere.
+  // During the build: records before this routing key are indexed. Records
+  // written since the build began are always indexed.
   std::string built_to{};
   bool operator==(const Index&) const = default;
 };
 
-// Orders to a group (txn::Step::Kind::kIndex).
+// A command to create, build, drop or list indexes of a group
+// (txn::Step::Kind::kIndex).
 struct IndexOrder {
   enum class Kind : std::uint8_t { kCreate = 0, kBuild = 1, kDrop = 2, kList };
   Kind kind = Kind::kList;
@@ -77,7 +79,7 @@ struct IndexAnswer {
     kTooMany = 3,  // kCreate: there are kMostIndexes
   };
   Status status = Status::kDone;
-  std::vector<Index> indexes{};  // all of the group, after the order
+  std::vector<Index> indexes{};  // all of the group's, after the command
   bool operator==(const IndexAnswer&) const = default;
 };
 
@@ -107,13 +109,13 @@ std::optional<std::string> PlaceOfRecord(const IndexSpec& spec,
 // The routing key at the end of a place. Empty if the place is damaged.
 Slice KeyOfPlace(Slice place);
 
-// The places that one query must look at.
+// The index, and the ranges of places in it, that a query must read.
 struct IndexUse {
   std::string name;
   std::vector<shard::KeyRange> places{};  // ascending, no overlap
 };
-// The index that helps most with a page; nothing if none does. `at`: the state
-// that is read.
+// Chooses the most selective index for `page`; nothing if no index helps. `at`
+// is the log index of the state that is read.
 std::optional<IndexUse> ChooseIndex(const std::vector<Index>& indexes,
                                     const Page& page, LogIndex at);
 

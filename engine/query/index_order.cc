@@ -1,4 +1,4 @@
-// The language of orders for indexes.
+// The parser for index commands: create index, drop index, indexes.
 #include <string>
 #include <vector>
 

@@ -1,7 +1,8 @@
 // Numbers in values: integers of 64 bits, with up to nine decimals.
 //
-// They are exact, so every order of adding them gives the same sum. Anything
-// else is a text: "07" and "+7", as for INCR, and "1e3".
+// They are exact, so a sum does not depend on the order of the additions. Any
+// other value is a text, for example "07", "+7" (INCR also rejects both) and
+// "1e3".
 #ifndef WR_ENGINE_QUERY_NUMBER_H_
 #define WR_ENGINE_QUERY_NUMBER_H_
 
@@ -20,7 +21,7 @@ class Number {
   constexpr Number() = default;
   constexpr explicit Number(std::int64_t whole)
       : billionths_(__int128{whole} * kBillion) {}
-  // `billionths` have the sign of `whole` if neither is 0.
+  // If neither is 0, `billionths` must have the same sign as `whole`.
   constexpr Number(std::int64_t whole, std::int64_t billionths)
       : billionths_(__int128{whole} * kBillion + billionths) {}
 

@@ -33,14 +33,16 @@ inline constexpr std::size_t kMostPageBytes = 1 << 20;
 struct Page {
   std::vector<shard::KeyRange> keys;  // routing keys; ascending, no overlap
   shard::Placement placement = shard::Placement::kRange;
-  // With hash placement `keys` are whole slots, and these are the keys wanted.
+  // With hash placement, `keys` are whole slots and this is the wanted range of
+  // user keys.
   shard::KeyRange user_keys{};
   Selection select;
   LogPosition at{};  // the state to read; index 0: the newest
   // The client gives up after this time, so the replica may stop then; 0: no
   // limit.
   Nanos within = 0;
-  // Limit of keys to read. 0: reads nothing, and only names the index.
+  // Limit of keys to read. 0: reads nothing, and only reports which index it
+  // would use.
   std::uint32_t examine = kMostExamined;
   bool operator==(const Page&) const = default;
 };
@@ -50,7 +52,7 @@ struct Page {
 inline bool ReadsInOrder(shard::Placement placement) {
   return placement == shard::Placement::kRange;
 }
-// Whether a group begins with its last key.
+// Whether a group reads its keys from last to first.
 inline bool ReadsBackward(const Selection& select, shard::Placement placement) {
   return select.descending && ReadsInOrder(placement);
 }
@@ -59,7 +61,7 @@ struct Row {
   std::string key;
   OpId tag;
   bool is_record = false;
-  std::string value{};  // of a record: the requested fields
+  std::string value{};  // for a record: only the requested fields
   bool operator==(const Row&) const = default;
 };
 
@@ -80,7 +82,7 @@ struct PageResult {
   // Rows were left out because the page was full: before the first of `rows` in
   // a descending scan, otherwise after the last.
   bool dropped = false;
-  std::string index{};  // that was used (index.h); empty: all keys were read
+  std::string index{};  // the index used (index.h); empty: full scan
   bool operator==(const PageResult&) const = default;
 };
 

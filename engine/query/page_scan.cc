@@ -21,8 +21,8 @@ std::string Projected(const std::vector<std::string>& fields,
 
 }  // namespace
 
-// A scan that meets its rows in the requested order stops when it has enough.
-// Any other one continues to read, and leaves out the last rows.
+// If keys arrive in the requested order, the scan stops when it has enough
+// rows. Otherwise it keeps reading, and AddRow drops the last rows.
 [[gnu::always_inline]] inline bool PageScan::IsFull(Slice key) {
   const bool enough = in_order_ && (rows_.size() >= page_.select.limit ||
                                     rows_.bytes() >= kMostPageBytes);

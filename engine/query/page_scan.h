@@ -1,5 +1,5 @@
-// Executes one page: takes keys until the page is full. They ascend, or descend
-// if ReadsBackward.
+// Executes one page: takes keys until the page is full. The keys must come in
+// ascending order, or in descending order if ReadsBackward.
 //
 //   PageScan scan(page);
 //   for (each key of page.keys, in order) {  // routing keys
@@ -28,7 +28,7 @@ class PageScan {
 
   // Returns false if the page is full. The next page then begins with this key.
   bool Take(const Item& stored);
-  // The same for a deleted key, which counts toward the limit of keys.
+  // Like Take, for a deleted key. It counts toward the limit of keys.
   bool TakeDeleted(Slice key);
   PageResult Finish();
 
@@ -39,7 +39,7 @@ class PageScan {
   void AddRow(const Item& item);
 
   const Page& page_;
-  const bool in_order_;  // meets its rows in the requested order
+  const bool in_order_;  // keys arrive in the requested order
   PageResult result_;
   Totals totals_;
   FirstRows rows_;

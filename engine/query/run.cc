@@ -141,7 +141,7 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
 }
 
 // If the group left out rows of this page, the answer must end before them. So
-// rows of other pages that come later are dropped.
+// drop the rows of other pages that sort after that point.
 void Run::AddRows(PageResult* result, Part* part) {
   std::vector<Row>& rows = result->rows;
   if (result->dropped && !rows.empty()) {
@@ -170,7 +170,7 @@ void Run::GoOn(const PageResult& result, Part* part) {
     return backward ? range.begin > result.next
                     : !range.end.empty() && range.end <= result.next;
   });
-  if (part->left.empty()) {  // the answer contradicts itself
+  if (part->left.empty()) {  // inconsistent reply: `more`, but no keys left
     part->done = true;
     return;
   }

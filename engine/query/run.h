@@ -1,11 +1,11 @@
 // The client's side of one query: decides which page to request from which
 // group, and combines the answers.
 //
-// All groups are read at the same time, each page by page. All pages of one
-// group show its state at one point in time; the points of different groups
-// differ. If a group no longer has that state, its earlier pages are dropped
-// and it is read again from the beginning. Pure: the caller sends the requests,
-// and starts the query again with a new shard table if a shard has moved.
+// All groups are read in parallel, each page by page. All pages of one group
+// show its state at one point in time, but this point differs between groups.
+// If a group no longer has that state, its earlier pages are dropped and it is
+// read again from the beginning. This class does no I/O: the caller sends the
+// requests, and restarts the query with a new shard table if a shard has moved.
 #ifndef WR_ENGINE_QUERY_RUN_H_
 #define WR_ENGINE_QUERY_RUN_H_
 
@@ -35,7 +35,7 @@ struct GroupAnswer {
   std::vector<shard::Row> shards{};  // the routing keys read
   NodeId node{};                     // the node that answered the first page
   LogPosition at{};     // the log position of the state that was read
-  std::string index{};  // that was used; empty: the group read all keys
+  std::string index{};  // the index used; empty: full scan
 };
 
 struct Answer {
@@ -50,7 +50,7 @@ struct Answer {
   std::uint64_t examined = 0;  // keys that the groups read
   std::uint64_t pages = 0;
   shard::Placement placement = shard::Placement::kRange;  // of their shards
-  shard::KeyRange keys{};                                 // that were asked for
+  shard::KeyRange keys{};                                 // the requested range
 };
 
 struct Question {
@@ -104,7 +104,7 @@ class Run {
   void AddRows(PageResult* result, Part* part);
   void GoOn(const PageResult& result, Part* part);
   void MergeRows(Answer* answer);
-  // Says which index each group uses.
+  // Adds lines to `plan` that name the index each group uses.
   void AddIndexes(std::vector<std::string>* plan) const;
   absl::Status MergeTotals(Answer* answer);
 

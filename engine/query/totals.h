@@ -22,7 +22,7 @@ struct Total {
   // How many items were counted. kCount: keys; kSum: values that are numbers;
   // kMin, kMax: values.
   std::uint64_t count = 0;
-  std::uint64_t texts = 0;  // kSum: values that are no numbers, not added
+  std::uint64_t texts = 0;  // kSum: non-numeric values, not added
   Number sum{};             // kSum
   bool overflowed = false;  // kSum: the sum does not fit into 64 bits
   std::string extreme{};    // kMin, kMax: the result, if count > 0

@@ -118,7 +118,8 @@ ClientReply Answers::ReplyFromSession(const ReplyAfterApply& waiter,
     result.position = waiter.at;
     return ReplyOf(result, waiter.delivered);
   }
-  // A write was executed if its session was evicted only afterwards.
+  // If the session was evicted after this index, the write was executed, so it
+  // must not be reported as refused.
   const bool refused = seen.verdict == SessionTable::Verdict::kUnknownSession &&
                        (open->kind == wire::OpKind::kRegisterSession ||
                         !sessions.EvictedAfter(open->client, waiter.at.index));

@@ -46,11 +46,11 @@ class Answers {
   void Answer(replication::Ticket ticket, wire::ClientReply reply);
   void Answer(replication::Ticket ticket, wire::Outcome outcome,
               NodeId hint = kNoNode);
-  // Answers a request that never got a ticket. `boot`: for kOtherBoot.
+  // Answers a request that has no ticket. `boot` is sent with kOtherBoot.
   void Refuse(NodeId from, const wire::ClientRequest& request,
               wire::Outcome outcome, std::uint32_t boot = 0);
-  // Answers all tickets when the outcome will never be known here: kUnknown,
-  // for reads kUnavailable.
+  // Answers all tickets with kUnknown, or kUnavailable for reads. Call it when
+  // this replica will never learn their outcome.
   void FailAll();
 
   void AwaitApply(replication::ReplyAfterApply waiter) {
@@ -64,10 +64,10 @@ class Answers {
   // waited for another entry at this index are answered at once.
   void OnExecuted(LogPosition executed, const session::Result& result,
                   std::vector<replication::Reply>* replies);
-  // The reply to a waiter whose index was executed before the waiter came. Its
-  // result is still in the session table, as the client has not acknowledged
-  // it, unless the session was evicted since. `term_at` is the term of the log
-  // at its index; 0 if the log no longer has it.
+  // Builds the reply for a waiter that was added after its index was executed.
+  // The client has not acknowledged the result, so it is still in the session
+  // table, unless the session was evicted. `term_at` is the term of the log
+  // entry at that index; 0 if the log no longer has it.
   wire::ClientReply ReplyFromSession(const replication::ReplyAfterApply& waiter,
                                      Term term_at,
                                      const session::SessionTable& sessions);

@@ -4,8 +4,8 @@
 // A replica with damaged data must not serve, but the other replicas have the
 // same state. So the damaged folder gets another name, and the next start finds
 // an empty engine and asks the leader for a replica snapshot. The damaged copy
-// is kept until the replica has its state again: if the data of all replicas
-// were damaged, it would be needed to save what is left.
+// is kept until the replica has its state again. If all replicas were damaged,
+// the copy would be needed to recover the remaining data.
 #ifndef WR_ENGINE_REPLICA_DAMAGED_COPY_H_
 #define WR_ENGINE_REPLICA_DAMAGED_COPY_H_
 

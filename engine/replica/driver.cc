@@ -36,8 +36,8 @@ void Driver::Start(replication::Start start) {
   started_ = true;
   last_meta_ = start.meta.version;
   Give(std::move(start));
-  // A model that takes no role has found damage in its log that it must not
-  // ignore. Halt, as after any other failure.
+  // If the model is still in kStarting, it found damage in its log that it must
+  // not ignore. Halt, as after any other failure.
   if (parts_->replicator->status().role == replication::Role::kStarting) {
     return Halt(absl::DataLossError(
         "the log is damaged and may lack what this node acknowledged"));
@@ -117,11 +117,11 @@ void Driver::CarryOut(Ready& ready) {
   }
 }
 
-// 1. What must become durable.
+// 1. Writes that must become durable.
 void Driver::Persist(Ready& ready) {
   if (ready.truncate_after.has_value()) {
-    // The reason must be durable before the log is truncated: a model that
-    // finds damage records in its meta data that it lost entries.
+    // Store the meta data before truncating the log: a model that found damage
+    // records there that it lost entries.
     if (ready.meta.has_value()) KeepMeta(ready);
     promises_.OnTruncated(*ready.truncate_after, &broken_);
     DropBroken(broken_);
@@ -249,8 +249,9 @@ void Driver::TellOfWrite(const OpenRequest& open, const ClientReply& reply) {
        .given = reply.write_level});
 }
 
-// A dropped message is like a lost one. A client gets kUnknown: this log has
-// lost the entry, but other replicas may still have it.
+// Dropping a message is safe, because the network may also lose it. A client
+// gets kUnknown: this log has lost the entry, but other replicas may still have
+// it.
 void Driver::DropBroken(Promises::Outputs& broken) {
   for (const Promises::Output& output : broken) {
     WR_MARK(kPromiseBroken);
@@ -553,16 +554,17 @@ void Driver::OnStateFailed(const absl::Status& why) {
   });
 }
 
-// Recovery must find neither the state nor the log, because both contain what
-// the group has lost. The copies are kept: they may hold the only copy of an
-// acknowledged write.
+// Moves both the state and the log aside, so that recovery finds neither: both
+// contain entries that the group has lost. They are not deleted, because they
+// may hold the only copy of an acknowledged write.
 void Driver::OnDiverged() {
   const absl::Status why = absl::DataLossError(
       "this node has executed entries that the other nodes have lost");
   if (!Restorable(why)) return Halt(why);
   StopParts();
   parts_->env->fibers->Spawn("damaged copy", [this, why] {
-    // The log is lost as well: not only a loss of data.
+    // kAborted instead of kDataLoss tells the observer that the log is lost
+    // too.
     parts_->observer->OnStateLost(parts_->options.replication.self,
                                   absl::AbortedError(why.message()));
     env::FileSystem* const files = parts_->env->files;

@@ -1,5 +1,5 @@
-// Carries out what the replication model asks for, in the one right order, and
-// brings completions back to it as inputs.
+// Executes the outputs of the replication model in the required order, and
+// passes completions back to the model as inputs.
 //
 // The order is that of the fields of replication::Ready, and only this class
 // defines it: first, data that must become durable goes to the disk; then
@@ -49,8 +49,8 @@ class Driver final : public Host,
   bool started() const { return started_; }
   bool halted() const { return halted_; }
   std::size_t open_requests() const { return answers_.open(); }
-  // Grows with each step of the model and each report of the log: while it
-  // stays the same, so does what observers see of them.
+  // Increases with each step of the model and each report of the log. If it is
+  // unchanged, the model and the log look unchanged to observers.
   std::uint64_t changes() const { return changes_; }
 
   // Like Step, but saves a move of the input.
@@ -98,7 +98,7 @@ class Driver final : public Host,
   // and after a halt.
   void Take(const replication::Input& input);
 
-  // Carry out the groups of Ready, in this order.
+  // These execute the parts of a Ready, in this order.
   void CarryOut(replication::Ready& ready);
   void Persist(replication::Ready& ready);
   void KeepMeta(replication::Ready& ready);
@@ -121,12 +121,12 @@ class Driver final : public Host,
   void Fetch(const replication::Fetch& fetch);
   void DropPrefix(LogPosition upto);
   void NoticeRole();
-  // Promises and answers nothing from now on.
+  // Stops all parts. After this the replica sends no promises and no answers.
   void StopParts();
   void ReportHalt(const absl::Status& why);
-  // Whether other replicas can replace the data that this failure concerns.
+  // Whether the data lost by `failure` can be restored from other replicas.
   bool Restorable(const absl::Status& failure) const;
-  // The replica can never follow the group again: gives up its state and log.
+  // Discards the state and the log, because they have diverged from the group.
   void OnDiverged();
   // Removes the damaged copy once the replica has its state again.
   void NoticeRestored();
@@ -137,7 +137,7 @@ class Driver final : public Host,
   bool halted_ = false;
   bool no_space_ = false;  // halted because the disk is full
 
-  // Outputs are collected in one while the other is carried out.
+  // The model writes to one Ready while the other is being executed.
   std::array<replication::Ready, 2> readies_;
   replication::Ready* collecting_ = &readies_[0];
   replication::Ready* carrying_ = &readies_[1];
@@ -150,7 +150,7 @@ class Driver final : public Host,
   std::array<env::TimerId, replication::kMaxTimers> timers_{};
   RoleChanged last_role_;
   MetaVersion last_meta_;  // the last one given to the log
-  // Members only to reuse their memory.
+  // Scratch buffers, kept as members to reuse their memory.
   std::vector<replication::Reply> executed_;
   Promises::Outputs leaving_;
   Promises::Outputs broken_;

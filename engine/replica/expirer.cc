@@ -8,14 +8,14 @@
 namespace wringer::replica {
 namespace {
 
-// Orders have a distance, so that values which end one after the other share
-// entries of the log.
+// Minimum time between proposals, so that values that expire close together
+// share a log entry.
 constexpr Nanos kPause = 5 * kMillisecond;
 constexpr std::size_t kMostAtOnce = 1000;
-// The clock may jump, so look at it from time to time.
+// The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
-// An order may get lost with the leadership. Orders for keys that are locked or
-// on their way to another group do nothing.
+// Timeout for retrying a proposal. It may be lost in a leader change, and it
+// has no effect on keys that are locked or are moving to another group.
 constexpr Nanos kOrderAgain = 1 * kSecond;
 
 }  // namespace
@@ -50,7 +50,7 @@ void Expirer::OnTimer(std::uint64_t) {
 }
 
 absl::Status Expirer::Look() {
-  // Records of deleted values may lie before the first end.
+  // Seek to the earliest expiry time, to skip the records of deleted values.
   std::string from;
   MakeEndKey(applier_->first_end(), Slice(), &from);
   applier_->BeginEnds();

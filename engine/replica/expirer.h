@@ -1,11 +1,11 @@
-// Finds values whose time to live has passed, and orders their deletion.
+// Finds values whose time to live has passed, and proposes their deletion.
 //
-// Only the replica that leads looks at its clock. An entry of the log deletes
-// what it finds (state/batch_executor.h), so all replicas delete a value at the
-// same place of the log. Clients may read the value for some milliseconds after
-// its end, and for as long as the group has no leader.
+// Only the leader checks its clock. It deletes expired values through a log
+// entry (state/batch_executor.h), so all replicas delete a value at the same
+// log position. Clients may still read a value for a few milliseconds after it
+// expires, and for as long as the group has no leader.
 //
-// Costs nothing while no value has an end.
+// Costs nothing while no value has an expiry time.
 #ifndef WR_ENGINE_REPLICA_EXPIRER_H_
 #define WR_ENGINE_REPLICA_EXPIRER_H_
 
@@ -48,7 +48,7 @@ class Expirer final : private env::TimerTarget {
     return replicator_->status().role == replication::Role::kLeader;
   }
   std::int64_t Now() const { return env_->clock->Wall() / kMillisecond; }
-  // Looks again when the first value ends, but not before `pause` has passed.
+  // Arms the timer for the earliest expiry time, but for at least `pause`.
   void Arm(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
   absl::Status Look();
@@ -62,9 +62,10 @@ class Expirer final : private env::TimerTarget {
   bool stopped_ = false;
   bool looking_ = false;
   env::TimerId timer_;
-  std::int64_t armed_for_ = 0;  // the end for which the timer is; 0: no timer
-  // The last order. The next one waits until it is executed, or was lost.
-  std::uint64_t ordered_after_ = 0;  // so many others were executed
+  std::int64_t armed_for_ = 0;  // expiry time the timer is for; 0: no timer
+  // The next proposal waits until the last one is executed, or until
+  // `lost_at_`.
+  std::uint64_t ordered_after_ = 0;  // expiries() at the last proposal
   Nanos lost_at_ = 0;
 };
 

@@ -1,8 +1,8 @@
 // Continues to build an index whose client has left.
 //
 // Clients build an index step by step (engine/client/index_runner.h). If there
-// was no step for a second, the replica that leads orders the next steps. Such
-// orders belong to format 2 (engine/base/format.h).
+// was no step for a second, the leader proposes the next steps itself. Such log
+// entries need format 2 (engine/base/format.h).
 #ifndef WR_ENGINE_REPLICA_INDEX_BUILDER_H_
 #define WR_ENGINE_REPLICA_INDEX_BUILDER_H_
 
@@ -49,7 +49,7 @@ class IndexBuilder final : private env::TimerTarget {
   const replication::Replicator* const replicator_;
   const Order order_;
   bool stopped_ = false;
-  bool builds_ = false;  // no client does
+  bool builds_ = false;  // this replica has taken over from the client
   env::TimerId timer_;
   std::string name_;
   std::string built_to_;

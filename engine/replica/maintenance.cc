@@ -11,9 +11,10 @@ namespace wringer::replica {
 
 namespace {
 
-// Read by one step of a scrub.
+// Bytes that one scrub step reads.
 constexpr std::uint64_t kScrubbedAtOnce = 256 << 10;
-// A slow disk is left to other work for nine tenths of the time.
+// The scrub pauses 9 times as long as a step took, so it uses at most 10% of a
+// slow disk's time.
 constexpr Nanos kPausePerRead = 9;
 
 }  // namespace
@@ -100,7 +101,8 @@ void Maintenance::OnScrubDamage(const absl::Status& damage) {
   if (options_.replication.members.size() > 1) {
     return host_->OnStateFailed(damage);
   }
-  // This is the only copy, and all other places can still be read.
+  // This is the only replica, and its other data is still readable, so only log
+  // it.
   env_->trace->Log(Component::kNode, "node.damaged", damage.message());
 }
 
@@ -109,7 +111,7 @@ void Maintenance::Scrub() {
     const Nanos began = env_->clock->Now().monotonic;
     absl::StatusOr<storage::Verified> verified =
         engine_->Verify(kScrubbedAtOnce);
-    // A disk may return wrong bytes once.
+    // Retry once, because the read error may be transient.
     if (absl::IsDataLoss(verified.status())) {
       verified = engine_->Verify(kScrubbedAtOnce);
     }
@@ -125,7 +127,7 @@ void Maintenance::Scrub() {
       bytes = std::max(bytes, verified->bytes);
       if (verified->round_done) WR_MARK(kScrubCompleted);
     } else {
-      // Not damage, but perhaps a busy disk. The next call reads this place.
+      // Not damage; the disk may be busy. The next call retries the same bytes.
       env_->trace->Log(Component::kNode, "node.scrub_failed",
                        verified.status().message());
     }

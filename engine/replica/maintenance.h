@@ -45,9 +45,11 @@ class Maintenance {
   void OnScrubDamage(const absl::Status& damage);
   bool CheckpointDue() const;
   absl::Status DoWork();
-  // Tells the model what the log may drop. `keep`: bytes that must remain.
+  // Tells the model which log prefix it may drop. `keep` bytes of log must
+  // remain.
   void Report(std::uint64_t keep);
-  // The last entry up to `upto` behind which the log has `keep` bytes.
+  // The highest index up to `upto` that has at least `keep` bytes of log after
+  // it.
   LogIndex DropLimit(LogIndex upto, std::uint64_t keep) const;
 
   const ReplicaOptions& options_;
@@ -57,7 +59,7 @@ class Maintenance {
   const Applier* const applier_;
   Host* const host_;
   bool stopped_ = false;
-  bool writing_ = false;  // the engine writes files
+  bool writing_ = false;  // the engine is writing files
   std::uint64_t bytes_at_checkpoint_ = 0;
   LogIndex index_at_checkpoint_;
   std::uint64_t checkpoints_ = 0;

@@ -36,7 +36,7 @@ struct Parts {
   ReplicaCounters counters;
 
   std::unique_ptr<log_store::LogStore> log;
-  std::vector<LogIndex> damaged;  // entries, as the last recovery reported them
+  std::vector<LogIndex> damaged;  // damaged entries at the last recovery
   // The replica started without its state, so a damaged copy may be left.
   bool state_lost = false;
   std::unique_ptr<storage::StorageEngine> engine;

@@ -2,8 +2,8 @@
 //
 // An output waits for the first part of its promise that does not hold yet
 // (written, then log, meta, merge). When that part holds, it waits for the next
-// one. Outputs that wait for the same part leave in the order of what they wait
-// for, and equal ones in the order of arrival.
+// one. Outputs that wait for the same part are released in order of the awaited
+// index or version, and in arrival order if those are equal.
 #ifndef WR_ENGINE_REPLICA_PROMISES_H_
 #define WR_ENGINE_REPLICA_PROMISES_H_
 
@@ -34,7 +34,8 @@ class Promises {
   // lost the entry that the promise names, and the caller drops `output`.
   // kHeld: `output` was moved from.
   Fate Offer(Output& output);
-  // Offer in two steps, for an output that usually leaves at once.
+  // Judge and Hold are the two halves of Offer, for outputs that can usually be
+  // sent at once.
   Fate Judge(const replication::Promise& promise) const;
   // REQUIRES: Judge has just returned kHeld for the promise.
   void Hold(Output output);
@@ -44,7 +45,7 @@ class Promises {
   // Moves the outputs whose promise now holds to `*leaving`, and those whose
   // promise is broken to `*broken`.
   void Release(Outputs* leaving, Outputs* broken);
-  // The log loses every entry after `after`. Call before that is submitted.
+  // Call before submitting a truncation of all log entries after `after`.
   void OnTruncated(LogIndex after, Outputs* broken);
 
   // From this call to OnMerged the merge is not durable.
@@ -67,11 +68,11 @@ class Promises {
   // The first part of a promise that does not hold.
   enum class Wait { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
   Wait WaitOf(const replication::Promise& promise) const;
-  // True if the log has the entry at `position`, not after `reached`. Sets
+  // True if the log has the entry at `position`, at or before `reached`. Sets
   // `*broken` if the log has another entry there.
   bool LogHolds(LogPosition position, LogPosition reached, bool* broken) const;
   static const replication::Promise& PromiseOf(const Output& output);
-  // Moves what waits for the merge `op` to `*out`.
+  // Moves the outputs that wait for the merge `op` to `*out`.
   void TakeMerge(replication::StoreOp op, Outputs* out);
 
   const log_store::LogStore* log_;

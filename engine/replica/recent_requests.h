@@ -4,10 +4,10 @@
 // A replicated log does not need this: its session table recognises requests
 // that were executed. Leaderless coordinators have no session table, and a put
 // that is executed again would give an old value a newer version than values
-// written since. The memory is bounded and lost with the process, so a write
-// also names the boot of the node that may execute it (ClientRequest::boot).
-// Retries of a client have attempt numbers of their own. A client without a
-// session sends a write again only if no earlier attempt can be executed.
+// written since. This set is bounded and is lost in a restart, so a write also
+// names the boot of the node that may execute it (ClientRequest::boot). Each
+// retry of a client has a new attempt number. A client without a session
+// retries a write only if no earlier attempt can still be executed.
 #ifndef WR_ENGINE_REPLICA_RECENT_REQUESTS_H_
 #define WR_ENGINE_REPLICA_RECENT_REQUESTS_H_
 

@@ -27,8 +27,9 @@ bool Continues(const LogStore& log, const RecoveredLog& recovered,
   return log.TermAt(applied.index) == applied.term;
 }
 
-// Index and term name one entry, and a committed entry stays in the log with
-// all entries before it. So it does not matter how old `remembered` is.
+// Returns an index that is known to be committed, or 0. `remembered` may be of
+// any age: index and term identify one entry, and a committed entry stays in
+// the log with all entries before it.
 LogIndex CommittedIn(const LogStore& log, const RecoveredLog& recovered,
                      const ReplicaOptions& options) {
   if (options.executes_whole_log) {
@@ -107,9 +108,9 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;
-  // Earlier replicas of this group may have run in this process, with the same
-  // entropy. So add their number, times two, because models use the lowest bit
-  // for something else.
+  // Earlier replicas of this group may have run in this process with the same
+  // entropy, so add the number of those replicas. Multiply it by two, because
+  // models use the lowest bit for something else.
   start.entropy = parts.env->entropy + 2 * std::uint64_t{parts.options.former};
   if (parts.env->trace->on(Component::kNode)) {
     parts.env->trace->Log(

@@ -308,8 +308,8 @@ bool Replica::IsFirstCopy(NodeId from, const wire::ClientRequest& request) {
   return false;
 }
 
-// A leader that is the only voter needs no round of answers: no other replica
-// can have been elected, so it has every write that was acknowledged.
+// A leader that is the only voter need not confirm its leadership: no other
+// replica can have been elected, so it has every acknowledged write.
 bool Replica::ReadNow(Slice key, StoredValue* found) {
   if (!driver_->started() || driver_->halted() || parts_.reader == nullptr ||
       parts_.config_member != nullptr || parts_.options.born_with) {
@@ -359,9 +359,9 @@ bool Replica::LacksSpace(const wire::Command& command) {
   return !MayUseReserve(command) || free_bytes_ < reserve / 4;
 }
 
-// Raft only: with other models, the config service appoints another leader. The
-// next voter may have a full disk as well. Then it hands over in its turn, so
-// every voter leads once.
+// Raft only: with other models, the config service appoints another leader. If
+// the next voter's disk is also full, it hands over too, so each voter gets a
+// turn.
 void Replica::HandOverFullDisk() {
   constexpr Nanos kHandOverEvery = 5 * kSecond;
   const Nanos now = parts_.env->clock->Monotonic();

@@ -8,8 +8,8 @@
 //     (WAL)      (wait for     (frames     MergeApplier   (tickets,
 //                 durable)      out)       (engine)        replies)
 //
-// Frames, timers and completions are handled by functions that never wait. What
-// may wait has a fiber of its own: boot, WAL writer (in the log store),
+// Frames, timers and completions are handled by functions that never wait. Each
+// task that may wait has its own fiber: boot, WAL writer (in the log store),
 // applier, readers, maintenance, snapshots, fetches from disk.
 //
 // When its node crashes, the fibers of a replica are unwound where they wait,
@@ -46,16 +46,16 @@ class Replica {
   // REQUIRES: the frame is of this cluster and group.
   void OnFrame(NodeId from, const wire::FrameHeader& header, Slice body);
 
-  // Reads the newest version of a key at once, as exactly as the level `strong`
-  // asks. Returns false if that needs other replicas, the disk, or an entry
-  // that is not executed yet: then send a request. Does not yield.
+  // Reads the newest version of a key immediately, with the guarantees of level
+  // `strong`. Returns false if that needs other replicas, the disk, or an entry
+  // that is not executed yet; then send a request instead. Does not yield.
   // `found->value` is valid until the next event.
   bool ReadNow(Slice key, StoredValue* found);
 
-  // Advice and orders from outside the protocol. None yields.
+  // Notifications and commands from outside the protocol. None yields.
   void OnPeerChanged(NodeId peer, bool alive);
-  // An order returns why it was refused, as a text that follows the node's
-  // name; empty if it was accepted.
+  // A command returns an empty text if it was accepted. Otherwise it returns
+  // the reason, worded to follow the node's name.
   Slice ChangeMembers(replication::ChangeMembers change);
   Slice TransferLeadership(NodeId to);
   // Only at a member of the config group: an operator appoints `primary`
@@ -65,8 +65,8 @@ class Replica {
   // is not fenced.
   Slice Promote();
 
-  // The node is no member of the group any more: does nothing from now on.
-  // Fibers that wait stay; the owner of `env` ends them.
+  // Stops the replica, because the node has left the group. Waiting fibers
+  // remain; the owner of `env` ends them.
   void Close() { driver_->Close(); }
 
   GroupId group() const { return parts_.options.group; }
@@ -84,7 +84,7 @@ class Replica {
   const replication::Status* status() const {
     return driver_->started() ? &parts_.replicator->status() : nullptr;
   }
-  // While this number stays the same, so do status(), election() and log().
+  // If this number is unchanged, status(), election() and log() are unchanged.
   std::uint64_t changes() const { return driver_->changes(); }
   const log_store::LogStore& log() const { return *parts_.log; }
   // The same as Inspect().applied.
@@ -93,7 +93,7 @@ class Replica {
     return driver_->started() ? parts_.replicator->election()
                               : replication::ElectionView{};
   }
-  // True if the failure detector takes `peer` for dead; false without a
+  // True if the failure detector suspects that `peer` is dead; false without a
   // detector.
   bool Suspects(NodeId peer) const {
     return parts_.detector != nullptr && parts_.detector->Suspects(peer);
@@ -103,8 +103,8 @@ class Replica {
   const replication::Capabilities& capabilities() const {
     return parts_.replicator->capabilities();
   }
-  // What the replica knows of transactions over several groups; null if it
-  // knows none, for example while it starts.
+  // The records of transactions over several groups. Null while the replica
+  // starts, and for leaderless models.
   const txn::Participant::Records* transactions() const {
     return driver_->started() && parts_.applier != nullptr
                ? &parts_.applier->transactions()
@@ -129,7 +129,7 @@ class Replica {
   void Expire(const std::vector<EndedValue>& values);
   // Proposes the next step of building this index.
   void BuildIndex(const std::string& name);
-  // Proposes a command that only this replica may give.
+  // Proposes an internal command, which clients may not send.
   void Order(wire::OpKind kind, std::string value);
   void RunBoot();
   void OnClientRequest(NodeId from, Slice body);
@@ -141,10 +141,10 @@ class Replica {
   // that it must refuse writes.
   bool Overloaded() const;
   bool WithinLimits(const wire::ClientRequest& request) const;
-  // True if the disk has too little space left for this request. The rest is
-  // for the log and the storage engine, which would halt without it.
+  // True if the disk has too little free space for this request. Some space is
+  // reserved for the log and the storage engine, which would halt without it.
   bool LacksSpace(const wire::Command& command);
-  // Lets another voter lead, which may have space.
+  // Transfers leadership to another voter, whose disk may have space.
   void HandOverFullDisk();
 
   Parts parts_;

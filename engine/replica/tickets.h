@@ -23,7 +23,7 @@ struct OpenRequest {
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
   std::string read;  // kRead, kQuery: what is asked, encoded
-  ShardEpoch epoch;  // by which the client chose the group
+  ShardEpoch epoch;  // of the shard table that the client used
   wire::WriteLevel write_asked;
   // Reads: the level that the reply claims, and whether the model must confirm
   // the read before the reply is sent.

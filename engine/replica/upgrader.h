@@ -1,9 +1,9 @@
 // Raises the format of a group (engine/base/format.h) once all its members run
-// a program that knows a newer one.
+// a program version that supports the newer format.
 //
-// The leader asks all members every second which format they know, and writes
-// the newest common one into the log. An old program drops the question, so as
-// long as one member runs it, the format stays.
+// Every second the leader asks all members for the newest format they support,
+// and writes the newest common format into the log. An old program ignores the
+// question, so the format does not change while any member runs it.
 //
 //   body of the message: question u8 (0: an answer) · newest format varint
 //
@@ -44,7 +44,8 @@ class Upgrader final : private env::TimerTarget {
       Arm(0);
     }
   }
-  // False if the message is malformed, as it is for an old program.
+  // Returns false if the message is malformed. With newest_format ==
+  // kFirstFormat it rejects all messages, like an old program.
   bool OnMessage(NodeId from, Slice body);
 
  private:
@@ -56,7 +57,7 @@ class Upgrader final : private env::TimerTarget {
   void OnTimer(std::uint64_t cookie) override;
   std::vector<NodeId> Others() const;
   void Send(NodeId to, bool question);
-  // Gives the order if all members have answered.
+  // Proposes the newest common format once all members have answered.
   void Judge();
 
   const ReplicaOptions& options_;

@@ -51,7 +51,8 @@ struct Dots {
   void Sort() { std::sort(parts.begin(), parts.end(), ByName); }
 };
 
-// A single register is stored in the Versioned alone.
+// True for a single register. It needs no encoded parts, because the
+// Versioned's own fields describe it.
 bool IsPlain(const Version& version, const Dots& dots) {
   return dots.parts.size() == 1 && dots.parts[0].dot == version &&
          dots.parts[0].kind == Kind::kRegister;
@@ -101,7 +102,7 @@ Dots Decode(const Versioned& value) {
     part.value = std::string(r.Bytes());
   }
   if (!plain) return dots;
-  // Also what was written without dots.
+  // A single register, or a value that was written without dots.
   std::uint64_t& seen = dots.seen[value.version.node];
   seen = std::max(seen, value.version.time);
   dots.parts = {
@@ -151,13 +152,13 @@ std::set<std::string> ElementsOf(const std::string& value) {
                         ',', absl::SkipEmpty());
 }
 
-// What a reader gets: sets `tombstone` and `value`.
+// Computes the value that readers see: sets `out->tombstone` and `out->value`.
 void Show(const Dots& dots, Versioned* out) {
   const Part* newest = nullptr;
   std::uint64_t sum = 0;
   std::set<std::string> elements;
   for (const Part& part : dots.parts) {
-    // A counter or set outlives a deletion that did not know of this part.
+    // A part of a counter or set wins over a concurrent deletion.
     if (newest == nullptr || !part.tombstone ||
         newest->kind == Kind::kRegister) {
       newest = &part;

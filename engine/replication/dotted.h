@@ -4,20 +4,21 @@
 // al.: An Optimized Conflict-free Replicated Set, 2012).
 //
 // A value consists of parts. Each part has the version of the write that added
-// it (its dot). `Versioned::dots` stores them, with the newest version that was
-// seen from each node. When two copies meet, a part that one of them lacks is
-// kept only if that copy has not seen it. Otherwise a write has removed it.
+// it (its dot). `Versioned::dots` stores the parts, and the newest version seen
+// from each node. When two copies are merged, a part that one copy lacks is
+// kept only if that copy has never seen it. If it has seen the part, a write
+// has removed it.
 //
 //   register  one part; a write replaces all parts
 //   counter   one part for each node: what clients have added there
 //   set       one part for each element
 //
-// A client may write a whole value. Then the difference to the value before
-// tells what changes: writing 7 over 5 adds 2. Or it sends only the change
+// A client may write a whole value. The change is then the difference to the
+// previous value: writing 7 over 5 adds 2. Or it sends only the change
 // (AfterChange), so that two clients who both add 1 to 5 get 7.
 //
-// A node must know its own earlier writes of a key when it writes it again:
-// the newest version that was seen of a node stands for all before it.
+// A node that writes a key must have all its own earlier writes of that key,
+// because having seen a node's version implies having seen all its older ones.
 #ifndef WR_ENGINE_REPLICATION_DOTTED_H_
 #define WR_ENGINE_REPLICATION_DOTTED_H_
 
@@ -46,25 +47,25 @@ Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
 //   kDropFields  takes them out of it
 std::optional<txn::Op> ChangeIn(Slice batch);
 
-// The whole value after a change of `held`, for WriteOver. Nothing if the
-// change does not fit it; then `result->status` has the reason.
+// Applies `change` to `held` and returns the whole value, for WriteOver.
+// Returns nothing if the change fails; then `result->status` has the reason.
 std::optional<std::string> AfterChange(const std::optional<Versioned>& held,
                                        const txn::Op& change,
                                        txn::OpResult* result);
 
-// What a node holds that had `a` and gets `b`. The order does not matter, and
-// repetitions change nothing.
+// Merges two copies of a value. The order does not matter, and merging the same
+// copy again changes nothing.
 Versioned Join(const Versioned& a, const Versioned& b);
 
-// Register values that were written concurrently with the one that is read,
-// newest first. Deletions are left out.
+// The register values that are concurrent with the visible value, newest first.
+// Deletions are left out.
 std::vector<std::string> OtherValues(const Versioned& value);
 
-// The versions of all register values in it, deletions included.
+// The versions of all register parts of `value`, deletions included.
 std::vector<Version> RegistersIn(const Versioned& value);
 
-// The newest time of which the value knows, for each node. Older writes of that
-// node were replaced knowingly, or are parts of the value.
+// For each node, the time of its newest write that `value` has seen. Each older
+// write of that node is either a part of the value or was overwritten.
 std::map<NodeId, std::uint64_t> SeenBy(const Versioned& value);
 
 }  // namespace wringer::replication

@@ -46,8 +46,8 @@ void LogView::Append(LogEntry entry) {
   cache_.push_back(std::move(entry));
   if (cache_.size() <= cached_entries_) return;
   cache_.pop_front();
-  // The entry that is removed next was last used long ago, so load it into the
-  // processor's cache now.
+  // Prefetch the entry that is evicted next. It was last used long ago, so it
+  // is probably not in the CPU cache.
   __builtin_prefetch(cache_.front().payload.data());
 }
 

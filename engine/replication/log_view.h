@@ -38,8 +38,8 @@ class LogView {
     return position.index >= base_.index && position.index <= last_.index &&
            TermAt(position.index) == position.term;
   }
-  // The largest position <= `index` whose term is <= `term`: the last place
-  // where this log may agree with one whose last term is `term`. At least
+  // The largest position <= `index` whose term is <= `term`. This is the last
+  // position where this log may match a log whose last term is `term`. At least
   // base().
   LogPosition LastAtOrBelow(Term term, LogIndex index) const;
 

@@ -97,20 +97,21 @@ struct RaftOptions {
   std::uint64_t max_batch = 64 * kKiB;  // bytes of entries in one message
   std::uint32_t max_batch_entries = 256;
   std::uint32_t max_inflight = 16;  // unacknowledged messages per follower
-  // Followers that the quorum does not need get new entries together, once in
-  // this time. 0: all followers get each entry at once.
+  // Followers that the quorum does not need get new entries in batches, once
+  // per this interval. 0: all followers get each entry at once.
   Nanos thrifty = 0;
-  // Applied entries; 0: when the storage engine asks for it.
+  // Applied entries between checkpoints; 0: only when the storage engine asks.
   std::uint64_t snapshot_every = 0;
   std::uint64_t snapshot_chunk = 64 * kKiB;
-  // Kept before a snapshot, for slow followers.
+  // Log entries kept before a snapshot, for slow followers.
   std::uint64_t keep_entries = 1'000;
   Nanos lease = 100 * kMillisecond;  // before the drift bound is subtracted
   bool lease_reads = false;          // the leader answers reads by its lease
   Ppm drift_bound = 200;             // clock rate error that leases allow for
   CorruptEntryRule on_corrupt_entry = CorruptEntryRule::kRepair;
   bool joint_membership = true;  // false: change one node at a time
-  // The last of at least three members votes and keeps no data.
+  // The last of at least three members is a witness: it votes but stores no
+  // data.
   bool witness = false;
   bool operator==(const RaftOptions&) const = default;
 };
@@ -118,15 +119,15 @@ struct RaftOptions {
 enum class VersionScheme : std::uint8_t {
   kLww,  // hybrid logical clock of the coordinator, last writer wins
   kAbd,  // ABD: read the greatest version of a quorum, write a greater one
-  // These find out whether two writes knew of each other (dotted.h).
+  // The next two detect concurrent writes (dotted.h).
   kKeep,   // concurrent values are kept for the client
   kMerge,  // concurrent changes of counters and sets are merged
 };
 // The owners that `w` and `r` count.
 enum class QuorumScope : std::uint8_t {
   kAll,
-  // Those in the region of the coordinator. The other regions get writes
-  // afterwards: each region is a leader (multi-leader replication).
+  // Only the owners in the coordinator's region. The other regions get writes
+  // afterwards, so each region acts as a leader (multi-leader replication).
   kRegion,
 };
 enum class RepairRule : std::uint8_t {

@@ -7,12 +7,13 @@
 // no access to clocks, disks, messages or fibers, and never iterates over
 // unordered containers. In a crash the object is destroyed between two steps.
 //
-// Promises: what another node or a client may rely on must be durable first.
-// Every message and reply that promises something names it in its `promise`.
-// The driver holds the message back until the log store (or the engine, for
-// merges) reports that much durable. A model never sends a promise in any
-// other way. An entry is first `accepted` (in memory), then `submitted` (given
-// to the disk), then `durable`; only durable entries may be promised.
+// Promises: state that another node or a client may rely on must be durable
+// first. Every message and reply that depends on such state names it in its
+// `promise`. The driver holds the message back until the log store (or the
+// engine, for merges) reports that this state is durable. A model never sends a
+// promise in any other way. An entry is first `accepted` (in memory), then
+// `submitted` (given to the disk), then `durable`; only durable entries may be
+// promised.
 //
 // Client requests are identified by tickets. Every Submit gets exactly one
 // answer (a Reply, a ReplyAfterApply or a Read), unless the node dies first.
@@ -61,9 +62,9 @@ struct Versioned {
   Version version;
   bool tombstone = false;
   std::string value;
-  // What the value is made of, if concurrent ones are not dropped (dotted.h).
+  // Encoded dotted version vector, if concurrent writes are kept (dotted.h).
   std::string dots{};
-  std::int64_t expires = 0;  // when the value ends, in ms since 1970; 0: never
+  std::int64_t expires = 0;  // expiry time, in ms since 1970; 0: never
   bool operator==(const Versioned&) const = default;
 };
 
@@ -78,7 +79,7 @@ struct Start {
   Meta meta;
   Incarnation incarnation;
   // Random and different at each boot (env::Env::entropy). A node that has lost
-  // its disk identifies this loss by it.
+  // its disk uses it as the id of that loss.
   std::uint64_t entropy = 0;
   // The engine has executed entries up to here.
   LogPosition applied;
@@ -118,7 +119,7 @@ struct Submit {
 
 struct Receive {
   NodeId from;
-  Incarnation incarnation;  // the sender's when it sent the message
+  Incarnation incarnation;  // of the sender, when it sent the message
   Slice body;               // a message of the model; invalid ones are ignored
 };
 
@@ -435,8 +436,8 @@ struct Status {
   std::vector<NodeId> demoted;
   // Raft: the members above are committed, and no change of them is under way.
   bool settled = false;
-  // Raft: whether it is a voter by the end of its log or by its committed
-  // part.
+  // Raft: whether this replica is a voter in the newest membership in its log,
+  // or in the committed one.
   bool voter = false;
   // Raft: when a leader last sent entries or a snapshot, by the replica's own
   // monotonic clock; -1: never since its start.
@@ -444,17 +445,18 @@ struct Status {
   // Leader only: until this time, on its own monotonic clock, it may answer
   // lease reads.
   Nanos lease_until = 0;
-  // Why the last order of an operator was refused, as a text that follows the
-  // node's name; empty if it was accepted.
+  // Why the last operator command was refused, worded to follow the node's
+  // name; empty if it was accepted.
   Slice refused;
   // Models with a config service: the greatest epoch on disk. The replica
   // accepts nothing older, also after a restart.
   Epoch kept_epoch;
-  // The replica has lost promised data. Until it has it back, it may not lead
-  // or answer reads. The config service checks this to appoint a primary.
+  // The replica has lost data that it promised. Until it has recovered the
+  // data, it may not lead or answer reads. The config service checks this when
+  // it appoints a primary.
   bool forgot = false;
-  // The replica has given up leadership because its disk does not do what it
-  // was asked. To the config service it looks like a node that is down.
+  // The replica has given up leadership because its disk does not complete
+  // requests. The config service sees it as a node that is down.
   bool disk_hangs = false;
   // Models whose versions use a clock: the time of the newest version that
   // this replica has issued since its boot.
@@ -481,8 +483,7 @@ struct Capabilities {
   bool has_log = true;  // entries, commit index, ordered applier
   bool has_leader = true;
   bool needs_config_service = false;
-  // A replica that has lost its state gets it from others, which have a copy of
-  // everything.
+  // A replica that has lost its state can get a full copy from other replicas.
   bool restores_state = false;
   wire::WriteLevel default_write;
   wire::ReadLevel default_read;

@@ -1,5 +1,5 @@
-// Sends the leader's log to one follower: keeps what was sent, what may be
-// sent next, and up to where the two logs agree.
+// Sends the leader's log to one follower. Tracks which entries were sent, which
+// may be sent next, and up to where the two logs agree.
 //
 // There are three states, as in etcd's raft (package tracker). Probing: one
 // message at a time until the follower agrees with its `prev`. Streaming: up
@@ -80,8 +80,8 @@ struct Shipping {
   // up to `durable`. Up to there its log agrees with the leader's.
   void OnAccepted(LogIndex accepted, LogIndex durable);
   // The follower does not hold `rejected`; the logs may agree at `hint`.
-  // Returns false and changes nothing if the answer is late, because later
-  // answers have told more.
+  // Returns false and changes nothing if the answer is outdated by newer
+  // answers.
   bool OnRejected(LogIndex rejected, LogPosition hint, const LogView& log);
 
   // REQUIRES: not snapshotting.
@@ -106,7 +106,7 @@ struct Shipping {
   // one message at a time, so that a silent follower is not flooded. Repeat
   // the same `prev`, so that answers to earlier probes can be recognised.
   bool probing = true;
-  LogIndex asked_upto;  // last entry that was sent with the probe; 0: none
+  LogIndex asked_upto;  // last entry sent with the probe; 0: none
   // The last indexes of the messages with entries that are still unanswered,
   // ascending. Only an answer that covers one of them makes room in the
   // window. Otherwise each duplicated message or repeated answer would cause
@@ -118,9 +118,9 @@ struct Shipping {
   LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
   bool without_data = false;  // of snapshots for a witness
-  // The current part was sent again. Then a follower that has restarted may
-  // answer that it holds less. Without a retransmission such an answer is an
-  // old one.
+  // The current part was retransmitted. Only then is an answer with a lower
+  // offset believed, because the follower may have restarted. Otherwise such an
+  // answer is outdated.
   bool part_sent_again = false;
   Retransmission retransmission;
 };

@@ -1,4 +1,4 @@
-// The receiving side of a replica snapshot, for every model with a log. Keeps
+// The receiving side of a replica snapshot, for every model with a log. Tracks
 // which part comes next, how much the replica has stored, and whether the
 // snapshot is being installed.
 //
@@ -24,9 +24,10 @@ class SnapshotIntake {
   // Passes the part to the replica if it is the next one. Otherwise returns
   // false; then tell the sender how much is Stored().
   bool Take(NodeId from, SnapshotWrite part, Ready& ready) {
-    // A repeated first part begins nothing. Otherwise a disk that is slower
-    // than the sender's retransmissions would never get beyond that part.
-    // A node's state at one position is the same in each of its terms.
+    // A repeated first part does not restart the transfer. Otherwise a disk
+    // that is slower than the sender's retransmissions would never get beyond
+    // that part. The sender's term need not be compared: a node's state at one
+    // position is the same in all its terms.
     if (part.offset == 0 && (part.at != at_ || from != from_)) {
       from_ = from;
       at_ = part.at;

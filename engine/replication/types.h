@@ -62,13 +62,14 @@ struct RecoveredLog {
   // The log was restarted at `base` to follow another history, and no entry
   // was appended since. The state may not have been replaced yet.
   bool restarted = false;
-  // The disk is empty although this node ran before, or it is an old copy; or
-  // this node never held this log, or lost its leaderless store. And no meta
-  // was stored since. What the node promised earlier is unknown. Once the model
-  // has stored meta, the model itself must remember this.
+  // The node's earlier promises are unknown. That is the case if the disk is
+  // empty although the node ran before, if the disk is an old copy, if the node
+  // never had this log, or if it lost its leaderless store. The flag is cleared
+  // once the model stores meta; from then on the model must remember the loss
+  // itself.
   bool blank = false;
-  // The state before `base` is lost, so the entries do not help: the replica
-  // needs a replica snapshot. What the log holds may have been promised.
+  // The state before `base` is lost, so the entries cannot be executed and the
+  // replica needs a replica snapshot. The entries may have been promised.
   bool state_lost = false;
 };
 
@@ -85,9 +86,9 @@ struct ClusterView {
   NodeId primary;  // 0: no primary was granted, or the last epoch is sealed
   std::vector<NodeId> members;  // ascending
   std::vector<NodeId> in_sync;  // ascending; subset of members
-  // A later primary must hold at least this much: the log of this primary when
-  // its epoch began, because no other node is sure to have everything that was
-  // acknowledged by then.
+  // The end of this primary's log when its epoch began. A later primary must
+  // hold at least this much, because no other node is sure to have everything
+  // that was acknowledged by then.
   LogPosition floor{};
   bool operator==(const ClusterView&) const = default;
 };

@@ -1,5 +1,5 @@
-// The commands that wringer knows, in one table. COMMAND shows it to clients,
-// and the gateway checks commands by it.
+// All commands that wringer supports, in one table. COMMAND shows the table to
+// clients, and the gateway validates commands against it.
 #ifndef WR_ENGINE_RESP_COMMANDS_H_
 #define WR_ENGINE_RESP_COMMANDS_H_
 

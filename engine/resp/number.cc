@@ -5,7 +5,7 @@
 namespace wringer::resp {
 
 std::optional<std::int64_t> ParseInteger(Slice text) {
-  // Most numbers are the sizes of arguments.
+  // Fast path for one digit: most numbers are the sizes of arguments.
   if (text.size() == 1 && text[0] >= '0' && text[0] <= '9') {
     return text[0] - '0';
   }

@@ -137,7 +137,7 @@ bool Parser::TakeLine(Slice* line) {
   return true;
 }
 
-// kCommand: a header was read. If its command is empty, that is skipped.
+// Returns kCommand if a header was read. An empty command is skipped.
 Parser::Result Parser::ParseHeader() {
   if (scan_ == buffer_.size()) return Result::kMore;
   if (buffer_[scan_] != '*') return ParseInline();

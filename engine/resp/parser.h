@@ -4,10 +4,10 @@
 //   parser.Feed(bytes);
 //   while (parser.Next() == Parser::Result::kCommand) { ... parser[0] ... }
 //
-// Incremental: the input may be cut anywhere, and complete arguments are parsed
-// only once. Pure. A command above a limit is skipped without keeping its
-// bytes, so the connection can continue. Errors have the texts of Redis; after
-// one, nothing more can be parsed.
+// The parser is incremental: the input may be split anywhere, and complete
+// arguments are parsed only once. It does no I/O. A command above a limit is
+// skipped without keeping its bytes, so the connection can continue. Errors use
+// the texts of Redis; after an error, nothing more can be parsed.
 #ifndef WR_ENGINE_RESP_PARSER_H_
 #define WR_ENGINE_RESP_PARSER_H_
 
@@ -36,7 +36,7 @@ inline constexpr std::int64_t kMostArgumentBytes = std::int64_t{512} << 20;
 class Parser {
  public:
   enum class Result : std::uint8_t {
-    kCommand,   // size() > 0 arguments, until the next call of Next
+    kCommand,   // size() > 0 arguments, valid until the next Next()
     kTooLarge,  // a command was skipped; error() says why
     kMore,      // the next command is not complete
     kError,     // error() says why
@@ -70,7 +70,8 @@ class Parser {
   // The command is above a limit, for the reason `why`. Returns false if it
   // must not be skipped.
   bool Skip(std::string why);
-  // Takes a line that ends in "\r\n" at scan_. False if it is not complete.
+  // Consumes the line at scan_, which ends in "\r\n". False if it is
+  // incomplete.
   bool TakeLine(Slice* line);
   Result ParseHeader();
   Result ParseArgument();
@@ -83,9 +84,9 @@ class Parser {
   std::size_t at_ = 0;      // start of the current command
   std::size_t scan_ = 0;    // everything before this was parsed
   bool complete_ = false;   // the command was returned
-  std::int64_t left_ = -1;  // arguments to come; -1: the header is to come
-  std::int64_t bulk_ = -1;  // size of the argument to come; -1: not known
-  std::size_t bytes_ = 0;   // of the arguments so far
+  std::int64_t left_ = -1;  // arguments left; -1: header not read yet
+  std::int64_t bulk_ = -1;  // size of the next argument; -1: not read yet
+  std::size_t bytes_ = 0;   // total size of the arguments so far
   std::vector<Span> arguments_;
   std::string skipped_for_;  // not empty: the command is being skipped
   std::size_t skip_ = 0;     // bytes that are left of a skipped argument

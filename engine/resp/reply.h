@@ -23,7 +23,7 @@ struct Reply {
     kSimple,   // "OK"
     kError,    // "ERR syntax error"
     kInteger,  // `number`
-    kBulk,     // any bytes; also texts for people
+    kBulk,     // any bytes; also verbatim strings
     kNull,
     kArray,  // `items`; also sets, and maps: each key is followed by its value
   };

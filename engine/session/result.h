@@ -17,7 +17,7 @@ struct Result {
   bool cas_applied = false;
   OpId tag;                // version tag that the command read or wrote
   std::string value;       // the current value if a compare failed
-  bool is_record = false;  // `value` is that of a record of fields
+  bool is_record = false;  // `value` is an encoded record of fields
   LogPosition position;
   bool operator==(const Result&) const = default;
 };

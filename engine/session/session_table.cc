@@ -72,7 +72,7 @@ Result DecodeResult(Reader& in) {
   return result;
 }
 
-// Most requests are about the last results, so this counts from the end.
+// Most lookups are for the newest results, so this counts from the end.
 std::size_t SessionTable::OffsetOf(const Session& session, Place place) {
   std::size_t offset = session.bytes.size();
   for (; place != session.results.end(); ++place) offset -= place->size;

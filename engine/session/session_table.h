@@ -97,7 +97,7 @@ class SessionTable {
  private:
   struct Kept {
     RequestSeq seq;
-    std::size_t size = 0;  // of its part of Session::bytes
+    std::size_t size = 0;  // length of its encoding in Session::bytes
   };
   struct Session {
     std::string key;  // key of its record in the storage engine
@@ -107,7 +107,8 @@ class SessionTable {
     // Results of requests above the floor, ascending. Usually one or two, but a
     // thousand if the client still waits for an old request.
     std::vector<Kept> results;
-    // These results as in the record, which is written after each request.
+    // The encoded results, as stored in the record, which is written after each
+    // request.
     std::string bytes;
     std::list<ClientId>::iterator place;  // in by_use_, if not evicted
   };

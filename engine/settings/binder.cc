@@ -41,10 +41,10 @@ struct Place {
   const Table& table;
   std::string name;           // "replication.raft"; "" at the top
   bool row = false;           // an element of an array of tables
-  std::uint32_t kinds = ~0u;  // of a row
+  std::uint32_t kinds = ~0u;  // if `row`: bit mask of its kinds
 };
 
-// All keys, or the first of many.
+// Lists all keys, or only the first few if there are many.
 std::string Sample(std::vector<Slice> keys) {
   constexpr std::size_t kMost = 14;
   if (keys.size() <= kMost) {

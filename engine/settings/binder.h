@@ -12,8 +12,8 @@
 
 namespace wringer::settings {
 
-// Reads `document` into `object`, which `top` describes. What the document does
-// not set, or sets wrongly, keeps its value.
+// Reads `document` into `object`, which `top` describes. A member keeps its
+// value if the document does not set it, or sets it wrongly.
 void Bind(const Table& top, const DocValue& document, void* object,
           DiagnosticLog* log);
 
@@ -22,15 +22,15 @@ void Bind(const Table& top, const DocValue& document, void* object,
 void BindValue(const Table& top, Slice path, const DocValue& value,
                void* object, DiagnosticLog* log);
 
-// Copies the values of `from` that differ from the defaults of its table.
+// Copies to `to` the values of `from` that differ from the table's defaults.
 void CopyChanges(const Table& top, const void* from, void* to);
 
-// Help for a path that the schema does not have: the most similar path, or the
-// tables that have its last key.
+// Help text for a path that is not in the schema: the most similar path, or the
+// paths that end in the same key.
 std::string HelpForUnknownPath(const Table& top, Slice path);
 
-// The diagnostics of a file by line, then those of `settings`, which are the
-// texts of --set.
+// Returns the diagnostics of the file, sorted by line, then the diagnostics of
+// `settings`, which are the arguments of --set.
 std::vector<Diagnostic> DiagnosticsOf(
     const DiagnosticLog& log, Slice text, Slice file,
     const std::vector<std::string>& settings = {});

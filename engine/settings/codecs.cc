@@ -14,7 +14,8 @@ std::string Number(std::int64_t n, std::optional<Dimension> dimension) {
                    : absl::StrCat(n);
 }
 
-// Help for a quantity written without quotes. It depends on what was meant.
+// Help text for a quantity written without quotes. The text depends on whether
+// the value is a number.
 std::string QuotesHelp(const DocValue& value, Dimension dimension) {
   const bool number =
       value.is_integer() || value.kind == DocValue::Kind::kFloat;

@@ -2,7 +2,7 @@
 //
 // A codec is a struct of statics:
 //   using Type; kType, kTextual;
-//   Read(value, field, Type*, log)   stores, or reports and leaves alone
+//   Read(value, field, Type*, log)   stores the value, or only logs an error
 //   Write(type) -> optional<string>       TOML text; nothing if unset
 //   Json(field) -> string                 JSON Schema of the value
 // and Value<Codec, &Struct::member> makes a schema row of it.
@@ -27,7 +27,7 @@
 
 namespace wringer::settings {
 
-// --- What the codecs share -------------------------------------------------
+// --- Helpers shared by the codecs ------------------------------------------
 
 // "`length` takes a duration, but this is the integer 30".
 void WrongType(const DocValue& value, const Field& field, Slice wanted,
@@ -304,8 +304,8 @@ struct MemberTraits<T C::*> {
   using Type = T;
 };
 
-// The member a path of pointers leads to: Follow<&A::b, &B::c>(a) is a.b.c. An
-// empty path leads to the object itself. (A fold over the operator `.*`.)
+// Follows a path of member pointers: Follow<&A::b, &B::c>(a) is a.b.c. An empty
+// path gives the object itself. (A fold over the operator `.*`.)
 template <auto... kPath, typename Object>
 auto& Follow(Object& object) {
   return (object.*....*kPath);
@@ -351,7 +351,7 @@ Field Whole(Slice key, Slice about, Slice example = "") {
   return ValueIn<typename Codec::Type, Codec>(key, about, example);
 }
 
-// A table within the object. An optional member is made when it is entered.
+// A nested table. An optional member is created when `enter` is called.
 template <auto kMember>
 Field SubTable(Slice key, const Table& (*table)()) {
   using Object = typename StartOf<kMember>::Class;

@@ -43,7 +43,7 @@ inline wal::WalOptions DefaultWal() {
   return wal;
 }
 
-// Real nodes run kRaft and kQuorum.
+// Real nodes support only kRaft and kQuorum.
 enum class ReplicationModel : std::uint8_t {
   kSingle,
   kPrimaryBackup,
@@ -61,7 +61,7 @@ struct ReplicationSpec {
   bool operator==(const ReplicationSpec&) const = default;
 };
 
-// All options of the engine but its directory and `journal`.
+// Builds all options of the engine except its directory and `journal`.
 storage::EngineOptions EngineOptionsOf(const StorageSpec& storage,
                                        const wal::WalOptions& wal);
 

@@ -23,8 +23,8 @@ Paint PaintFor(const RenderOptions& options) {
   return {"\033[1;31m", "\033[1;33m", "\033[1;34m", "\033[1;32m", "\033[0m"};
 }
 
-// The line as it is shown, and the same number of blanks before the caret:
-// tabs stay tabs in both, so that the caret stands below its text.
+// Shown() returns the line for display, and Indent() the blanks before the
+// caret. Both keep tabs, so that the caret is below the marked text.
 std::string Shown(Slice line) {
   std::string out(line);
   for (char& c : out) {
@@ -59,7 +59,7 @@ void RenderOne(const Diagnostic& d, const Paint& paint, std::string* out) {
   absl::StrAppend(out, error ? paint.error : paint.warning,
                   error ? "error" : "warning", paint.off, ": ", d.message,
                   "\n");
-  if (d.line == 0) {  // it is about the whole file, which cannot be read
+  if (d.line == 0) {  // no line: the whole file cannot be read
     if (!d.help.empty()) {
       absl::StrAppend(out, "  ", paint.rule, "= ", paint.help,
                       "help: ", paint.off, d.help, "\n");

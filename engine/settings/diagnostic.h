@@ -1,8 +1,9 @@
 // What is wrong with a scenario, where it is, and how to fix it.
 //
-// A span counts lines, columns and length in characters (code points) from 1,
-// as editors do. All mistakes of the schema are reported at once, by line;
-// mistakes of syntax one at a time, because nothing after one can be trusted.
+// Lines and columns start at 1. Columns and lengths count characters (code
+// points), as in editors. All schema errors are reported at once, sorted by
+// line. Syntax errors are reported one at a time, because the text after such
+// an error cannot be parsed reliably.
 #ifndef WR_ENGINE_SETTINGS_DIAGNOSTIC_H_
 #define WR_ENGINE_SETTINGS_DIAGNOSTIC_H_
 
@@ -21,7 +22,7 @@ struct Diagnostic {
   std::string file;  // as it was given, or "--set"
   std::uint32_t line = 1;
   std::uint32_t column = 1;
-  std::uint32_t length = 1;  // of the caret line; 1 at least
+  std::uint32_t length = 1;  // number of carets; at least 1
   std::string message;
   std::string help;
   std::string source_line;  // the text of `line`, for the caret rendering

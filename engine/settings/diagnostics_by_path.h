@@ -1,6 +1,6 @@
-// Collects what checks of several tables find wrong. A check names the place by
-// its dotted path. If the file does not contain the path, the nearest table
-// above it is shown.
+// Collects the diagnostics of checks that involve several tables. A check names
+// the place by its dotted path. If the file does not contain the path, the
+// nearest enclosing table is shown.
 #ifndef WR_ENGINE_SETTINGS_DIAGNOSTICS_BY_PATH_H_
 #define WR_ENGINE_SETTINGS_DIAGNOSTICS_BY_PATH_H_
 
@@ -18,7 +18,7 @@ namespace wringer::settings {
 
 class DiagnosticsByPath {
  public:
-  // REQUIRES: both outlive this.
+  // REQUIRES: `document` and `log` outlive this object.
   DiagnosticsByPath(const DocValue* document, DiagnosticLog* log)
       : document_(*document), log_(*log) {}
 

@@ -15,8 +15,8 @@ bool IsSection(const Field& field) {
 }
 
 // The text of a field of `object`, or nothing if it is the same in `standard`.
-// Keys that a file must have are always written. Without `standard`, everything
-// is.
+// Required keys are always written. If `standard` is null, all keys are
+// written.
 std::optional<std::string> FieldText(const Field& field, const void* object,
                                      const void* standard);
 
@@ -36,7 +36,8 @@ std::string InlineText(const Table& table, const void* object,
                        : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
 }
 
-// What a table within `standard` is compared with.
+// Returns the part of `standard` with which the nested table `field` is
+// compared.
 const void* StandardOf(const Field& field, const void* standard) {
   if (standard == nullptr) return nullptr;
   const void* usual = field.find(standard);

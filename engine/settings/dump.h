@@ -8,10 +8,11 @@
 
 namespace wringer::settings {
 
-// Every value that is set. Bind() reads it back into an equal object.
+// Writes every value that is set. Bind() reads the text back into an equal
+// object.
 std::string Dump(const Table& top, const void* object);
 
-// Only what differs from `standard`.
+// Writes only the values that differ from `standard`.
 std::string DumpDifferences(const Table& top, const void* object,
                             const void* standard);
 

@@ -15,8 +15,8 @@ constexpr bool OnlyUnbuiltFrom(const EnumName* name, const EnumName* end) {
   return true;
 }
 
-// The names of one enum, in the order of the enumerators, of which `last` is
-// the last.
+// Defines the names of one enum, in the order of its enumerators. `last` is the
+// last enumerator.
 #define WR_ENUM_NAMES(Enum, last, what, ...)                               \
   template <>                                                              \
   const EnumNames& NamesOf<Enum>() {                                       \

@@ -1,10 +1,10 @@
-// The names that files have for every enumeration, in one place.
+// The name of every enum value as it is written in files, in one place.
 //
 //   NameOf(SyncPolicy::kGroup)        == "group"
 //   FindName<SyncPolicy>("group")     == SyncPolicy::kGroup
 //
-// A choice that is planned but not built has its name, too, so that the parser
-// can say so.
+// A choice that is planned but not built has a name, too, so that the parser
+// can report that it is not built.
 #ifndef WR_ENGINE_SETTINGS_NAMES_H_
 #define WR_ENGINE_SETTINGS_NAMES_H_
 
@@ -24,7 +24,7 @@ struct EnumName {
 };
 
 struct EnumNames {
-  Slice what;  // "storage engine": the noun of messages
+  Slice what;  // noun for messages: "storage engine"
   const EnumName* first;
   std::size_t count;
 

@@ -1,6 +1,6 @@
 #include "engine/settings/parse_toml.h"
 
-// A syntax error is a result, also where there are no exceptions.
+// Make toml++ return syntax errors instead of throwing exceptions.
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
 
@@ -95,9 +95,9 @@ DocValue Convert(const toml::node& node, std::uint32_t source) {
 std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
   constexpr std::uint32_t kDeepest = 64;
   std::uint32_t line = 1;
-  std::uint32_t dots = 0;      // in a row of keys: reset by anything between
+  std::uint32_t dots = 0;      // in the current dotted key
   std::uint32_t brackets = 0;  // open now
-  Slice quote;                 // ends the current string
+  Slice quote;                 // closing quote of the current string
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == '\n') {

@@ -21,11 +21,12 @@ struct SyntaxError {
 std::optional<SyntaxError> ParseToml(Slice text, std::uint32_t source,
                                      DocValue* document);
 
-// Finds out what to write instead, from the parser's message and the text
-// around the error. May widen `error->span` to the whole word.
+// Derives the help text from the parser's message and the text around the
+// error. May widen `error->span` to the whole word.
 void ExplainSyntax(Slice text, SyntaxError* error);
 
-// The n-th line of a text, from 1, without its end; "" beyond the last.
+// Line number `line` (from 1) of `text`, without the line ending; "" if there
+// is no such line.
 Slice LineOf(Slice text, std::uint32_t line);
 
 }  // namespace wringer::settings

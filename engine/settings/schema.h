@@ -45,10 +45,10 @@ struct Field {
   Bounds bounds;
   bool required = false;
   bool textual = false;  // a TOML string: --set need not quote it
-  std::uint32_t kinds = ~std::uint32_t{0};  // rows: the kinds that take the key
+  std::uint32_t kinds = ~std::uint32_t{0};  // row kinds that allow the key
 
-  // kValue. `read` stores into `object` or reports why not; `write` gives the
-  // TOML text, or nothing if the value is unset.
+  // For kValue. `read` stores the value in `object` or logs an error; `write`
+  // returns the TOML text, or nothing if the value is unset.
   void (*read)(const DocValue&, const Field&, void* object,
                DiagnosticLog*) = nullptr;
   std::optional<std::string> (*write)(const void* object) = nullptr;
@@ -56,7 +56,8 @@ struct Field {
 
   // kTable, kRows
   const Table& (*table)() = nullptr;
-  // kTable: the member, made if it is optional; null from `find` if unset.
+  // For kTable: both return the member. If it is an unset optional, `enter`
+  // creates it and `find` returns null.
   void* (*enter)(void* object) = nullptr;
   const void* (*find)(const void* object) = nullptr;
   // kRows
@@ -105,8 +106,9 @@ struct Table {
   std::vector<Slice> Keys(std::uint32_t kinds = ~std::uint32_t{0}) const;
 };
 
-// The row that a dotted path names ("replication.raft.election"), walking from
-// `top` through tables but not rows of arrays; null if there is none.
+// The field that a dotted path names ("replication.raft.election"); null if
+// there is none. The path starts at `top` and goes through tables, but not
+// through arrays.
 const Field* FindField(const Table& top, Slice path);
 
 // Every dotted path of a value, in the order of the dump, arrays left out.

@@ -1,5 +1,5 @@
-// Help for syntax errors. The parser says what it found; people want to know
-// what to write instead.
+// Help for syntax errors. The parser only says what it found; this file tells
+// the user what to write instead.
 #include <string>
 #include <vector>
 
@@ -76,7 +76,7 @@ std::string BareWordHelp(Slice word) {
   return absl::StrCat("text is quoted: \"", word, "\"");
 }
 
-// Where `name` was first given in an earlier line; 0 if not found.
+// The first line before line `before` that defines `name`; 0 if there is none.
 std::uint32_t FirstLineOf(Slice text, Slice name, std::uint32_t before) {
   for (std::uint32_t line = 1; line < before; ++line) {
     Slice at = absl::StripLeadingAsciiWhitespace(LineOf(text, line));

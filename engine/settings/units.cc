@@ -110,8 +110,8 @@ const Unit* FindUnit(const DimensionInfo& info, Slice suffix) {
   return nullptr;
 }
 
-// The unit that people mean by another name; empty if there is none. "m" is one
-// letter from "ms", but it means minutes.
+// Maps a common other name of a duration unit to the unit; empty if there is
+// none. Needed because "m" looks similar to "ms", but means minutes.
 Slice DurationMeant(Slice suffix) {
   static constexpr std::pair<Slice, Slice> kNames[] = {
       {"m", "min"},        {"mins", "min"},       {"minute", "min"},
@@ -173,7 +173,8 @@ Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
     help = absl::StrCat("did you mean \"", number,
                         suffix.substr(0, suffix.size() - 3), "bit/s\"? ", help);
   } else if (auto near = Nearest(suffix, known); near && suffix.size() > 2) {
-    // One letter more or less makes another unit of a short one.
+    // Not for short suffixes: one letter more or less is often a different
+    // unit.
     help = absl::StrCat("did you mean \"", number, *near, "\"? ", help);
   }
   return {absl::StrCat("unknown unit \"", suffix, "\""), help};
@@ -239,7 +240,7 @@ std::string FormatQuantity(std::int64_t value, Dimension dimension) {
                ? "0%"
                : absl::StrCat("0", info.first[0].suffix);
   }
-  if (dimension == Dimension::kShare) {  // always per cent: four decimals do
+  if (dimension == Dimension::kShare) {  // percent; 4 decimals are exact
     const std::int64_t rest = value % 10'000;
     std::string text = absl::StrCat(value / 10'000);
     if (rest != 0) {

@@ -41,7 +41,7 @@ inline std::string DurationText(Nanos t) {
 Mistake ParseRange(Slice text, Dimension dimension, Range<std::int64_t>* range);
 std::string FormatRange(const Range<std::int64_t>& range, Dimension dimension);
 
-// "a duration", for messages; `"30s"`, for help.
+// NounOf gives "a duration", for messages; ExampleOf gives `"30s"`, for help.
 Slice NounOf(Dimension dimension);
 Slice ExampleOf(Dimension dimension);
 // "ns, us, ms, s, min, h"

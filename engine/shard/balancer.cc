@@ -13,10 +13,10 @@
 namespace wringer::shard {
 namespace {
 
-// Two groups may differ by this part of the greater one.
+// The loads of two groups may differ by 1/kTolerated of the greater load.
 constexpr std::uint64_t kTolerated = 5;
-// Neighbours are merged if both together are below this part of the size that
-// is split.
+// Neighbouring shards are merged if together they are smaller than split_above
+// / kSmall.
 constexpr std::uint64_t kSmall = 4;
 
 struct Total {
@@ -56,8 +56,8 @@ class Plan {
       const Load& load = loads_[i].load;
       if (loads_[i].resting) continue;
       const bool large = load.bytes > options_.split_above;
-      // A shard with more than half of a group's requests must be split: a
-      // group that took all of it would be as busy.
+      // A shard with more than half of a group's requests must be split: moving
+      // it whole would only make another group equally busy.
       const std::uint64_t all = totals_.at(rows_[i].group).requests;
       const bool hot = load.requests > options_.hot && load.requests > all / 2;
       const std::string& middle =
@@ -69,7 +69,8 @@ class Plan {
     return std::nullopt;
   }
 
-  // Moves a shard from the group with the most to the one with the least.
+  // Moves a shard from the group with the highest `total` to the group with the
+  // lowest.
   std::optional<Order> Move(std::uint64_t Total::* total,
                             std::uint64_t Load::* part,
                             std::uint64_t least) const {

@@ -1,6 +1,6 @@
 // Decides what to change in a cluster with shards: which dead member of a group
-// to replace, and which shard to split, move or merge. Pure functions of what
-// the cluster reports.
+// to replace, and which shard to split, move or merge. These are pure functions
+// of the cluster's reports.
 //
 //   split  a shard that is too large, or that has most of the load of a busy
 //          group: only then can it be divided between groups
@@ -8,10 +8,10 @@
 //          to the idlest: the one that evens them best
 //   merge  two small and idle neighbours of one group
 //
-// Each order brings the groups closer to each other or the number of shards
-// closer to what is needed, and none undoes another. The groups themselves
-// respect the zones: each has its replicas in different ones, so any group may
-// get any shard.
+// Each order makes the loads of the groups more even, or brings the number of
+// shards closer to the needed one, and no order undoes another. Orders can
+// ignore zones: each group has its replicas in different zones, so any group
+// may get any shard.
 #ifndef WR_ENGINE_SHARD_BALANCER_H_
 #define WR_ENGINE_SHARD_BALANCER_H_
 
@@ -36,15 +36,15 @@ struct ShardLoad {
   bool idle = true;
 };
 
-// `loads` are those of the shards of the table, in its order; `groups` are all
-// that may own shards. Nothing: the cluster is balanced.
+// `loads` has one element per shard of `table`, in the same order. `groups` are
+// all groups that may own shards. Returns nothing if the cluster is balanced.
 std::optional<Order> NextOrder(const Table& table,
                                const std::vector<ShardLoad>& loads,
                                const std::vector<GroupId>& groups,
                                const BalancerOptions& options);
 
-// Where a node stands. All nodes of a zone may fail at once. Zone 0: no other
-// node fails together with this one.
+// The location of a node. All nodes of a zone may fail at once. Zone 0: no
+// other node fails together with this one.
 struct NodePlace {
   NodeId node;
   std::uint32_t zone = 0;
@@ -55,12 +55,12 @@ struct NodeState {
   bool dead = false;
 };
 
-// Returns the new row of a group whose members must change; nothing if all
-// groups are well. First, dead members are replaced: if possible by a living
+// Returns the new row of a group whose members must change; nothing if no group
+// needs a change. First, dead members are replaced: if possible by a living
 // node in a zone where the group has no other member, and among these by the
 // node with the fewest replicas. Then, if two members are in one zone and a
-// node in another zone is free, it replaces one of them. A group without a
-// majority of living members cannot change its members, so it is left alone.
+// node in another zone is free, that node replaces one of them. A group without
+// a majority of living members cannot change its members, so it is skipped.
 std::optional<GroupMembers> NextReplacement(
     const std::vector<GroupMembers>& groups,
     const std::vector<NodeState>& nodes);

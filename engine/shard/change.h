@@ -7,7 +7,7 @@
 //   B  import  the records, part by part, while A still serves them
 //   A  freeze  from here on A neither reads nor writes the range
 //   B  import  the records written since the last pass
-//   B  grant   B owns the range, if it holds exactly what A held
+//   B  grant   B owns the range, if its records equal those of A
 //   A  drop    removes the records, some with each entry
 //
 // ownership.h defines which change is possible in which state.
@@ -38,7 +38,7 @@ struct Record {
   bool tombstone = false;
   OpId tag;
   std::string value;
-  bool is_record = false;    // `value` is that of a record of fields
+  bool is_record = false;    // `value` is an encoded record of fields
   std::int64_t expires = 0;  // txn::Version::expires
   bool operator==(const Record&) const = default;
 };
@@ -76,7 +76,7 @@ struct Change {
   std::uint64_t part = 0;
   std::vector<Record> records{};
   GroupId to{};         // kFreeze: the group that gets the range
-  Contents contents{};  // kGrant: what the range held when it was frozen
+  Contents contents{};  // kGrant: summary of the frozen range
   bool operator==(const Change&) const = default;
 };
 

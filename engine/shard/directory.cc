@@ -183,7 +183,8 @@ std::vector<Task>::iterator Directory::Find(ShardEpoch epoch) {
   });
 }
 
-// False if the task is done: the groups have nothing to do for it.
+// Returns false if the task is already done, because it needs no work from the
+// groups.
 bool Directory::Begin(Task* task) {
   const Order& order = task->order;
   if (!Futile(table_, order).empty()) return false;

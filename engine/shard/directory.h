@@ -7,17 +7,18 @@
 //   group/ + number     the members of a group, if they have ever changed
 //   shard/ + first key  a shard: its end, its group, and since when
 //
-// A change is a function of the directory that its author has read. It is
-// written as one batch, which expects that `cluster` has the version that was
-// read. So changes never mix, and one key tells whether anything is new.
-// Before the first change nothing is stored, and all nodes and clients use
-// the table with which the cluster began.
+// A change is computed from the directory that the caller has read. It is
+// written as one batch, which fails unless `cluster` still has the version that
+// was read. So concurrent changes never mix, and reading one key shows whether
+// anything has changed. Before the first change nothing is stored, and all
+// nodes and clients use the cluster's initial table.
 //
-// Splits, moves and merges are orders. They wait in a queue, and begin in its
-// order. Up to two are under way: these have an epoch and keys. They concern
-// different keys, and each group gives one range away at a time, and gets one.
-// Their state is here and in the logs of the groups (mover.h), so if the node
-// that carries them out dies, another continues. Pure data.
+// Splits, moves and merges are "orders". They wait in a queue and begin first
+// in, first out. Up to two run at a time; a running order has an epoch and
+// keys. Running orders have disjoint keys, and each group sends at most one
+// range and receives at most one. Their state is stored here and in the logs of
+// the groups (mover.h), so if the node that executes them dies, another node
+// continues. Pure data.
 #ifndef WR_ENGINE_SHARD_DIRECTORY_H_
 #define WR_ENGINE_SHARD_DIRECTORY_H_
 
@@ -60,8 +61,8 @@ std::string OrderText(const Order& order,
 
 struct Task {
   Order order;
-  // Set when its turn comes. A merge has `from` equal to `to`.
-  ShardEpoch epoch;  // 0: it waits
+  // Set when the task begins. A merge has `from` equal to `to`.
+  ShardEpoch epoch;  // 0: the task is still waiting
   KeyRange keys{};
   GroupId from{};
   GroupId to{};
@@ -75,13 +76,14 @@ class Directory {
   explicit Directory(Table born = {}) : table_(std::move(born)) {}
 
   const Table& table() const { return table_; }
-  // Those that are under way come first.
+  // Running tasks come first.
   const std::vector<Task>& tasks() const { return tasks_; }
   // The groups whose members have changed since the cluster began, ascending.
   const std::vector<GroupMembers>& groups() const { return groups_; }
-  // Replaces the row that `row` was made from. False if that row has changed.
+  // Replaces the group's row by `row`. False if the stored row has changed
+  // since `row` was read (the versions differ).
   bool SetMembers(GroupMembers row);
-  // The balancer gives no orders.
+  // While paused, the balancer gives no orders.
   bool paused() const { return paused_; }
   void set_paused(bool paused) { paused_ = paused; }
   // Tag of the last change; 0: nothing was ever changed.
@@ -92,10 +94,10 @@ class Directory {
   // kFailedPrecondition, with a reason for users, if the order would have no
   // effect once all earlier ones are done.
   absl::Status Add(const Order& order);
-  // The new owner of the range that moves with `epoch` goes into the table.
+  // Writes the new owner of the range that moves with `epoch` into the table.
   // Like Finish, does nothing if that was done before.
   void Publish(ShardEpoch epoch);
-  // Nothing is left to do for that range: waiting tasks may begin.
+  // Removes the finished task with `epoch`, so that waiting tasks may begin.
   void Finish(ShardEpoch epoch);
 
   // The batch that turns `before`, which was read, into this directory.
@@ -117,7 +119,7 @@ class Directory {
   std::vector<Task>::iterator Find(ShardEpoch epoch);
 
   Table table_;
-  ShardEpoch last_epoch_;  // also of moves that are under way
+  ShardEpoch last_epoch_;  // includes the epochs of running moves
   std::vector<Task> tasks_;
   std::vector<GroupMembers> groups_;
   bool paused_ = false;
@@ -125,15 +127,17 @@ class Directory {
 };
 
 // Reads the newest directory from group 1: first `cluster`, and the rest only
-// if that has changed. If the shards need several answers, which are from
-// different points in time, `cluster` is read once more in the end.
+// if `cluster` has changed. If the rows need several reads, which see different
+// points in time, `cluster` is read again at the end to check that nothing has
+// changed.
 class DirectoryRead {
  public:
   explicit DirectoryRead(Directory known);
 
-  // What to read now.
+  // The next read to send.
   const txn::MultiRead& request() const { return request_; }
-  // True: there is nothing more to read. kDataLoss if the rows make no sense.
+  // Returns true if there is nothing more to read; kDataLoss if the rows are
+  // damaged.
   absl::StatusOr<bool> OnAnswer(const txn::MultiReadResult& answer);
   // REQUIRES: OnAnswer returned true.
   const Directory& result() const { return directory_; }
@@ -151,7 +155,7 @@ class DirectoryRead {
   Part part_ = Part::kHead;
   txn::MultiRead request_;
   bool paged_ = false;
-  std::optional<Directory> next_;  // as far as it was read
+  std::optional<Directory> next_;  // the part that was read so far
   std::vector<Row> rows_;
 };
 

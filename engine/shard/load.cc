@@ -27,16 +27,18 @@ void LoadMeter::Measure(const KeyRange& keys, Nanos now, Load* load) const {
     ++latest;
     if (keys.Contains(sample.key)) asked.push_back(sample.key);
   }
-  // Divides by the time in which the requests came, but by at least a quarter
-  // of the window: a few requests within a moment are no high load. If the
-  // meter is full, it has dropped older requests, and the short time is right.
+  // Divide by the time span of the samples, but by at least a quarter of the
+  // window, so that a short burst does not count as high load. If the buffer is
+  // full of recent samples, older ones were dropped, and the short span is
+  // correct.
   const Nanos least = latest == kSamples ? 1 * kMillisecond : kWindow / 4;
   const Nanos span = std::max(now - first, least);
   load->requests = asked.size() * std::uint64_t{kSecond} / std::uint64_t(span);
   if (asked.empty()) return;
   std::sort(asked.begin(), asked.end());
   auto middle = asked.begin() + std::ptrdiff_t(asked.size() / 2);
-  // If the first key alone has most of the requests, the others can leave it.
+  // If the shard's first key alone has most of the requests, split right after
+  // it.
   middle = std::max(
       middle, std::upper_bound(asked.begin(), asked.end(), Slice(keys.begin)));
   if (middle != asked.end()) load->middle_request = std::string(*middle);

@@ -1,5 +1,5 @@
-// What a group holds of its shards, and what clients do with them. The balancer
-// asks for it (OpKind::kMeasure), and needs estimates only.
+// The size and request rate of a group's shards. The balancer asks for them
+// (OpKind::kMeasure), and needs only estimates.
 #ifndef WR_ENGINE_SHARD_LOAD_H_
 #define WR_ENGINE_SHARD_LOAD_H_
 
@@ -17,8 +17,9 @@ namespace wringer::shard {
 
 struct Load {
   std::uint64_t bytes = 0;     // of keys and values, deletions included
-  std::uint64_t requests = 0;  // a second
-  // Divide the records and the requests into halves; empty: not known.
+  std::uint64_t requests = 0;  // per second
+  // The keys that split the records, and the requests, into halves; empty: not
+  // known.
   std::string middle_record;
   std::string middle_request;
   bool operator==(const Load&) const = default;

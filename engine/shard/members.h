@@ -1,4 +1,4 @@
-// Which nodes keep a replica of a group, and which should.
+// Which nodes have a replica of a group, and which nodes should have one.
 //
 // A member that is dead for a long time is replaced by another node:
 //
@@ -12,16 +12,16 @@
 //      data, it votes, and in the same change the dead member leaves
 //      (engine/node/node_reporter.h; rule 8 in raft.h).
 //   4. The leader reports the new voters, and the manager writes them into the
-//      directory, from which clients learn whom to ask.
+//      directory, from which clients learn which nodes to ask.
 //
 // Nodes and manager repeat their steps until the group has the members that it
 // should have, so each of them may die at any time.
 //
 // A node that was replaced may return. It still has its replica, and its log
-// says that it is a member. The rows tell it that it may have left the group.
-// That is no proof, because a row may be old. So the node asks the members, and
-// deletes its replica only if HasLeft says so (engine/node/departures.h). Pure
-// data.
+// says that it is a member. The rows may show that it has left the group, but
+// that is no proof, because a row may be stale. So the node asks the members,
+// and deletes its replica only if HasLeft returns true
+// (engine/node/departures.h). Pure data.
 #ifndef WR_ENGINE_SHARD_MEMBERS_H_
 #define WR_ENGINE_SHARD_MEMBERS_H_
 
@@ -63,21 +63,21 @@ struct GroupReport {
   bool operator==(const GroupReport&) const = default;
 };
 
-// What a member answers to a node that asks whether it is one, too.
+// A member's answer to a node that asks whether it is still a member.
 struct MembersAnswer {
-  std::uint64_t question = 0;  // as it was asked
+  std::uint64_t question = 0;  // copied from the request
   Term term;
-  // Only from the leader, and only if its members are committed and no change
-  // of them is under way. Otherwise there are no voters.
+  // Set only by the leader, and only if its membership is committed and no
+  // change is in progress. Otherwise empty.
   std::vector<NodeId> voters{};
-  std::vector<NodeId> others{};  // that get the log and do not vote
+  std::vector<NodeId> others{};  // get the log but do not vote
   bool operator==(const MembersAnswer&) const = default;
 };
 
-// Whether the answers to one question prove that `self` was no member of the
-// group when it asked. They do if a leader says so, and if a majority of its
-// voters still were in its term: then no other leader had been elected that
-// could have added the node again. Silence proves nothing.
+// Whether the answers to one question prove that `self` was not a member of the
+// group when it asked. They do if a leader says so and a majority of its voters
+// were still in its term: then no newer leader can have added the node again. A
+// missing answer proves nothing.
 bool HasLeft(NodeId self,
              const absl::btree_map<NodeId, MembersAnswer>& answers);
 

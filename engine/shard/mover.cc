@@ -8,7 +8,7 @@
 namespace wringer::shard {
 namespace {
 
-// A pass that sends less than this may be the last before the range is frozen.
+// After a pass that sends fewer bytes than this, the range is frozen.
 constexpr std::size_t kLittle = 64 << 10;
 // After this many passes a range is frozen, even if it is written faster than
 // it can be copied.
@@ -56,7 +56,8 @@ void Mover::OnRead(const txn::MultiReadResult& result, LogIndex at) {
   step_.change.term = move_.term;
   step_.change.part = part_;
   for (const txn::ReadItem& item : result.items) {
-    // Later passes send deletions, too: an earlier one may have sent the value.
+    // Later passes send deletions, too, because an earlier pass may have sent
+    // the value.
     const bool deleted = passes_ > 1 && !item.found;
     if (deleted && WR_MUTANT(kShardForgetsDeletes)) continue;
     bytes_ += item.key.size() + item.value.size();

@@ -1,11 +1,11 @@
-// Moves a range of keys from one group to another: decides which group must do
-// what next, and takes the answers.
+// Moves a range of keys from one group to another: decides the next step and
+// the group that must do it, and processes the answers.
 //
 //   copy     reads the range and imports it, while its owner still serves it;
-//            then copies what was written meanwhile, until that is little
+//            repeats for the records written meanwhile, until few are left
 //   freeze   at the old owner, which then no longer serves the range
-//   copy     what was written since; each pass reads all records, so the last
-//            pass also computes the summary of the range
+//   copy     the records written since the last pass; each pass reads all
+//            records, so the last pass also computes the summary of the range
 //   grant    at the new owner, which compares the summary
 //   publish  the new owner in the directory
 //   drop     the records of the old owner
@@ -16,7 +16,7 @@
 // Every step may be repeated, because the groups know which steps were done. So
 // if no answer comes, for example after a leader crashed, the caller sends the
 // step again. Another mover, with a greater term, can begin the move again at
-// any time. Pure.
+// any time. This class does no I/O.
 #ifndef WR_ENGINE_SHARD_MOVER_H_
 #define WR_ENGINE_SHARD_MOVER_H_
 
@@ -45,11 +45,11 @@ struct Move {
 
 struct Step {
   enum class Kind : std::uint8_t {
-    kRead,     // `read`, of the newest state of `group`
-    kChange,   // `change`, in the log of `group`
+    kRead,     // do `read` on the newest state of `group`
+    kChange,   // append `change` to the log of `group`
     kPublish,  // enter the new owner in the directory
     kDone,
-    kFailed,  // a group refused a step: a newer mover may be at work
+    kFailed,  // a group refused a step: a newer mover may be running
   };
   Kind kind = Kind::kRead;
   GroupId group{};

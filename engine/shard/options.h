@@ -10,13 +10,14 @@
 namespace wringer::shard {
 
 struct BalancerOptions {
-  bool on = false;            // it changes shards
+  bool on = false;            // whether the balancer changes shards
   Nanos every = 1 * kSecond;  // how often it looks at the groups
-  Nanos rest = 10 * kSecond;  // a shard that it changed is left alone so long
+  Nanos rest = 10 * kSecond;  // a changed shard is left alone for this long
   std::uint64_t split_above = 64 << 20;  // bytes; a larger shard is split
-  // Requests a second by which the load of two groups may differ.
+  // The load of two groups may differ by this many requests per second.
   std::uint32_t hot = 500;
-  // A node that is silent for so long is replaced in all its groups; 0: never.
+  // A node that sends no report for this long is replaced in all its groups; 0:
+  // never.
   Nanos replace_after = 0;
   bool operator==(const BalancerOptions&) const = default;
 };

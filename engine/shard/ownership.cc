@@ -37,8 +37,8 @@ Ownership::Intervals::const_iterator Ownership::At(Slice key) const {
 bool Ownership::Owns(Slice key, ShardEpoch routed) const {
   const Interval& interval =
       intervals_.size() == 1 ? intervals_.begin()->second : At(key)->second;
-  // A frozen interval changes no more: its contents are on their way to
-  // another group.
+  // A frozen interval must not change: its records are being moved to another
+  // group.
   const bool frozen = interval.holding == Holding::kFrozen;
   if (frozen && WR_MUTANT(kShardFrozenStillWrites)) return true;
   return IsOwned(interval) && interval.epoch <= routed;

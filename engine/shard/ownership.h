@@ -1,4 +1,5 @@
-// The keys that a group owns, and since when: a function of its own log.
+// The keys that a group owns, and since which epoch. Derived only from the
+// group's own log.
 //
 // The intervals of a group cover all keys exactly once. Each interval has one
 // state, and changes (change.h) in the group's log move it to the next state:
@@ -54,7 +55,7 @@ enum class Holding : std::uint8_t {
 struct Interval {
   std::string end;  // excluded; empty: all keys that follow
   Holding holding = Holding::kNone;
-  ShardEpoch epoch;  // kOwned: since when; else of the latest move
+  ShardEpoch epoch;  // kOwned: owned since; otherwise: the latest move
   // kImporting.
   Term term{};
   std::uint64_t next_part = 0;

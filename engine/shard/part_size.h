@@ -1,10 +1,10 @@
 // Chooses how many records one part of a moving range has.
 //
-// A part is one log entry of the new owner. Its heartbeats and its clients'
-// writes wait behind that entry, so on a slow link a large part would cause an
-// election. Parts begin small and double while they cause no queue: while one
-// takes little longer than the fastest did (as in Brakmo and Peterson, "TCP
-// Vegas", IEEE JSAC 1995, section III). Pure.
+// A part is one log entry of the new owner. That group's heartbeats and client
+// writes wait behind the entry, so on a slow link a large part would cause an
+// election. Parts begin small and double as long as they cause no queueing,
+// that is, as long as a part takes only a little longer than the fastest one
+// (as in Brakmo and Peterson, "TCP Vegas", IEEE JSAC 1995, section III).
 #ifndef WR_ENGINE_SHARD_PART_SIZE_H_
 #define WR_ENGINE_SHARD_PART_SIZE_H_
 

@@ -31,7 +31,7 @@ inline constexpr std::uint32_t kSlots = 16'384;
 std::uint32_t SlotOf(Slice key);
 
 std::string RoutingKey(Placement placement, Slice key);
-// The reverse. The result points into `routing_key`.
+// The inverse of RoutingKey. The result points into `routing_key`.
 Slice UserKey(Placement placement, Slice routing_key);
 
 // The first routing key of a slot, for the bounds of shards. Empty for slot 0,

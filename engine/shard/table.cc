@@ -20,7 +20,7 @@ KeyRange RangeOfPrefix(Slice prefix) {
 
 namespace {
 
-// A bound that is no whole slot counts as part of the range.
+// If a bound lies inside a slot, that slot counts as part of the range.
 std::string SlotsText(const KeyRange& range) {
   const std::uint32_t first = SlotOfRoutingKey(range.begin);
   std::uint32_t last = kSlots - 1;
@@ -90,7 +90,7 @@ std::string Table::SplitPoint(Slice middle) const {
   const KeyRange& keys = Find(middle).keys;
   const std::uint32_t first = SlotOfRoutingKey(keys.begin);
   const std::uint32_t slot = SlotOfRoutingKey(middle);
-  // The first slot alone may have more than half. The others can leave it.
+  // Even if the first slot alone holds more than half, split after it.
   const std::string at = FirstOfSlot(std::max(slot, first + 1));
   return !at.empty() && keys.Contains(at) ? at : keys.begin;
 }

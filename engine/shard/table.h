@@ -6,8 +6,8 @@
 // greatest epoch of the table with which they chose a group, so that the group
 // can detect a stale table.
 //
-// A cluster without shards has a table with one: all keys, in the first data
-// group, since epoch 0. Pure data.
+// A cluster without shards has a table with one row: all keys, in the first
+// data group, since epoch 0. Pure data.
 #ifndef WR_ENGINE_SHARD_TABLE_H_
 #define WR_ENGINE_SHARD_TABLE_H_
 
@@ -66,9 +66,9 @@ class Table {
   const Row& FindUserKey(Slice key) const {
     return Find(RoutingKey(placement_, key));
   }
-  // Where to split the shard of `middle`, a routing key: there, or with hash
-  // placement at a whole slot. The first key of the shard if it has one slot
-  // only. Empty if `middle` is.
+  // Where to split the shard of `middle`, a routing key: at `middle`, or with
+  // hash placement at a slot boundary. Returns the shard's first key if it has
+  // only one slot, and an empty string if `middle` is empty.
   std::string SplitPoint(Slice middle) const;
   // The greatest epoch of any shard.
   ShardEpoch epoch() const { return epoch_; }

@@ -1,9 +1,9 @@
-// The ring of the CLOCK algorithm: a hand goes round a cache and decides about
-// one element after another.
+// The ring of the CLOCK eviction algorithm: a pointer (the "hand") moves around
+// the cache and selects one candidate for eviction after another.
 //
-// Which elements were removed decides what the ring looks like, and never the
-// order in which they were removed. Destructors remove elements, and standard
-// libraries destroy the elements of a vector in different orders.
+// The ring's state depends only on which elements were removed, never on the
+// order of removal. This matters because destructors remove elements, and
+// standard libraries destroy the elements of a vector in different orders.
 #ifndef WR_ENGINE_STORAGE_CLOCK_RING_H_
 #define WR_ENGINE_STORAGE_CLOCK_RING_H_
 
@@ -11,7 +11,7 @@
 
 namespace wringer::storage {
 
-// What a ring keeps in its elements: their classes derive from this.
+// Base class of the elements of a ring; holds their links.
 class ClockEntry {
   template <class T>
   friend class ClockRing;
@@ -23,7 +23,7 @@ template <class T>
 class ClockRing {
  public:
   std::size_t size() const { return size_; }
-  // The element to decide about. Null if the ring is empty.
+  // The current candidate for eviction. Null if the ring is empty.
   T* hand() const { return static_cast<T*>(hand_); }
   // Moves the hand to the next element. REQUIRES: the ring is not empty.
   void Advance() { hand_ = hand_->after_; }

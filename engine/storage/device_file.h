@@ -1,8 +1,10 @@
-// Reads a file as the device has it. A read through the page cache may still
-// return good bytes after the device has lost or damaged them.
+// Reads a file from the device, bypassing the page cache. A read through the
+// page cache may still return good bytes after the device has lost or damaged
+// them.
 //
-// Direct I/O does that and leaves the page cache as it is. Some file systems
-// have none: then the page cache drops the file before every read.
+// Uses direct I/O, which leaves the page cache unchanged. On file systems
+// without direct I/O, the file is dropped from the page cache before every
+// read.
 #ifndef WR_ENGINE_STORAGE_DEVICE_FILE_H_
 #define WR_ENGINE_STORAGE_DEVICE_FILE_H_
 

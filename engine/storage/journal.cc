@@ -9,8 +9,8 @@
 
 namespace wringer::storage {
 
-// Passes on the records after the base, and judges damage: an unreadable part
-// matters only if it hides batches that the base does not hold.
+// Replays the records after the base, and decides whether damage matters: an
+// unreadable part matters only if it hides batches that the base does not hold.
 class Journal::Replayer : public wal::RecordSink {
  public:
   Replayer(Journal* journal, Replay replay)
@@ -122,7 +122,7 @@ absl::Status Journal::Append(const WriteBatch& batch, SequenceNumber seq,
       WR_RETURN_IF_ERROR(Await(end, durable));
     }
     end_ = end;
-    // Without syncs nothing would ever remove it.
+    // Without syncs, unsynced_ would grow forever.
     if (options_.sync != wal::SyncPolicy::kNone)
       unsynced_.push_back({end, seq});
   }
@@ -171,8 +171,8 @@ void Journal::OnDurable(Lsn) {
 void Journal::OnWritten(Lsn) { moved_.WakeAll(); }
 
 void Journal::OnWalError(const absl::Status& status) {
-  // A full disk refuses the writes that wait for it, which does no harm. But a
-  // batch that was applied without waiting is now missing in the journal.
+  // On a full disk the waiting writes fail, which does no harm. But if a batch
+  // was applied without waiting, it is now missing in the journal.
   const bool harmless =
       absl::IsResourceExhausted(status) && end_ <= wal_->written();
   if (!harmless) Latch(status);

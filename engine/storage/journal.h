@@ -54,8 +54,8 @@ class Journal final : private wal::WalListener {
   // and that the base does not hold, cannot be read. May yield.
   absl::Status Open(const Base& base, Replay replay, RecoveryReport* report);
 
-  // Writes the batch and waits for what `durability` asks. On an error the
-  // batch must not be applied: kResourceExhausted (nothing was written),
+  // Writes the batch and waits until it has the given `durability`. On an error
+  // the batch must not be applied: kResourceExhausted (nothing was written),
   // kUnavailable (the outcome is unknown; now latched), kFailedPrecondition
   // (latched before). Yields unless `durability` is kMemory.
   absl::Status Append(const WriteBatch& batch, SequenceNumber seq,

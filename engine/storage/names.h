@@ -25,9 +25,10 @@ inline bool SyncsItsFiles(Slice engine, const sqlite::Options& sqlite) {
   return engine != "sqlite" || sqlite.synchronous != sqlite::Synchronous::kOff;
 }
 
-// False if a power loss may undo what the engine has called durable. With
-// synchronous = "normal", SQLite keeps only the checkpoints of its write-ahead
-// log. That is enough if a replicated log (`beside_log`) has the later writes.
+// False if a power loss may undo writes that the engine has reported as
+// durable. With synchronous = "normal", only the checkpoints of SQLite's
+// write-ahead log are durable. That is enough if a replicated log
+// (`beside_log`) has the later writes.
 inline bool KeepsDurableWrites(Slice engine, const sqlite::Options& sqlite,
                                bool beside_log) {
   if (engine != "sqlite") return true;

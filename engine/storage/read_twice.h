@@ -1,7 +1,8 @@
 // A second read before an engine reports damage.
 //
-// A disk may return the bytes of another place once, although the media is
-// fine. The page cache keeps such bytes, so they have to leave it first.
+// A disk may once return the bytes of another location, although the stored
+// data is fine. The page cache keeps these wrong bytes, so they must be dropped
+// from it before the second read.
 #ifndef WR_ENGINE_STORAGE_READ_TWICE_H_
 #define WR_ENGINE_STORAGE_READ_TWICE_H_
 

@@ -1,6 +1,6 @@
-// Decides what a full cache takes: only blocks or pages that it missed before,
-// lately. So one long scan does not push out what is read often, and what is
-// read only once costs no eviction.
+// Admission policy for a full cache: it admits only blocks or pages that it has
+// recently missed before. So one long scan does not evict frequently read data,
+// and data that is read only once causes no eviction.
 #ifndef WR_ENGINE_STORAGE_RECENT_MISSES_H_
 #define WR_ENGINE_STORAGE_RECENT_MISSES_H_
 
@@ -21,8 +21,8 @@ class RecentMisses {
   explicit RecentMisses(std::size_t most)
       : keys_(std::bit_ceil(std::clamp<std::size_t>(most, 16, 1 << 20))) {}
 
-  // Notes a miss. Returns whether it is remembered from before. REQUIRES: key
-  // is not 0.
+  // Records a miss. Returns true if an earlier miss of `key` is still
+  // remembered. REQUIRES: key is not 0.
   bool Note(std::uint64_t key) {
     std::uint64_t& slot = keys_[Mix64(key) & (keys_.size() - 1)];
     return std::exchange(slot, key) == key;

@@ -3,8 +3,8 @@
 //
 // Engines may hold more data than memory. So every call that may have to read
 // or write a file says "may yield", and must be made on a fiber of the node.
-// Writers are serialised by the caller (the applier); readers may run between
-// their suspension points.
+// The caller (the applier) runs one write at a time; readers may run while a
+// write has yielded.
 //
 // Order: every batch carries the sequence number its caller gave it, strictly
 // increasing. After recovery the engine holds exactly the batches 1..n for the
@@ -36,7 +36,7 @@
 
 namespace wringer::storage {
 
-// What must have happened to a batch when Apply returns.
+// The guarantee that a batch has when Apply returns.
 enum class Durability : std::uint8_t {
   kMemory,    // visible to reads
   kBuffered,  // also handed to the page cache: survives a process crash
@@ -46,7 +46,7 @@ enum class Durability : std::uint8_t {
 struct RecoveryReport {
   // The last sequence number the recovered state contains.
   SequenceNumber recovered;
-  // Size of the torn end that was cut off.
+  // Size of the partly written tail that recovery truncated.
   std::uint64_t truncated_bytes = 0;
   // Damaged parts, which the engine refuses to serve.
   std::vector<std::string> quarantined;
@@ -110,8 +110,8 @@ class Replacement {
   virtual ~Replacement() = default;
   // Adds a run of puts. Keys must ascend over all calls. May yield.
   virtual absl::Status Add(const WriteBatch& run) = 0;
-  // Writes what was added as far as an engine can before the old contents go.
-  // Commit does it if the caller did not. May yield.
+  // Writes the added data to disk, as far as possible while the old contents
+  // still exist. Commit calls this if the caller did not. May yield.
   virtual absl::Status Prepare() { return absl::OkStatus(); }
   // Replaces the contents, durably and atomically: after a crash either the old
   // or the new ones are there. `seq` becomes the last sequence number, even if
@@ -178,17 +178,18 @@ class StorageEngine {
   // destroyed first. Does not yield.
   virtual std::unique_ptr<Replacement> Replace() = 0;
 
-  // Background work the engine would like done (flush, compaction, vacuum):
-  // true if there is some. Work does one bounded step and may yield.
+  // HasWork returns true if background work (flush, compaction, vacuum) is
+  // pending. Work does one bounded step of it and may yield.
   virtual bool HasWork() const = 0;
   virtual absl::Status Work() = 0;
 
   // Finds damage in places that are rarely read. Reads about `budget` more
   // bytes of the files in use from the device, not from a cache, and checks
-  // their checksums. One round covers all that is in use from its beginning to
-  // its end. kDataLoss, with the place, if something is damaged; the next call
-  // looks at that place again. Journals are left out: recovery checks them, and
-  // checkpoints remove them. May yield; other calls may continue meanwhile.
+  // their checksums. One round covers all data that stays in use during the
+  // whole round. Returns kDataLoss, with the place, if something is damaged;
+  // the next call checks that place again. Journals are skipped: recovery
+  // checks them, and checkpoints remove them. May yield; other calls may
+  // continue meanwhile.
   virtual absl::StatusOr<Verified> Verify(std::uint64_t budget) = 0;
 
   virtual EngineStats stats() const = 0;

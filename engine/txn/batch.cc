@@ -15,7 +15,7 @@
 namespace wringer::txn {
 namespace {
 
-// Accepts only what printing an int64 gives: "07" and "+7" are text, as in
+// Accepts only the canonical form of an int64: "07" and "+7" are text, as in
 // Redis.
 bool ParseNumber(const std::string& text, std::int64_t* number) {
   const char* const end = text.data() + text.size();
@@ -174,7 +174,7 @@ class Execution {
     return false;
   }
 
-  // What the operation sees: the operations before it have taken effect.
+  // Returns the state of the key after the earlier operations of the batch.
   absl::StatusOr<Held*> Seen(const Op& op) {
     const bool early =
         op.kind == Op::Kind::kGet && WR_PLANTED(kTxnReadsBeforeItself);
@@ -207,7 +207,7 @@ class Execution {
     held->changed = true;
   }
 
-  // Changes a value, which ends when the old one would have ended.
+  // Like Set, but keeps the expiry time of the old value.
   static void Change(Held* held, const Op& op, std::string value,
                      bool is_record = false) {
     const std::int64_t expires = held->now.value ? held->now.expires : 0;
@@ -223,7 +223,7 @@ class Execution {
     return time;
   }
 
-  // A value that has ended already is deleted.
+  // Sets the expiry time, or deletes the value if that time has passed.
   void SetEnd(Held* held, const Op& op) const {
     const std::int64_t end = TimeOf(op.end);
     if (end <= now_) return Set(held, op, std::nullopt);
@@ -296,7 +296,7 @@ class Execution {
   }
 
   // Adds `number` to the number in `before`; null counts as 0. Returns false,
-  // with the reason in `*result`, if `before` is no number or the sum
+  // with the reason in `*result`, if `before` is not a number or the sum
   // overflows.
   static bool Sum(const std::string* before, std::int64_t number,
                   OpResult* result) {

@@ -47,7 +47,7 @@ inline constexpr std::size_t kMostWrittenBytes = 64 << 20;
 struct Expect {
   enum class Kind : std::uint8_t {
     kTag = 0,     // the newest version has this tag; 0: it was never written
-    kAbsent = 1,  // it has no value
+    kAbsent = 1,  // the key has no value
     kPresent = 2,
     // Always holds, and `key` is empty. In a transaction it locks all keys of
     // the group against writes (pin.h).
@@ -78,46 +78,46 @@ struct Op {
     // Removes the fields in `fields`; deletes the key if none is left.
     kDropFields = 7,
     kAddField = 8,  // adds `number` to the one field in `fields`, like kAdd
-    // Times to live. They need the time of the log entry: Batch::now.
-    kExpire = 9,     // gives the value the end in `end`, or none
-    kPutUntil = 10,  // kPut with an end; without one, it stays as it was
-    kEnd = 11,       // reads the end only
-    // From here on: since format 2 (engine/base/format.h).
+    // Times to live (TTL). They need the time of the log entry: Batch::now.
+    kExpire = 9,     // sets the expiry time to `end`, or removes it
+    kPutUntil = 10,  // kPut with `end`; if none, keeps the old expiry
+    kEnd = 11,       // reads only the expiry time
+    // The following kinds exist since format 2 (engine/base/format.h).
     // Writes `value` into the string, from its byte `number` on. Fills a gap
     // with zero bytes. Without a `value` it changes nothing.
     kPutPart = 12,
     kAddDecimal = 13,    // adds the decimal number `value` (decimal.h)
     kSetNewFields = 14,  // kSetFields, but only for fields that do not exist
   };
-  // When a value ends. Until the log deletes it then, it is a value like any
-  // other (engine/replica/expirer.h).
+  // The expiry time of a value. An expired value behaves like any other value
+  // until a log entry deletes it (engine/replica/expirer.h).
   struct End {
-    std::int64_t time = 0;  // ms since 1970, or since Batch::now; 0: no end
+    std::int64_t time = 0;  // ms since 1970 or since Batch::now; 0: never
     bool from_now = false;
     // kExpire does nothing unless all of these hold.
-    bool if_none = false;     // the value has no end
-    bool if_some = false;     // it has one
-    bool if_later = false;    // `time` is later than its end
-    bool if_earlier = false;  // `time` is earlier, or the value has no end
+    bool if_none = false;     // the value has no expiry time
+    bool if_some = false;     // the value has an expiry time
+    bool if_later = false;    // `time` is after the current expiry time
+    bool if_earlier = false;  // `time` is earlier, or there is no expiry
     bool operator==(const End&) const = default;
   };
   // Whether the key must have a value, or must have none. An operation whose
   // condition does not hold changes nothing, and the others are still executed.
   enum class When : std::uint8_t { kAlways = 0, kAbsent = 1, kPresent = 2 };
   Kind kind = Kind::kGet;
-  OpId op{};  // the tag of what it writes
+  OpId op{};  // becomes the tag of the version it writes
   std::string key;
   std::string value{};      // kPut..., kAppend, kAddDecimal
   std::int64_t number = 0;  // kAdd, kAddField, kPutPart
   When when = When::kAlways;
-  // Also returns the value before the operation, as kGet does. If that is too
-  // long for the answer, the operation is not executed: the value would be
+  // Also returns the old value, as kGet does. If the old value is too long for
+  // the answer, the operation is not executed, because that value would be
   // lost.
   bool returns = false;
   // kPut without conditions: the result says nothing about the state before,
   // so a replica need not read it.
   bool blind = false;
-  bool is_record = false;       // kPut: `value` is that of a record
+  bool is_record = false;       // kPut: `value` is an encoded record
   std::vector<Field> fields{};  // k...Fields; kAddField: one
   End end{};                    // kExpire, kPutUntil
   bool operator==(const Op&) const = default;
@@ -126,7 +126,7 @@ struct Op {
 struct Batch {
   std::vector<Expect> expects;
   std::vector<Op> ops;
-  // The time of the log entry, in ms since 1970. It is no part of the encoded
+  // The time of the log entry, in ms since 1970. It is not part of the encoded
   // batch: see wire::Command::time.
   std::int64_t now = 0;
   Format format = kNewestFormat;  // of the log; not encoded either
@@ -142,20 +142,19 @@ struct OpResult {
     kDone = 0,
     kNotANumber = 1,
     kOverflow = 2,
-    kTooLong = 3,    // the new value, or all that the batch returns
+    kTooLong = 3,    // the new value or the batch's answer is too long
     kWrongType = 4,  // a record where a string is needed, or the reverse
   };
   Status status = Status::kDone;
   // The state before the operation, unless it was blind: whether the key had a
-  // value, and the tag of its newest version (a deletion's if it had none; 0 if
-  // it was never written).
+  // value, and the tag of its newest version. For a deleted key this is the tag
+  // of the deletion; for a key that was never written it is 0.
   bool found = false;
   OpId tag{};
   std::string value{};  // kGet, or Op::returns; kAddDecimal: the sum
   // kAdd, kAddField: the sum; kAppend, kLength, kPutPart: the length;
   // kSetFields, kSetNewFields: how many fields are new; kDropFields: how many
-  // there were; kExpire: 1 if it was done; kEnd: the end of the value, 0 if it
-  // has none.
+  // were removed; kExpire: 1 if it took effect; kEnd: the expiry time, or 0.
   std::int64_t number = 0;
   bool is_record = false;  // the key held a record
   bool operator==(const OpResult&) const = default;
@@ -169,12 +168,13 @@ struct BatchResult {
   bool operator==(const BatchResult&) const = default;
 };
 
-// The newest version of a key. No value: deleted, or with tag 0 never written.
+// The newest version of a key. Without a value, the key was deleted or (if the
+// tag is 0) never written.
 struct Version {
   OpId tag{};
   std::optional<std::string> value{};
   bool is_record = false;
-  std::int64_t expires = 0;  // when the value ends, in ms since 1970; 0: never
+  std::int64_t expires = 0;  // expiry time in ms since 1970; 0: never
   bool operator==(const Version&) const = default;
 };
 
@@ -204,15 +204,16 @@ absl::StatusOr<BatchResult> Execute(
 // Decoding returns kInvalidArgument for anything else, also for keys and values
 // that are too long, and for operations that `format` does not have.
 void EncodeBatch(const Batch& batch, std::string* out);
-// A batch in parts: first this, then `ops` operations in order.
+// Encodes a batch in parts: call BeginBatch, then append `ops` operations.
 void BeginBatch(absl::Span<const Expect> expects, std::size_t ops,
                 std::string* out);
 void AppendOp(const Op& op, std::string* out);
 void AppendBlindPut(OpId op, Slice key, Slice value, std::string* out);
 absl::Status DecodeBatch(Slice bytes, Batch* batch,
                          Format format = kNewestFormat);
-// Decodes a batch of blind puts alone, without a copy of keys and values: they
-// point into `bytes`. Returns false for any other batch, and for invalid bytes.
+// DecodeBlindPuts decodes a batch that contains only blind puts. Keys and
+// values are not copied: they point into `bytes`. It returns false for any
+// other batch, and for invalid bytes.
 struct BlindPut {
   OpId op;
   Slice key;

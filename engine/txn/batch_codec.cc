@@ -38,7 +38,7 @@ Op::Kind LastOf(Format format) {
   return format == kFirstFormat ? Op::Kind::kEnd : Op::Kind::kSetNewFields;
 }
 
-// Stands in the place of a condition, which a blind operation never has.
+// Stored in the bits of Op::when, because a blind operation has no condition.
 constexpr std::uint8_t kBlind = 3;
 constexpr std::uint8_t kBlindPut =
     std::uint8_t(std::uint8_t(Op::Kind::kPut) | kBlind << 4);

@@ -93,7 +93,8 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     return;
   }
   if (way_ == Way::kVote && fate != Fate::kAnswered) {
-    // Ask again, or tell it the decision if there is one: it may hold locks.
+    // Ask again, or send the decision if there is one: the group may hold
+    // locks.
     group->stage =
         outcome_ == Outcome::kOpen ? Stage::kUnasked : Stage::kSilent;
     return;

@@ -1,13 +1,15 @@
-// Leads one transaction through its groups: says what to send next, and takes
-// the answers. Pure; engine/client/txn_client.h sends the steps.
+// Coordinates one transaction over several groups: decides what to send next,
+// and processes the answers. Does no I/O; engine/client/txn_client.h sends the
+// steps.
 //
 //   Coordinator transaction(txn, parts, /*one_by_one=*/false);
 //   for (auto& question : transaction.TakeQuestions()) Send(question);
 //   ... transaction.OnAnswer(group, fate, result);  // then take again
 //
 // All groups are asked at once. As soon as all have voted yes, the transaction
-// is committed, and the client can be told; the groups are told afterwards.
-// If one votes no, or has certainly not got its part, it is aborted.
+// is committed, and the client can be answered; the groups get the decision
+// afterwards. If a group votes no, or has certainly not received its part, the
+// transaction is aborted.
 //
 // Nothing here needs to survive a crash. If the coordinator dies, the leaders
 // of the groups notice that keys stay locked, and one of them ends the
@@ -34,19 +36,19 @@ class Coordinator {
   enum class Reason : std::uint8_t {
     kNone,
     kRefused,  // a group has not executed its part, and never will
-    kNo,       // an expectation does not hold, or another has ended it
+    kNo,       // an expectation failed, or another coordinator aborted it
     kLocked,
   };
-  // What became of a question.
+  // The result of sending a question.
   enum class Fate : std::uint8_t { kAnswered, kRefused, kUnknown };
   struct Question {
     GroupId group;
     Step step;
   };
 
-  // `one_by_one`: asks the groups in ascending order, each after the one before
-  // it has voted yes. This is slower, but if several transactions keep meeting
-  // each other's locks, one of them succeeds.
+  // `one_by_one`: asks the groups in ascending order, each after the previous
+  // group has voted yes. This is slower, but if several transactions keep
+  // conflicting on locks, one of them succeeds.
   Coordinator(OpId txn, Parts parts, bool one_by_one);
   // Ends a transaction that another coordinator has begun. `committed`: its
   // outcome is known already, and only the groups must be told.
@@ -56,19 +58,19 @@ class Coordinator {
   OpId txn() const { return txn_; }
   Outcome outcome() const { return outcome_; }
   Reason reason() const { return reason_; }
-  // The answers of the groups that have executed their part, and of the one
-  // whose expectation failed.
+  // The results from the groups that have executed their part, and from the
+  // group whose expectation failed.
   const absl::btree_map<GroupId, BatchResult>& results() const {
     return results_;
   }
-  // All groups that must know the outcome know it.
+  // True if no group needs to be told the outcome any more.
   bool done() const;
 
-  // What to send now. A question that was not answered comes again: pause
-  // before it is sent.
+  // Returns the questions to send now. An unanswered question is returned
+  // again; the caller should wait before it retries.
   std::vector<Question> TakeQuestions();
   void OnAnswer(GroupId group, Fate fate, StepResult result);
-  // Groups that may forget the transaction now. Each is named once.
+  // Returns the groups that may forget the transaction now, each only once.
   std::vector<GroupId> TakeForgetful();
 
  private:
@@ -77,8 +79,8 @@ class Coordinator {
     kUnasked,
     kAsked,
     kYes,
-    kNo,      // also: it never got its part
-    kSilent,  // it may have got its part
+    kNo,      // voted no, or never received its part
+    kSilent,  // no answer; it may have received its part
     kTelling,
     kTold,
   };

@@ -35,7 +35,7 @@ std::optional<Scaled> Parse(Slice text) {
   const bool negative = !text.empty() && text.front() == '-';
   if (negative || (!text.empty() && text.front() == '+')) text.remove_prefix(1);
   std::string digits;
-  int point = -1;  // digits before it
+  int point = -1;  // number of digits before the point
   for (const char c : text) {
     if (c == '.' && point < 0) {
       point = int(digits.size());

@@ -11,8 +11,8 @@
 namespace wringer::txn {
 
 // The numbers may have a sign, a fraction and an exponent, such as "-1.5e3". At
-// most 17 digits of a fraction count. Nothing if a text is no such number, or
-// if the numbers are too great: beyond 10^20.
+// most 17 digits of a fraction are used. Returns nullopt if an argument is not
+// such a number, or is 10^20 or more in magnitude.
 std::optional<std::string> SumOfDecimals(Slice a, Slice b);
 
 }  // namespace wringer::txn

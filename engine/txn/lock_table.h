@@ -1,6 +1,6 @@
-// Which keys are locked by transactions that have voted yes and wait for their
-// decision. A key has one writer or any number of readers. An operation that
-// meets a lock is refused and does not wait.
+// The locks of transactions that have voted yes and wait for their decision. A
+// key has one writer or any number of readers. An operation that conflicts with
+// a lock is refused and does not wait.
 #ifndef WR_ENGINE_TXN_LOCK_TABLE_H_
 #define WR_ENGINE_TXN_LOCK_TABLE_H_
 
@@ -24,7 +24,7 @@ class LockTable {
   bool MayWrite(Slice key) const {
     return readers_of_all_ == 0 && !locks_.contains(key);
   }
-  // Of the keys from `begin` up to `end`, excluded; an empty end is no bound.
+  // These check all keys in [begin, end). An empty `end` means no upper bound.
   bool MayReadAll(Slice begin, Slice end) const {
     return !Any(begin, end, /*only_written=*/true);
   }
@@ -32,7 +32,7 @@ class LockTable {
     return readers_of_all_ == 0 && !Any(begin, end, /*only_written=*/false);
   }
 
-  // REQUIRES: MayWrite or MayRead, for another transaction.
+  // REQUIRES: MayWrite(key) or MayRead(key), respectively.
   void LockToWrite(Slice key) { locks_[std::string(key)].written = true; }
   void LockToRead(Slice key) { ++locks_[std::string(key)].readers; }
   void LockAllToRead() { ++readers_of_all_; }

@@ -24,10 +24,10 @@ struct MultiRead {
   std::vector<std::string> keys;  // if empty, a range is read:
   std::string begin{};            // its first key
   std::string end{};              // excluded; empty: no upper bound
-  std::uint32_t limit = 1000;     // of a range: most keys that are returned
-  // To move a range to another group: also returns deletions, but only records
-  // that were written after this log index, and counts all records. Works for
-  // keys that the group no longer serves, too.
+  std::uint32_t limit = 1000;     // maximum number of keys of a range
+  // Set when a range moves to another group. The read then returns only the
+  // records that were written after this log index, including deletions, but
+  // counts all records. It also works for keys that the group no longer serves.
   std::optional<LogIndex> moving_after{};
   bool operator==(const MultiRead&) const = default;
 };
@@ -35,10 +35,10 @@ struct MultiRead {
 struct ReadItem {
   // Only for a range; a list is answered in the order of its keys.
   std::string key{};
-  bool found = false;  // always in a range: keys without a value are left out
+  bool found = false;  // always true for a range read
   OpId tag{};          // of the value, or of the deletion
   std::string value{};
-  bool is_record = false;    // `value` is that of a record of fields
+  bool is_record = false;    // `value` is an encoded record of fields
   std::int64_t expires = 0;  // Version::expires
   bool operator==(const ReadItem&) const = default;
 };
@@ -46,7 +46,7 @@ struct ReadItem {
 struct MultiReadResult {
   std::vector<ReadItem> items;
   bool more = false;
-  std::string next{};  // if a range has more: its first missing key
+  std::string next{};  // if `more`: the first key not returned
   // With `moving_after`: how many records there are before `next`, and their
   // digest (engine/shard/change.h).
   std::uint64_t count = 0;

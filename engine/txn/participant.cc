@@ -113,8 +113,8 @@ absl::StatusOr<StepResult> Participant::Prepare(
 bool Participant::Decide(const Step& step, Changes* changes) const {
   const auto known = records_.find(step.txn());
   if (known == records_.end()) {
-    // It was committed and forgotten, or its part has not arrived. In the
-    // second case the part must be refused.
+    // The transaction was committed and forgotten, or its part has not arrived.
+    // In the second case, record the abort so that the part is refused later.
     if (!step.commit) {
       changes->records[step.txn()] = TxnRecord{.state = State::kAborted};
     }

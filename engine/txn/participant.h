@@ -1,5 +1,5 @@
-// The part of one group in transactions over several groups: a function of the
-// group's log.
+// One group's state in transactions over several groups. The state depends only
+// on the group's log.
 //
 //   a transaction that is    takes             and becomes       answer
 //   unknown                  prepare, locked   unknown           kLocked
@@ -25,7 +25,7 @@
 //  1. It is committed if, and as soon as, all its groups have voted yes. A vote
 //     is an entry of the group's log, so it is never lost and never changes.
 //  2. A group that is asked for a vote before its part arrives votes no, and
-//     remembers that. So all who ask learn the same.
+//     records that vote. So every coordinator that asks gets the same answer.
 //  3. No group forgets a committed transaction before all its groups have
 //     executed the decision. A group that has forgotten it would vote no, and
 //     the transaction would seem to be aborted (cockroach#37866).
@@ -83,7 +83,7 @@ class Participant {
   using Records = absl::btree_map<OpId, TxnRecord>;
   struct Changes {
     std::vector<Written> writes{};  // to the data; each key once
-    // By transaction; nothing: the record is removed.
+    // By transaction; nullopt removes the record.
     absl::btree_map<OpId, std::optional<TxnRecord>> records{};
   };
 
@@ -92,15 +92,15 @@ class Participant {
   bool empty() const { return records_.empty(); }
 
   // Executes the next step of the log. Calls `read` for the newest version of a
-  // key, and fails only if that does. Collects the effects in `*changes`, and
-  // changes nothing itself.
+  // key, and fails only if `read` fails. Collects the effects in `*changes`,
+  // and changes nothing itself.
   absl::StatusOr<StepResult> Execute(
       const Step& step, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
       Changes* changes) const;
-  // The effects of the last step are in the storage engine.
+  // Call once the effects of the last step are in the storage engine.
   void Commit(Changes changes);
 
-  // For a replica that starts.
+  // Clear and Load rebuild the state when a replica starts.
   void Clear() { *this = Participant(); }
   void Load(OpId txn, TxnRecord record) { Set(txn, std::move(record)); }
 
@@ -117,13 +117,13 @@ class Participant {
   LockTable locks_;
 };
 
-// Whether the operation changes nothing, whatever the key holds.
+// True if the operation never changes its key.
 inline bool OnlyReads(const Op& op) {
   return op.kind == Op::Kind::kGet || op.kind == Op::Kind::kLength ||
          op.kind == Op::Kind::kEnd;
 }
 
-// Whether a batch may be executed beside the transactions that hold `locks`.
+// True if the batch does not conflict with `locks`.
 bool MayExecute(const Batch& batch, const LockTable& locks);
 
 }  // namespace wringer::txn

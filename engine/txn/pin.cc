@@ -62,7 +62,7 @@ void Pin::OnAnswer(GroupId group, const StepResult* result) {
     state_ = State::kRefused;
     Send({.kind = Step::Kind::kDecide, .txns = {txn_}, .commit = false});
   }
-  open_ = 0;  // nobody waits for these answers
+  open_ = 0;  // the answers to these last steps are ignored
 }
 
 }  // namespace wringer::txn

@@ -11,8 +11,8 @@
 // ended.
 //
 // If the caller dies, the leaders of the groups end the pin after a second,
-// like any transaction. A group tells the caller if that has happened before
-// the release: then a write may have come in between, and nothing is certain.
+// like any transaction. A group tells the caller if the pin ended before the
+// release. A write may then have happened between the reads (kBroken).
 //
 // Pure: the caller sends the steps.
 #ifndef WR_ENGINE_TXN_PIN_H_
@@ -36,19 +36,19 @@ class Pin {
     kHolds,      // read now, then call Release
     kRefused,    // another transaction has locked a key: try again
     kReleasing,  // the groups have not answered yet
-    kReleased,   // what was read belongs to one moment
-    kBroken,     // that is not certain
+    kReleased,   // all reads belong to one moment
+    kBroken,     // the reads may belong to different moments
   };
 
-  // `txn`: as for a transaction. REQUIRES: `groups` ascend.
+  // `txn` is a transaction number. REQUIRES: `groups` ascend.
   Pin(OpId txn, std::vector<GroupId> groups);
 
   State state() const { return state_; }
-  // What to send now.
+  // Returns the steps to send now.
   std::vector<std::pair<GroupId, Step>> TakeSteps();
   // `result`: null if the group did not answer, or has refused the step.
   void OnAnswer(GroupId group, const StepResult* result);
-  // The first pages have arrived, or are no longer needed.
+  // Call when the first pages have arrived, or are no longer needed.
   void Release();
 
  private:
@@ -56,7 +56,7 @@ class Pin {
   void Send(const Step& step);
 
   const OpId txn_;
-  std::vector<GroupId> groups_;  // that may have locks
+  std::vector<GroupId> groups_;  // groups that may hold locks
   State state_ = State::kAsking;
   std::size_t open_ = 0;  // answers that are missing
   bool all_yes_ = true;

@@ -25,7 +25,7 @@ using Fields = absl::btree_map<std::string, std::string>;
 class FieldReader {
  public:
   explicit FieldReader(Slice record) : in_(record) {}
-  // False at the end, and at bytes that are no field.
+  // False at the end, and if the bytes are malformed.
   bool Next() {
     if (in_.remaining() == 0) return false;
     name_ = in_.Bytes();
@@ -46,7 +46,7 @@ class FieldReader {
 
 // A view into the record; nothing if it has no such field.
 std::optional<Slice> FindField(Slice record, Slice name);
-// Whether the bytes are what EncodeRecord makes of 1 to kMostFields fields.
+// True if `bytes` are a valid encoding of 1 to kMostFields fields.
 bool IsRecord(Slice bytes);
 // Stops at the first malformed byte.
 Fields DecodeRecord(Slice record);

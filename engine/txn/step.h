@@ -1,15 +1,15 @@
 // One step of a transaction over several groups: an entry in the log of one of
 // them (OpKind::kTxn).
 //
-//   prepare  executes a part of the transaction, but keeps what it writes aside
-//            and locks its keys; the answer is this group's vote
-//   decide   writes what was kept, or drops it, and unlocks the keys
+//   prepare  executes a part of the transaction, buffers its writes and locks
+//            its keys; the answer is this group's vote
+//   decide   applies or drops the buffered writes, and unlocks the keys
 //   vote     asks how the group has voted. If its part has not arrived, the
 //            group votes no, and will refuse the part
-//   forget   removes what the group remembers of transactions that have ended
-//            in all groups
-//   index    an order for the indexes of the group (engine/query/index.h),
-//            which belongs to no transaction
+//   forget   removes the group's records of transactions that have ended in
+//            all groups
+//   index    a command for the indexes of the group (engine/query/index.h);
+//            it belongs to no transaction
 //
 // participant.h executes steps, coordinator.h decides which one comes next.
 #ifndef WR_ENGINE_TXN_STEP_H_
@@ -44,7 +44,7 @@ struct Step {
   std::vector<GroupId> groups{};  // kPrepare: all that have a part; ascending
   Batch part{};                   // kPrepare
   bool commit = false;            // kDecide
-  std::string index{};            // kIndex: the encoded order
+  std::string index{};            // kIndex: the encoded command
 
   OpId txn() const { return txns.front(); }
   bool operator==(const Step&) const = default;

@@ -99,8 +99,8 @@ WorkItem& GroupQueue::OpenGroup() {
   return group;
 }
 
-// Closes the group at the back: no more records join it. Closing it twice adds
-// only one pad.
+// Pads the last group to a sector boundary, if the device needs that. A second
+// call adds no more padding.
 void GroupQueue::CloseBack() {
   if (items_.empty() || group_align_ == 1) return;
   WorkItem& back = items_.back();

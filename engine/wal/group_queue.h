@@ -38,7 +38,7 @@ struct WorkItem {
   Lsn begin;
   Lsn end;
   std::string bytes;
-  std::uint32_t records = 0;  // those that must be synced
+  std::uint32_t records = 0;  // number of records that must be synced
   bool has_data = false;      // holds more than markers
   Lsn stamp;  // highest durable LSN stored in one of its records
   absl::AnyInvocable<absl::Status()> action;

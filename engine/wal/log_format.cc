@@ -82,8 +82,8 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
   const std::uint64_t unsynced =
       std::min<std::uint64_t>(spec.unsynced, kUnsyncedUnknown);
   const auto type = static_cast<std::uint64_t>(spec.type);
-  // Whole words: the processor would stall if the checksum read words that were
-  // just written byte by byte.
+  // Build the header from whole words: the CPU would stall if the checksum read
+  // words that were just written byte by byte.
   const std::uint64_t covered[] = {spec.file_offset, length | unsynced << 32,
                                    type};
   std::uint32_t crc = Crc32c(
@@ -115,7 +115,8 @@ std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
                                       std::uint64_t file_offset, Slice rest) {
   const std::optional<RecordView> record = ParseUnchecked(rest);
   if (!record.has_value()) return std::nullopt;
-  // The fields behind the checksum and the payload are next to each other.
+  // The header fields after the checksum and the payload are contiguous, so one
+  // call covers both.
   const std::uint64_t place[] = {file_offset};
   const std::uint32_t want = Crc32c(rest.substr(4, record->size() - 4),
                                     Crc32c(BytesOf(place), identity.seed()));

@@ -22,20 +22,20 @@ struct WalOptions {
   // kInterval: time between syncs.
   Nanos delay = 0;
   // kGroup: a group waits for as many records as the last sync made durable or
-  // left waiting, because writers that were just answered soon write again. It
-  // waits for at most an eighth of the time that the sync took, and not at all
-  // for a single writer. Replaces `delay`.
+  // left in the queue, because clients that just got an answer will soon write
+  // again. It waits at most an eighth of the last sync's duration, and not at
+  // all if there is only one client. Replaces `delay`.
   bool gather = false;
   std::uint64_t segment = 4 * kMiB;  // size of one file
-  // The writer fills up to so many bytes behind its last record with zeros.
-  // Small groups then overwrite them, and their syncs need not store a new size
-  // of the file, which takes a second write. 0: every group extends the file.
+  // The writer fills up to this many bytes after its last record with zeros.
+  // Small groups then overwrite the zeros, so their syncs need not update the
+  // file size, which takes a second write. 0: every group extends the file.
   std::uint64_t prefill = 0;
   std::uint64_t max_group_bytes = 1 * kMiB;
-  // After this idle time a WAL writes a marker record, which stores how far the
-  // WAL is durable. Until then recovery cannot tell damage to the last group
-  // from a torn tail. 0: no markers; the next group stores it. Not used with
-  // kNone.
+  // After this idle time the WAL writes a marker record, which stores the
+  // durable LSN. Until then recovery cannot distinguish damage to the last
+  // group from a torn tail. 0: no markers; the next group stores the durable
+  // LSN. Not used with kNone.
   Nanos marker_delay = 10 * kMillisecond;
   bool operator==(const WalOptions&) const = default;
 };

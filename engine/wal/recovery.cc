@@ -47,9 +47,9 @@ class Recoverer {
   absl::StatusOr<std::string> ReadAll(std::size_t i);
   absl::Status ReadGapsAgain(std::size_t i, env::File* file,
                              std::string* bytes);
-  // Whether a sector at or after `offset` of the segment that was read last
-  // cannot be read. A torn write never leaves such a sector, so its records may
-  // have been synced, and may have said so of those before it.
+  // True if the most recently read segment has an unreadable sector at or after
+  // `offset`. A torn write never leaves such a sector. So its records may have
+  // been synced, and may have stored a higher durable LSN.
   bool UnreadableFrom(std::uint64_t offset) const {
     return !unreadable_.empty() && offset < unreadable_.back().end;
   }
@@ -72,7 +72,7 @@ class Recoverer {
   Lsn cursor_;        // everything before it has been delivered or reported
   bool cut_ = false;  // the torn tail was found
   std::vector<FileRange> unreadable_;  // sectors, ascending
-  std::uint64_t intact_ = 0;  // offset of the first gap at the first reading
+  std::uint64_t intact_ = 0;  // offset of the first gap in the first read
   Recovered result_;
 };
 
@@ -236,10 +236,10 @@ void Recoverer::KeepTail(const Candidate& c, Slice bytes) {
   keep(from, to);
 }
 
-// No segment before the first readable one can be read. An earlier start may
-// have found the WAL like this, and begun the readable segment. So the loss
-// must be reported again. How many records it concerns is unknown. A file that
-// is no larger than a header never had records.
+// Reports lost records if unreadable segments precede the first readable one.
+// An earlier boot may have found the same loss and then created the readable
+// segment, so the loss must be reported again. The number of lost records is
+// unknown. A file that is no larger than a header never had records.
 void Recoverer::ReportLostBeginning(std::size_t first) {
   const bool lost = std::any_of(
       candidates_.begin(), candidates_.begin() + std::ptrdiff_t(first),
@@ -272,8 +272,8 @@ void Recoverer::AfterLast(const Candidate& last, Lsn data_end, bool sealed) {
   result_.next_number = std::max(result_.next_number, last.number + 2);
 }
 
-// The range [begin, end) has no records. It is damage if it may have been
-// promised, and otherwise a torn tail.
+// Handles a range [begin, end) without records. It is damage if `promised` (its
+// records may have been acknowledged), and otherwise a torn tail.
 void Recoverer::OnHole(Lsn begin, Lsn end, DamageKind kind, bool promised) {
   if (!promised || WR_MUTANT(kWalStopAtCorruptMiddle)) {
     cut_ = true;
@@ -322,9 +322,10 @@ absl::StatusOr<std::string> Recoverer::ReadAll(std::size_t i) {
   return bytes;
 }
 
-// A disk may return wrong bytes once. At the end of the WAL they would look
-// like a torn tail, and good records would be cut off. Bytes outside the gaps
-// are kept as they were read: they may exist only in the page cache.
+// Reads the gaps again, because a disk may return wrong bytes once. At the end
+// of the WAL they would look like a torn tail, and good records would be
+// truncated. Other bytes are not read again: they may exist only in the page
+// cache.
 absl::Status Recoverer::ReadGapsAgain(std::size_t i, env::File* file,
                                       std::string* bytes) {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;

@@ -8,15 +8,16 @@
 //     there.
 //   * damage: an unreadable position before W. It had been synced, so its
 //     records may have been acknowledged. Recovery reports the range of LSNs
-//     and goes on with the records after it. A position after W is also damage
-//     if the device returns an error for a sector there or later: interrupted
-//     writes leave no such sectors, and it may have held a higher W.
+//     and continues with the records after it. A position after W is also
+//     damage if the device returns an error for a sector there or later. A torn
+//     write never causes such an error, and the sector may have stored a higher
+//     W.
 //   * missing segment: a hole in the LSNs between two segments, a sealed
-//     segment without a successor, or records in a file without a readable
-//     header before all others. Reported like damage.
-// Nothing may yet have been written after the last group before a crash. Then
-// wrong bytes in that group look like a torn tail. WalOptions::marker_delay
-// limits the time in which this can happen.
+//     segment without a successor, or records in a file with an unreadable
+//     header before the first readable segment. Reported like damage.
+// If the node crashes before anything is written after the last group, damage
+// in that group looks like a torn tail. WalOptions::marker_delay limits the
+// time in which this can happen.
 #ifndef WR_ENGINE_WAL_RECOVERY_H_
 #define WR_ENGINE_WAL_RECOVERY_H_
 
@@ -104,18 +105,19 @@ enum class Tail : std::uint8_t {
 
 // Reads the segments of `directory`, which must exist, and passes their records
 // to `sink`. If `expected` is given, segments of another WAL count as
-// unreadable. Changes nothing on disk. Accepts any bytes: returns only errors
-// of the file system, and kDataLoss never. May yield.
+// unreadable. Changes nothing on disk. Accepts any bytes: it returns only file
+// system errors, and never kDataLoss. May yield.
 absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
                                      std::optional<WalId> expected, Tail tail,
                                      RecordSink* sink);
 
-// Carries out the truncation that `recovered` describes, and writes its tail
+// Performs the truncation that `recovered` describes, and writes its tail
 // again. A sync alone does not make the tail durable: after a failed sync the
 // page cache holds pages that are clean but were never written (Rebello et al.,
-// ATC 2020). It can drop them at any time, so the tail must not be read again
-// either. If the node crashes during this call, the next recovery finds the
-// same records or, of the tail, fewer. May yield.
+// ATC 2020). The cache can drop them at any time, so the tail is taken from
+// `recovered` and not read again. If the node crashes during this call, the
+// next recovery finds the same records, except that part of the tail may be
+// missing. May yield.
 absl::Status RepairWal(env::FileSystem* files, Slice directory,
                        const Recovered& recovered);
 

@@ -19,7 +19,7 @@ bool SegmentScanner::Next() {
   }
   is_gap_ = true;
   end_ = begin_ + 1;
-  // A header is not all zeros, so no record begins deep inside unused space.
+  // Skip runs of zeros, because a record header is never all zeros.
   const std::size_t used = bytes_.find_first_not_of('\0', end_);
   if (used == Slice::npos) {
     end_ = bytes_.size();

@@ -2,7 +2,7 @@
 //
 // After damage it searches for the next offset with a valid record. The
 // checksum of a record covers its position, so such a record was really written
-// there. Pure: reads no file and does not decide whether a gap matters.
+// there. It reads no file, and the caller decides whether a gap is damage.
 #ifndef WR_ENGINE_WAL_SCANNER_H_
 #define WR_ENGINE_WAL_SCANNER_H_
 

@@ -53,11 +53,11 @@ absl::StatusOr<std::string> ReadSalvaging(
     env::File* file, std::uint64_t begin, std::uint64_t end,
     std::vector<FileRange>* unreadable = nullptr);
 
-// Writes `bytes`, which were read from `file` at `offset`, so that the next
+// Rewrites `bytes`, which were read from `file` at `offset`, so that the next
 // sync makes them durable: after a failed sync they may be clean in the page
-// cache, but not on the device. If a power loss may destroy what is being
-// written, leaves out the first sectors that the device has, because they may
-// have been acknowledged. May yield.
+// cache, but not on the device. If a power loss can destroy a sector that is
+// being overwritten, skips the leading sectors that are already on the device,
+// because they may have been acknowledged. May yield.
 absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
                         const env::DeviceInfo& device);
 

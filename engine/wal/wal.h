@@ -87,7 +87,7 @@ class Wal {
 
   // Recovers the records (see RecoverWal), makes them durable, and starts a new
   // segment. Call once, on a fiber. May yield. Damaged records are reported to
-  // `sink`, not as an error: the caller must decide what it can do without.
+  // `sink`, not as an error: the caller decides whether the loss is acceptable.
   absl::StatusOr<Recovered> Open(RecordSink* sink,
                                  std::optional<WalId> expected = std::nullopt);
 
@@ -115,9 +115,9 @@ class Wal {
   // The end of the records that would survive a power loss now. Does not depend
   // on what was reported to OnDurable.
   Lsn synced() const;
-  // Recovery would detect the loss of every record that ends at or before this
-  // LSN, even if any single sector of the WAL is damaged: another sector stores
-  // that the record was durable.
+  // Recovery would detect the loss of any record that ends at or before this
+  // LSN, even if one sector of the WAL is damaged, because another sector
+  // stores that the record was durable.
   Lsn proven() const;
   WalStats stats() const;
   std::string SegmentPathOf(SegmentNumber segment) const;

@@ -105,10 +105,11 @@ absl::Status WalWriter::SealLast(const Recovered& found, SegmentNumber next) {
   WR_ASSIGN_OR_RETURN(
       auto file, env_->files->Open(SegmentPath(directory_, last.number), {}));
   const std::uint64_t end = kSegmentHeaderBytes + (found.end - last.start);
-  // It is sealed already or its end is missing. Either way recovery knows that
-  // another segment follows.
+  // The segment is already sealed, or its end is missing. In both cases
+  // recovery can detect that another segment follows.
   if (file->Size() != end) return absl::OkStatus();
-  // A torn group has lost its pad, so the seal would share a sector with it.
+  // A torn group has lost its padding, so the seal would share a sector with
+  // synced records.
   const env::DeviceInfo device = env_->files->Device();
   if (!device.power_safe_overwrite && end % device.physical_sector != 0) {
     return absl::OkStatus();
@@ -188,8 +189,8 @@ void WalWriter::WaitForMore() {
     if (options_.delay > 0) env_->fibers->Sleep(options_.delay);
     return;
   }
-  // An action shares its sync with nothing. It does not update `sync_time_`
-  // either, so after one slow sync every vote of an election would wait.
+  // Do not wait before an action: it cannot share its sync. It also does not
+  // update `sync_time_`, so after one slow sync every election vote would wait.
   if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;
@@ -202,8 +203,8 @@ void WalWriter::WaitForMore() {
   for (int i = 0; i < kLooks && !closing_ && queue_.records() < writers_; ++i) {
     env_->fibers->Sleep(pause);
   }
-  // If the node is busy, it wakes up late. Then it is faster to write at once
-  // and let the disk and the processor work at the same time.
+  // A late wake-up means that the node is busy. Then it is faster to write the
+  // next groups at once, so that the disk and the CPU work in parallel.
   const Nanos waited = env_->clock->Monotonic() - began;
   if (waited > sync_time_ / 2) busy_groups_ = kBusyGroups;
 }
@@ -270,8 +271,8 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   return absl::OkStatus();
 }
 
-// Writes zeros behind a group that extends the file. Large groups get none:
-// to write their space twice takes longer than to store the size.
+// Writes zeros after a group that extends the file. Large groups get none,
+// because writing their space twice takes longer than updating the file size.
 absl::Status WalWriter::Prefill(const WorkItem& group) {
   constexpr std::uint64_t kLeastGroups = 8;
   const std::uint64_t end = group.offset + group.bytes.size();
@@ -308,8 +309,9 @@ absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
   return absl::OkStatus();
 }
 
-// A record's durable LSN cannot prove the loss of records in its own sector. So
-// count it only for records that end at least one sector before it.
+// The durable LSN in a record cannot prove the loss of records in the same
+// sector, because both are lost together. So it counts only for records that
+// end at least one sector before the group.
 void WalWriter::Prove(const WorkItem& group) {
   const Lsn reach(std::min(group.begin.value(), kSectorReach));
   const Lsn clear(group.begin.value() - reach.value());
@@ -438,8 +440,8 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   }
 }
 
-// Starts the marker timer unless it runs. If records arrive before it fires, it
-// is started again.
+// Starts the marker timer unless it is running. If records arrive before it
+// fires, OnTimer starts it again.
 void WalWriter::ArmMarker() {
   synced_data_ = std::min(synced_, data_end_);
   if (stamped_ >= synced_data_) return;

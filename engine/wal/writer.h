@@ -61,7 +61,7 @@ class WalWriter : public env::TimerTarget {
   absl::Status WriteGroup(const WorkItem& item);
   absl::Status Prefill(const WorkItem& group);
   absl::Status Roll(const WorkItem& item);
-  // `done` is the result if the file has already synced, with its last write.
+  // `done` is the result of the sync if the last write already included one.
   absl::Status SyncFile(std::optional<absl::Status> done = std::nullopt);
   absl::Status TakeBack(const WorkItem& item, const absl::Status& cause);
   void RemoveBefore(Lsn lsn);
@@ -88,7 +88,7 @@ class WalWriter : public env::TimerTarget {
   std::uint64_t filled_ = 0;         // end of its zeros (WalOptions::prefill)
   // Segments on disk, oldest first. Records are written to the last one.
   std::deque<RecoveredSegment> segments_;
-  bool removal_unsynced_ = false;  // the last removal of a segment
+  bool removal_unsynced_ = false;  // last segment removal is not synced
 
   // Invariant: submitted >= written >= synced. `durable_` is what was reported:
   // synced_ under kEvery and kGroup, written_ under the other policies.
@@ -114,10 +114,9 @@ class WalWriter : public env::TimerTarget {
   // it made durable or left waiting.
   Nanos sync_time_ = 0;
   std::uint32_t writers_ = 0;
-  int busy_groups_ = 0;  // that many groups do not wait
+  int busy_groups_ = 0;  // next groups to write without waiting
 
-  // The LSN that proven() will return after the next sync, and the one that it
-  // returns now.
+  // proven() returns proven_ now, and proving_ after the next sync.
   Lsn proving_;
   Lsn proven_;
 

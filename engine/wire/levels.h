@@ -28,13 +28,13 @@ enum class ReadLevelKind : std::uint8_t {
   kLocal = 0,    // no check: may be stale
   kSession = 1,  // not older than the session's token
   kBounded = 2,  // not older than `bound`
-  kLeader = 3,   // a node that takes itself for the leader answers
+  kLeader = 3,   // a node that believes it is the leader answers
   kLease = 4,    // a leader with a valid lease answers
   kQuorum = 5,   // the newest of the answers of R replicas
   kStrong = 6,   // linearizable: confirmed by a round of messages
 };
 
-// Who answers reads of the level kLease.
+// Which replicas may answer reads of level kLease.
 enum class LeaseReader : std::uint8_t {
   kLeader,
   kOneReplica,  // the end of a chain

@@ -75,7 +75,8 @@ SessionToken DecodeToken(Reader& in) {
   return token;
 }
 
-// One number, so that messages without a boot need no byte for it.
+// Packs both into one varint, so that messages without a boot need no extra
+// byte.
 void EncodeAttempt(std::uint32_t attempt, std::uint32_t boot, Writer& writer) {
   writer.Varint(std::uint64_t{boot} << 32 | attempt);
 }

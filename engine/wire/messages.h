@@ -31,11 +31,11 @@ enum class FrameKind : std::uint8_t {
   kConfigReply = 5,    // from the config service: answers and notifications
   kDetector = 6,       // probes and gossip of failure detectors
   // Between the nodes of a cluster with shards (engine/shard/members.h).
-  kDirectoryRequest = 7,  // a node reports what it does
+  kDirectoryRequest = 7,  // a node reports its status
   kDirectoryReply = 8,    // rows of the directory
   kMembersRequest = 9,    // asks a group whether the sender is a member
   kMembersReply = 10,
-  kFormat = 11,  // which formats a replica knows (engine/replica/upgrader.h)
+  kFormat = 11,  // formats a replica supports (engine/replica/upgrader.h)
 };
 
 struct FrameHeader {
@@ -64,13 +64,13 @@ enum class OpKind : std::uint8_t {
   // of the keys that a group owns (engine/shard/change.h).
   kTxn = 7,
   kShard = 8,
-  // The log has this format from here on (engine/base/format.h). Only the node
-  // that leads orders this, so it needs no session.
+  // Switches the log to a new format (engine/base/format.h). Only the leader
+  // proposes this, so it needs no session.
   kFormat = 9,
   kQuery = 10,    // a page of a query (engine/query), from one point in time
   kMeasure = 11,  // how much of some key ranges a group holds and serves
-  // Deletes values whose time has come (engine/replica/state/batch_executor.h).
-  // Only the node that leads orders this, so it needs no session.
+  // Deletes expired values (engine/replica/state/batch_executor.h). Only the
+  // leader proposes this, so it needs no session.
   kExpire = 12,
 };
 // Reads have no effect, so they may be repeated and need no session.
@@ -79,7 +79,8 @@ inline bool IsRead(OpKind kind) {
          kind == OpKind::kQuery || kind == OpKind::kMeasure;
 }
 
-// What a session has seen. A read with this token returns nothing older.
+// The newest state that a session has seen. A read with this token returns
+// nothing older.
 struct SessionToken {
   LogIndex index;             // for models with a log
   std::uint64_t version = 0;  // for leaderless models: the highest version seen
@@ -102,10 +103,10 @@ struct Command {
   RequestSeq acknowledged;
   // Version of the shard table with which the client chose the group.
   ShardEpoch epoch;
-  // In ms since 1970. The client sends 0 if the execution needs a time, and the
-  // leader puts its own clock here when it proposes the command. So all
-  // replicas execute it with the same time. To a leaderless model, the client
-  // sends the time at which the value of a put ends.
+  // In ms since 1970. If the execution needs a time, the client sends 0, and
+  // the leader fills in its own clock when it proposes the command. So all
+  // replicas execute it with the same time. With a leaderless model, the client
+  // sends the expiry time of a put's value instead.
   std::optional<std::int64_t> time{};
   bool operator==(const Command&) const = default;
 };
@@ -126,11 +127,12 @@ struct CommandView {
   std::optional<std::int64_t> time{};
 };
 absl::Status DecodeCommand(Slice bytes, CommandView* command);
-// The encoded command with another time. REQUIRES: it has one.
+// Returns the encoded command with its time replaced. REQUIRES: the command has
+// a time.
 std::string WithTime(Slice command, std::int64_t time);
 
-// A value whose time to live has passed is replaced by a deletion with this
-// tag. It tells which write has ended. Operations have numbers below 2^63.
+// An expired value is replaced by a tombstone with this tag, which identifies
+// the write that expired. Operation numbers are below 2^63.
 inline OpId ExpiredTag(OpId value) {
   return OpId(value.value() | std::uint64_t{1} << 63);
 }
@@ -141,8 +143,9 @@ struct ClientRequest {
   ReadLevel read_level;
   SessionToken token;
   std::uint32_t attempt = 1;  // counts how often this request was sent
-  // For writes to leaderless models: the receiver's boot that may execute this
-  // attempt, as its last kOtherBoot has told it. 0: the client does not know.
+  // For writes to leaderless models: only this boot of the receiver may execute
+  // the attempt. The client takes it from the last kOtherBoot reply. 0:
+  // unknown.
   std::uint32_t boot = 0;
   bool operator==(const ClientRequest&) const = default;
 };
@@ -160,9 +163,9 @@ enum class Outcome : std::uint8_t {
   // has locked it.
   kWrongShard = 7,
   kLocked = 8,
-  // Not executed: this write was sent to another boot of the node than the
-  // current one, `boot`. The network may have delayed a copy of a write that
-  // was executed before the restart, which the node cannot know.
+  // Not executed: this write was sent to a different boot of the node; the
+  // current one is ClientReply::boot. The write may be a delayed duplicate of
+  // one that was executed before the restart, and the node cannot detect that.
   kOtherBoot = 9,
 };
 
@@ -172,16 +175,16 @@ struct ClientReply {
   std::uint32_t attempt = 1;
   Outcome outcome = Outcome::kOk;
   std::uint32_t boot = 0;  // for kOtherBoot
-  NodeId hint;  // for kNotLeader: the node that may lead; 0 if not known
+  NodeId hint;             // for kNotLeader: the probable leader; 0 if unknown
   // What the operation read (get, failed cas) or wrote. If `found` is false,
   // the tag is that of a tombstone, or 0 for a key never written.
   bool found = false;
   bool cas_applied = false;
   OpId tag;
   std::string value;
-  bool is_record = false;  // `value` is that of a record of fields
-  // Values that were written at the same time elsewhere, and are kept for the
-  // client. Its next write replaces them, too.
+  bool is_record = false;  // `value` is an encoded record of fields
+  // Values of concurrent writes (siblings), kept for the client to resolve. The
+  // client's next write replaces them too.
   std::vector<std::string> others{};
   // The level that was delivered.
   WriteLevel write_level;

@@ -43,7 +43,7 @@ class AtMostOnceChecker {
   }
 
  private:
-  // Goes through the answers in order of return and remembers the newest
+  // Visits the answers in the order of their return, and tracks the newest
   // version seen.
   void Key(KeyId key) {
     std::vector<OpIndex> seers;
@@ -91,8 +91,8 @@ class AtMostOnceChecker {
   }
 
   void AtTheEnd(KeyId key, OpIndex newest, OpIndex seen_by, OpIndex blamed) {
-    // A replica that lags behind still holds old versions, which proves
-    // nothing.
+    // A lagging replica still holds old versions, so the final state is
+    // evidence only if the replicas are at rest.
     if (!history_.final_state().at_rest) return;
     for (const FinalReplica& replica : history_.final_state().replicas) {
       if (!replica.reachable || !replica.authoritative) continue;
@@ -140,7 +140,7 @@ class AtMostOnceChecker {
 
   const HistoryIndex& index_;
   const History& history_;
-  bool tested_ = false;  // a version was seen of some key with retried writes
+  bool tested_ = false;  // a key with retried writes was read
   CheckResult result_;
 };
 

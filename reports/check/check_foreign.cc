@@ -146,7 +146,7 @@ bool TellsState(const ForeignOp& op) {
   });
 }
 
-// Operations by key, the key with the most first.
+// Groups the operations by key. The key with the most operations comes first.
 std::vector<std::vector<OpIndex>> Partition(const ForeignHistory& history) {
   const bool one = history.model == ForeignModel::kMultiRegister;
   const std::size_t keys =
@@ -265,8 +265,7 @@ class SearchStory {
 
 // Decides key by key. Keys that the zone test can decide cost no budget. The
 // others are searched in rounds, each with a larger share of the budget, so
-// that a hard key does not prevent that an easy violation in another key is
-// found.
+// that one hard key cannot hide an easy violation in another key.
 class ForeignChecker {
  public:
   ForeignChecker(const ForeignHistory& history, const SearchBudget& budget)

@@ -1,6 +1,6 @@
-// Linearizability of a foreign history. Registers whose values were written
-// once are decided by the zone test; everything else by search. Keys are
-// independent; the multi-register is one object.
+// Checks linearizability of a foreign history (recorded by another tool). The
+// zone test decides registers whose values were each written once; a search
+// decides all others. Keys are independent; the multi-register is one object.
 #ifndef WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 #define WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 
@@ -15,8 +15,8 @@ namespace wringer::reports {
 CheckResult CheckForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 
-// The same, with notes for people: what was not judged, and which other initial
-// value would explain the history.
+// Like CheckForeign, but adds notes for the user: which operations were not
+// checked, and which other initial value would explain the history.
 CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 

@@ -45,13 +45,13 @@ struct CheckOptions {
   // because these levels promise no order. kScans lets such scans be old.
   bool only_claimed = false;
   // For designs in which clients may see a write before it is committed, and
-  // the write may then be undone. kPhantoms then allows clients to have seen
-  // the value of a compare-and-set that was refused in the end. It still
-  // reports values that no client wrote, values of failed operations, and
-  // refused values that a replica holds at the end.
+  // the write may then be undone. kPhantoms then accepts the value of a
+  // compare-and-set that was refused in the end, both in reads and in the final
+  // state. It still reports values that no client wrote, and values of failed
+  // operations.
   bool effects_may_be_undone = false;
-  // For designs whose replicas may differ for ever. kLostAcks then judges by
-  // what the leader holds at the end, even if the replicas never came to rest.
+  // For designs whose replicas may differ forever. kLostAcks then uses the
+  // final state of the leader, even if the replicas never came to rest.
   bool may_stay_apart = false;
   StalenessBound staleness{};
   SearchBudget search{};
@@ -67,8 +67,7 @@ std::vector<CheckResult> CheckHistory(const History& history,
 CheckStatus Overall(const std::vector<CheckResult>& results);
 
 // The finding to show first: the earliest one of all promised checks that are
-// violated. If two are equally early, the first check decides. Null if there
-// is none.
+// violated. On a tie, the first check wins. Null if there is none.
 const Finding* FirstFinding(const std::vector<CheckResult>& results);
 
 }  // namespace wringer::reports

@@ -15,7 +15,7 @@ namespace wringer::reports {
 enum class CheckStatus : std::uint8_t {
   kHolds,
   kViolated,
-  kInconclusive,  // a budget ran out; never to be read as "holds"
+  kInconclusive,  // a budget ran out; this does not mean "holds"
   // Nothing in the history could have failed the check, so it proves nothing.
   // `summary` says why.
   kNotApplicable,
@@ -33,7 +33,7 @@ struct Finding {
   // test, a reduced counterexample from the search. CheckForeign refers to
   // ForeignHistory::ops.
   std::vector<OpIndex> ops{};
-  // The operation that saw the damage, kNoOp if none did.
+  // The operation that observed the violation; kNoOp if none did.
   OpIndex witness_op = kNoOp;
   // The write that was lost or not seen; kNoOp if none.
   OpIndex victim_op = kNoOp;
@@ -41,7 +41,7 @@ struct Finding {
   std::vector<std::uint32_t> faults{};
   // Numbered sentences in plain words; the last one names the rule broken.
   std::vector<std::string> explanation{};
-  // The place in `explanation` of the sentence that says why; 0: none does.
+  // Index in `explanation` of the sentence that gives the cause; 0 if none.
   std::size_t reason = 0;
 };
 
@@ -51,14 +51,15 @@ struct CheckResult {
   std::string name{};  // "linearizable", "no acknowledged write lost", ...
   std::string id{};    // stable: "linearizable", "lost-acks", ...
   CheckStatus status = CheckStatus::kHolds;
-  bool promised = true;          // false: measured, and no reason to fail
-  std::uint64_t violations = 0;  // the number of all of them
-  // Lost writes only: those that the answer of another operation shows. The
-  // others were overwritten, or show in the final state or the logs only.
+  bool promised = true;          // false: only measured; cannot fail a run
+  std::uint64_t violations = 0;  // total; may exceed findings.size()
+  // Only for lost writes: how many are visible in the answer of another
+  // operation. The others were overwritten, or are visible only in the final
+  // state or the logs.
   std::uint64_t noticed = 0;
   std::uint64_t coverage = 0;  // operations that the check looked at
-  // Operations that the check did not look at, because they promise nothing
-  // that it could judge.
+  // Operations that the check skipped, because they make no promise that it
+  // could check.
   std::uint64_t left_out = 0;
   std::uint64_t steps = 0;
   std::string method{};   // "witness", "zones", "witness+zones", "search", ...
@@ -72,7 +73,8 @@ struct CheckResult {
     ++violations;
     findings.push_back(std::move(finding));
   }
-  // Like Add, but only counts a finding if there are many already.
+  // Like Add, but if there are many findings already, counts this one without
+  // storing it.
   void AddOfMany(Finding finding) {
     if (findings.size() < 4 * kFindingsMost) return Add(std::move(finding));
     ++violations;
@@ -96,8 +98,9 @@ void Finish(CheckResult* result);
 // faults.
 void Complete(const History& history, Finding* finding);
 
-// For a finding that no client saw: the damage shows when the run is over, so
-// any fault since the call of the first operation may have caused it.
+// Sets at_ns and faults of a finding that no client saw. It appears only at the
+// end of the run, so any fault since the first operation's call may have caused
+// it.
 void ShownAtTheEnd(const History& history, Finding* finding);
 
 }  // namespace wringer::reports

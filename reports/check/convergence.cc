@@ -131,8 +131,8 @@ class ConvergenceChecker {
     result_.Add(std::move(finding));
   }
 
-  // The latest faults that had an effect: replicas most likely had to recover
-  // from them.
+  // Returns the latest faults that had an effect, because they most likely
+  // delayed the convergence.
   std::vector<std::uint32_t> LastFaults() const {
     constexpr std::size_t kMost = 4;
     const std::vector<FaultWindow>& all = history_.faults();

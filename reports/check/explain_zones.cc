@@ -175,10 +175,10 @@ class Explainer {
     Say(kOnce);
   }
 
-  // Replaces the first and last operations of the two zones by those that
-  // complete the proof earliest, if possible by the writes themselves. Does
-  // nothing for chains, whose first and last operations belong to different
-  // versions.
+  // Replaces the first and last operations of the two zones with the operations
+  // that prove the conflict earliest, if possible the writes themselves. Does
+  // nothing for compare-and-set chains, whose first and last operations belong
+  // to different versions.
   void Tighten(Conflict* c) const {
     if (c->chained) return;
     const Tag a = Version(c->a_late);
@@ -208,8 +208,8 @@ class Explainer {
            history_.op(x).return_seq < history_.op(y).call_seq;
   }
 
-  // Of the operations on version `tag` called after `earlier` returned (the
-  // initial version: any), the one that returned first.
+  // Among the operations on version `tag` that were called after `earlier`
+  // returned (all, if `earlier` is kNoOp), finds the one that returned first.
   OpIndex EarliestAfter(Tag tag, OpIndex earlier) const {
     OpIndex best = kNoOp;
     for (const OpIndex i : ops_) {

@@ -47,7 +47,7 @@ class ZoneStory {
             " each need the value that the other one wrote: a circle.");
         break;
       case ConflictKind::kWrongValue:
-      case ConflictKind::kWrongRefusal:  // need answers that files do not have
+      case ConflictKind::kWrongRefusal:  // cannot occur in foreign histories
       case ConflictKind::kOutOfOrder:
         if (!Stale(conflict)) BothOrders(conflict);
         break;
@@ -76,7 +76,7 @@ class ZoneStory {
   void Show(OpIndex place) {
     if (place != kNoOp) finding_.ops.push_back(ops_[place]);
   }
-  // The text of an operation, which is also added to the finding.
+  // Adds an operation to the finding, and returns its text.
   std::string Text(OpIndex place) {
     Show(place);
     return ForeignOpText(history_, Op(place));

@@ -15,7 +15,7 @@ namespace wringer::reports {
 
 class ForeignZones {
  public:
-  // `history` must outlive it and be of model cas-register.
+  // `history` must outlive this object and have the model cas-register.
   explicit ForeignZones(const ForeignHistory& history)
       : history_(history), writer_(history.values.size(), kNoOp) {}
 

@@ -51,7 +51,7 @@ class SearchBuilder {
     return model.Cas(Made(op.key, op.expected_tag), made);
   }
 
-  // The number that stands for the value that a read saw.
+  // Returns the model's number for the value that a read saw.
   std::uint64_t Seen(const Operation& op) {
     if (by_tag_) {
       const OpIndex writer = index_.WriterOf(op.key, op.observed_tag);
@@ -65,7 +65,7 @@ class SearchBuilder {
     return op.found ? Bytes(op.observed_digest) : kAbsent;
   }
 
-  // The number that stands for version `tag` of the key.
+  // Returns the model's number for version `tag` of the key.
   std::uint64_t Made(KeyId key, Tag tag) {
     if (tag == kInitialTag) return kAbsent;
     if (by_tag_) return Value(tag, VersionText(tag));

@@ -88,8 +88,8 @@ class LinearizableChecker {
     return finding;
   }
 
-  // A key that never had a value, or was never read, cannot break the rule. So
-  // it is no test.
+  // Sets tested_ if this key could show a violation. A key that never had a
+  // value, or was never read, cannot.
   void LookForTest(OpSpan ops) {
     bool had_value = false;
     bool read = false;
@@ -209,7 +209,7 @@ class LinearizableChecker {
   SearchBudget left_;
   CheckResult result_;
   std::vector<OpIndex> kept_;
-  Slice weak_level_;  // of the reads left out; "weak" if they have several
+  Slice weak_level_;  // level of skipped reads; "weak" if mixed
   bool undecided_ = false;
   bool tested_ = false;  // some key was read, and had a value at some time
   bool any_written_ = false;

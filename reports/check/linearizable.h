@@ -3,8 +3,7 @@
 //
 // For each key, the order that the implementation reports is checked first, in
 // one pass. If that proves nothing, the zone test decides. Only histories
-// without tags need a search. Every bad key is reported, the one with the most
-// operations first.
+// without tags need a search. Every key with a violation is reported.
 #ifndef WR_REPORTS_CHECK_LINEARIZABLE_H_
 #define WR_REPORTS_CHECK_LINEARIZABLE_H_
 

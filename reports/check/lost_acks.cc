@@ -89,7 +89,8 @@ class LostAckChecker {
     const FinalState& end = history_.final_state();
     const KeyOwners* owners = end.OwnersOf(key);
     if (owners == nullptr) return leader_;
-    // A single replica that remains of a group may lack committed entries.
+    // If the replicas are not at rest, a group's only remaining replica may
+    // lack committed entries.
     if (!end.at_rest) return nullptr;
     const FinalReplica* first = nullptr;
     std::size_t agree = 0;
@@ -241,8 +242,8 @@ class LostAckChecker {
     write->lost = true;
     result_.status = CheckStatus::kViolated;
     ++result_.violations;
-    // One proof may show the loss of many writes. The last one is told: the
-    // others were overwritten, so that they may be missing.
+    // One proof may show the loss of many writes. Report only the last one,
+    // because it would have overwritten the others anyway.
     if (losses_.empty() || losses_.back().proof != proof) {
       losses_.push_back({.write = write, .proof = proof});
     } else if (write->call > losses_.back().write->call) {
@@ -324,7 +325,7 @@ class LostAckChecker {
   const FinalReplica* leader_ = nullptr;
   const FinalReplica* authority_ = nullptr;  // for the current key
   bool judged_end_ = false;  // an authority existed for some key
-  bool tested_ = false;  // something could have shown the loss of some write
+  bool tested_ = false;      // some loss would have been detectable
   CheckResult result_;
   std::uint64_t acked_count_ = 0;
   std::vector<Acked> acked_;  // of the current key, by call

@@ -71,8 +71,8 @@ class PhantomChecker {
         ExplainConflict(index_, op.key, index_.OnKey(op.key), conflict));
   }
 
-  // True if the operation was refused. It may have been executed first, then
-  // undone, executed again and refused then.
+  // True if the operation was refused. It may have succeeded first, then been
+  // undone, and been refused when it was executed again.
   bool WasRefused(KeyId key, Tag tag) const {
     const OpIndex tried = index_.ById(tag);
     if (tried == kNoOp) return false;
@@ -88,7 +88,8 @@ class PhantomChecker {
     if (made && ValueMatches(history_, writer, entry.found, entry.digest)) {
       return;
     }
-    // Here the refusal was undone, and the replica holds the effect.
+    // The operation was refused, but the refusal was undone: the replica holds
+    // its effect.
     if (!made && effects_may_be_undone_ && WasRefused(entry.key, entry.tag)) {
       ++undone_;
       return;

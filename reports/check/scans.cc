@@ -18,8 +18,8 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::uint64_t kForEver = std::numeric_limits<std::uint64_t>::max();
-// The position of an operation (Witness::index) holds the epoch of the shard in
-// the bits above these, and the log index in these.
+// An operation's position (Witness::index) holds the log index in this many low
+// bits, and the shard epoch in the bits above.
 constexpr int kIndexBits = 40;
 
 // One version of a key, in the order of the log.
@@ -146,9 +146,9 @@ class ScanChecker {
     }
   }
 
-  // A group may get a range back that it had given away. A replica that is
-  // behind answers as of the time before, if the client accepts old data. Then
-  // the keys must be those of exactly the entry that the replica names.
+  // A range can move away from a group and back. If the client accepts stale
+  // data, a lagging replica may answer with its state from before the move. The
+  // keys must then match exactly the entry that the replica reports.
   bool FitsBeforeMove(const Scan& scan, const ScanPart& part,
                       const absl::flat_hash_map<KeyId, const ScanRow*>& rows) {
     return std::any_of(
@@ -187,8 +187,7 @@ class ScanChecker {
   }
 
   // Finds the entries after which the key had the version of `row` (null: no
-  // value). Leaves out versions that a write replaced which was answered before
-  // `called`.
+  // value). Skips a version if a newer write was answered before `called`.
   Fit FitOf(KeyId key, const ScanRow* row, std::uint64_t since,
             std::uint64_t called) const {
     const KeyFacts& facts = facts_[key];
@@ -347,7 +346,7 @@ class ScanChecker {
     result_.Add(std::move(finding));
   }
 
-  // Returns a key that had another version at the entry which the group names.
+  // Returns a key whose scanned version does not match entry `at`.
   static const Fit* WorstOf(const std::vector<Fit>& fits, std::uint64_t at) {
     for (const Fit& fit : fits) {
       if (!FitsAt({fit}, at)) return &fit;

@@ -8,8 +8,8 @@
 //     and
 //   - every write that was acknowledged before the scan began had taken effect.
 //     (This is not needed if the scan was answered at a weaker read level.)
-// The check first tries the entry that the group itself names in its answer,
-// and then all others.
+// The check first tries the entry that the group reports in its answer, and
+// then all others.
 //
 // A write of unknown outcome may have taken effect at any entry. If such a
 // write can explain the version that the scan returned for a key, the check

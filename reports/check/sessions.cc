@@ -28,7 +28,7 @@ struct Words {
   const char* id;
   const char* kind;
   const char* rule;
-  const char* untested;  // what no session did
+  const char* untested;  // shown if nothing could have failed
 };
 
 constexpr std::array<Words, kGuarantees> kWords = {{
@@ -118,8 +118,8 @@ class SessionChecker {
                     std::vector<Places>(sequential_.size()));
   }
 
-  // Records what each session wrote and saw, and how much of that came before
-  // each of its writes.
+  // Records the writes and reads of each session, and for each operation how
+  // many of them came before it.
   void Log() {
     std::vector<Places> done(sequential_.size());
     before_.resize(history_.size());
@@ -165,8 +165,8 @@ class SessionChecker {
     ++results_[kMonotonicWrites].coverage;
     ++results_[kWritesFollowReads].coverage;
     if (seen == kNoOp) return;
-    // After this write, the session must also see what the writer did before
-    // it.
+    // The session has seen this write, so from now on it must also see the
+    // writer's earlier writes and reads.
     const std::uint32_t writer = session_of_[seen];
     if (!sequential_[writer]) return;
     Places& places = seen_of_[s][writer];
@@ -195,8 +195,8 @@ class SessionChecker {
     }
   }
 
-  // Compares the read with the steps of session `t` on the key before number
-  // `limit`, which this session must have seen.
+  // Compares the read with the steps of session `t` on the key whose number is
+  // below `limit`. The reader's session must already see these steps.
   void Others(Guarantee g, const StepMap& steps, std::uint32_t t,
               std::uint32_t limit, OpIndex read, OpIndex seen) {
     if (limit == 0) return;
@@ -217,8 +217,8 @@ class SessionChecker {
   void Violation(Guarantee g, OpIndex read, const Step& step,
                  std::uint32_t other) {
     CheckResult& result = results_[g];
-    // One read may violate a guarantee towards several sessions. It counts
-    // once.
+    // One read may violate a guarantee with respect to several sessions. Count
+    // it once.
     if (std::exchange(last_violation_[g], read) == read) return;
     if (result.findings.size() >= CheckResult::kFindingsMost) {
       ++result.violations;

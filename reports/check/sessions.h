@@ -1,11 +1,11 @@
-// The four session guarantees (Terry et al. 1994), a session being a client:
+// The four session guarantees (Terry et al. 1994). Each client is one session:
 //   read your writes     a read sees the session's last write or a newer one
 //   monotonic reads      a read never sees an older version than one before it
 //   monotonic writes     the writes of a session are seen in their order
 //   writes follow reads  a write is never seen without what its writer had read
-// Versions are ordered as version_order.h can; a read is reported only if the
-// order is certain. A session whose operations overlap is checked for the
-// first two guarantees only.
+// Versions are ordered by version_order.h; a read is reported only if the order
+// is certain. A session whose operations overlap is checked for the first two
+// guarantees only.
 #ifndef WR_REPORTS_CHECK_SESSIONS_H_
 #define WR_REPORTS_CHECK_SESSIONS_H_
 

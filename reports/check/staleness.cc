@@ -78,7 +78,7 @@ class Writes {
     return static_cast<std::size_t>(at - by_call_.begin());
   }
 
-  // Of the writes from index `first` on, the one that returned first; or
+  // Returns the write that returned first among those from index `first` on, or
   // kNoOp.
   OpIndex FirstReturn(std::size_t first) const { return first_return_[first]; }
 

@@ -65,7 +65,8 @@ bool Legal(const HistoryIndex& index, const std::vector<Place>& order) {
   return true;
 }
 
-// Several groups may use the same position, so the client counts, too.
+// Several groups may use the same log index, so also compare client and call
+// time.
 bool InOneTransaction(const Operation& a, const Operation& b) {
   return a.witness.index == b.witness.index && a.client == b.client &&
          a.call_ns == b.call_ns;

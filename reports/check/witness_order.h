@@ -1,11 +1,11 @@
 // Proves that one key is linearizable, by the order that the implementation
 // reports for its operations.
 //
-// Goes through the reported order once: every answer must follow from the
-// state, and no operation may stand before one that had returned before it was
-// called. Success is a proof, even if the report cannot be trusted. Failure
-// proves nothing, and the caller continues with the zone test. O(n log n),
-// because of the sort.
+// Walks the reported order once: every answer must match the state, and no
+// operation may be placed before one that returned before it was called.
+// Success is a proof, even if the reported order is not trusted. Failure proves
+// nothing, and the caller continues with the zone test. O(n log n), because of
+// the sort.
 #ifndef WR_REPORTS_CHECK_WITNESS_ORDER_H_
 #define WR_REPORTS_CHECK_WITNESS_ORDER_H_
 
@@ -14,12 +14,12 @@
 namespace wringer::reports {
 
 enum class WitnessVerdict : std::uint8_t {
-  kProof,    // the claimed order is a legal one
-  kRefuted,  // complete, but not legal
-  kMissing,  // some operation that counts makes no claim
+  kProof,    // the reported order is legal
+  kRefuted,  // the reported order is complete, but not legal
+  kMissing,  // a relevant operation has no reported position
 };
 
-// `ops` are those of one key that are to be ordered; see Linearizable.
+// `ops` are the operations of one key that must be ordered; see linearizable.h.
 WitnessVerdict CheckWitnessOrder(const HistoryIndex& index, OpSpan ops);
 
 // A MULTI takes effect as a whole, and each of its commands sees the ones

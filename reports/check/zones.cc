@@ -203,8 +203,8 @@ void ZoneChecker::CompareZones() {
     return std::tie(a.first, a.first_cluster) <
            std::tie(b.first, b.first_cluster);
   });
-  // Forward zones by f. Each entry also has the zone with the greatest s so
-  // far.
+  // `forward` lists the forward zones in order of f (Zone::first). furthest[i]
+  // is the zone with the greatest s (Zone::last) among forward[0..i].
   std::vector<std::size_t> forward;
   std::vector<std::size_t> furthest;
   for (std::size_t i = 0; i < zones_.size(); ++i) {

@@ -10,9 +10,9 @@
 // version of its own (a tombstone), so two absences are different versions.
 //
 // A successful compare-and-set from a to b forces b's cluster to follow a's
-// directly. Clusters so linked form a chain, which must be contiguous: inside
-// it nothing may return before something earlier in it is called, no version
-// may have two successors, and the chain as a whole is one zone.
+// directly. Clusters linked like this form a chain, which must be contiguous:
+// no operation in it may return before an operation of an earlier cluster is
+// called, no version may have two successors, and the whole chain is one zone.
 //
 // Operations of unknown outcome need no search: if a version was seen, its
 // write took effect; all others are dropped. O(n log n) for the sort of the
@@ -30,12 +30,12 @@ namespace wringer::reports {
 enum class ConflictKind : std::uint8_t {
   kNeverWritten,  // a read saw, or a cas replaced, a version that no operation
                   // wrote
-  kWrongValue,    // reader got the tag of one version, other bytes
+  kWrongValue,    // a read has a version's tag but other bytes
   kFutureRead,    // reader returned before the write was called
   kWrongRefusal,  // a cas was refused though it saw what it expected
   kLostUpdate,    // two compare-and-sets replaced the same version
   kCasCycle,      // compare-and-sets replace each other in a circle
-  kOutOfOrder,    // two versions must be in both orders at once
+  kOutOfOrder,    // A must precede B, and B must precede A
 };
 
 // A contradiction, and the operations that prove it. A and B are the versions
@@ -62,7 +62,7 @@ struct ZoneVerdict {
   bool applicable = true;  // false: some answer came without a tag
   std::uint64_t conflicts = 0;
   std::uint64_t constrained = 0;  // operations in a cluster
-  Conflict first;                 // the one that showed earliest
+  Conflict first;                 // the earliest conflict
 };
 
 // Checks one key after the other and reuses its memory: a few words for each
@@ -71,7 +71,7 @@ class ZoneChecker {
  public:
   explicit ZoneChecker(const HistoryIndex& index);
 
-  // `ops` are those of one key that are to be ordered.
+  // `ops` are the operations of one key that must be ordered.
   ZoneVerdict Check(KeyId key, OpSpan ops);
 
  private:
@@ -85,7 +85,7 @@ class ZoneChecker {
     OpIndex writer = kNoOp;  // kNoOp: the initial version
     OpIndex first_op = kNoOp;
     OpIndex last_op = kNoOp;
-    ClusterId source = kNone;     // replaced by this one's cas
+    ClusterId source = kNone;     // the version that this cas replaced
     ClusterId successor = kNone;  // the cas that replaced this one
     bool live = false;            // the version certainly existed
     bool placed = false;          // in a chain already

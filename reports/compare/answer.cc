@@ -18,8 +18,8 @@ std::string SizeText(const MeasureInfo& info, std::int64_t difference) {
   return std::string(absl::StripPrefix(text, "+"));
 }
 
-// The measure shows in some run of the cell how long clients wait before they
-// try again, and not when the cluster served.
+// True if, in some run of the cell, the measure shows the clients' timeout
+// before a retry instead of the time until the cluster served again.
 bool ClientDecides(const ComparedCell& cell, Measure measure) {
   if (measure != Measure::kWriteOutage && measure != Measure::kCanWrite) {
     return false;
@@ -146,7 +146,7 @@ std::string RisksOf(const Comparison& comparison,
   return text;
 }
 
-// No design is clearly the best one. Perhaps a few are better than the others.
+// The answer if no design is clearly the best. A few may still beat the rest.
 std::string AlikeText(const Comparison& comparison) {
   constexpr std::size_t kNamed = 3;
   const std::vector<std::size_t> front = Front(comparison);
@@ -180,7 +180,7 @@ std::string OnlyText(const Comparison& comparison, const ComparedCell& only,
                       RisksOf(comparison, {only.name}));
 }
 
-// Designs, each with the measures for which it is the one to take.
+// Designs, each with the measures in which it is the best.
 using Wins = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 void AddWin(const std::string& cell, Measure measure, Wins* wins) {
@@ -203,8 +203,8 @@ Wins WinsOf(const Comparison& comparison) {
     winners.push_back(choice.cell);
   }
   if (winners.empty()) return wins;
-  // Several designs may be equally good in a measure, and all of them clearly
-  // better than those that won the others.
+  // Several designs may be equally good in a measure. The first of them still
+  // wins it if it is clearly better there than the winners of other measures.
   for (const Choice& choice : choices) {
     if (!choice.next || choice.difference.clear()) continue;
     const ComparedCell& best = comparison.cells[choice.cell];
@@ -217,7 +217,7 @@ Wins WinsOf(const Comparison& comparison) {
   return wins;
 }
 
-// Names the designs whose longest outage is a time limit of the clients.
+// Names the designs whose longest outage lasted until a client's timeout.
 std::string ClientLimits(const Comparison& comparison) {
   std::vector<std::string> cells;
   for (const ComparedCell& cell : comparison.cells) {
@@ -365,7 +365,7 @@ std::vector<std::string> RiskierCells(const Comparison& comparison) {
     const ComparedCell& cell = comparison.cells[i];
     std::vector<std::string> gains;
     for (const Measure measure : comparison.best) {
-      // Against the safest design that is the best one in this measure.
+      // Compare with the safest design that is the best one in this measure.
       const std::vector<Choice> choices = Choose(comparison);
       const auto best = absl::c_find_if(choices, [&](const Choice& choice) {
         return choice.measure == measure;
@@ -441,8 +441,8 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
         "more.");
   }
   if (planned > 0 && seeds >= 6) {
-    // Rule of three: what never happened in n runs has a probability below
-    // 3/n, with a confidence of 95 %.
+    // Rule of three: an event that never happened in n runs has a probability
+    // below 3/n, with a confidence of 95 %.
     notes.push_back(absl::StrCat(
         seeds,
         " runs without a violation are no proof: one that shows in 1 of ",

@@ -26,15 +26,15 @@ std::vector<Answer> AnswersOf(const Comparison& comparison);
 // "Take lsm.", "lsm for write, median; btree for read, p99." One sentence.
 std::string Headline(const Comparison& comparison);
 
-// "Best trade-offs: a; b. ..." Names the designs of Front(). Empty if it has
-// only one, or all that fulfil the conditions.
+// "Best trade-offs: a; b. ..." Names the designs of Front(). Empty if Front()
+// has only one design, or all designs that meet the conditions.
 std::string TradeOffs(const Comparison& comparison);
 
 // Cells that are not in the answer, each with the reason.
 std::vector<std::string> RefusedCells(const Comparison& comparison);
 
 // Cells that meet the conditions, but may lose acknowledged writes under faults
-// that the safest ones survive: what each risks, and what it offers in return.
+// that the safest cells survive. Gives the risk and the gain of each.
 std::vector<std::string> RiskierCells(const Comparison& comparison);
 
 // "Medians of 8 runs; of losses and outages the worst run".
@@ -49,8 +49,8 @@ std::vector<Measure> MeasuresShown(const Comparison& comparison);
 // Guarantees that belong in the table: some run violated or did not decide
 // them, or only some of the designs were tested for them.
 std::vector<std::size_t> GuaranteesShown(const Comparison& comparison);
-// What the runs say about the other guarantees. At most one sentence each for
-// those that held in every run, in some runs, and those that no run tested.
+// Sentences about the guarantees that are not in the table. At most three: held
+// in every run, held in the runs that tested them, tested in no run.
 std::vector<std::string> GuaranteeNotes(const Comparison& comparison);
 
 // The number of runs of the cell with this result.

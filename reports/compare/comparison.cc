@@ -51,7 +51,7 @@ const char* ExampleOf(Unit unit) {
   return "10";
 }
 
-// "1.5ms" as 1500000. False if the text is no amount of that unit.
+// Parses "1.5ms" as 1500000. False if the text is not an amount of `unit`.
 bool ParseAmount(Slice text, Unit unit, std::int64_t* out) {
   constexpr std::int64_t kMost = 1'000'000'000;
   std::int64_t digits = 0;

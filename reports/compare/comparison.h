@@ -1,5 +1,5 @@
-// Designs side by side under equal conditions, as plain data: what every output
-// of `wringer compare` is made from.
+// A comparison of designs under equal conditions, as plain data. Every output
+// of `wringer compare` is made from it.
 //
 // A cell is one design. All cells have runs of the same seeds, in the same
 // order, so the n-th runs of two cells are a pair: same workload, same planned
@@ -35,11 +35,11 @@ struct ComparedRun {
   // Hash of which nodes every fault hit, and when. Differs between designs if
   // a fault aims at a role, such as the leader.
   std::uint64_t faults_hash = 0;
-  // A bug of the database or the simulator, which no design excuses: a crash, a
-  // broken invariant, a cluster that stays stuck. Empty: none.
+  // A bug of the database or the simulator, unacceptable in any design: a
+  // crash, a broken invariant, a cluster that stays stuck. Empty: none.
   std::string defect{};
-  // Why the cluster did not serve again after the last fault. No bug, if the
-  // faults were more than the design survives. Empty: it served.
+  // Why the cluster did not serve again after the last fault. This is not a bug
+  // if the faults exceeded the design's tolerance. Empty: it served.
   std::string dead{};
   // The longest write outage lasted until a client's time limit ended. The
   // cluster may have served earlier.
@@ -81,9 +81,9 @@ struct Comparison {
   std::string about;
   std::string command;            // makes this comparison again
   std::vector<std::string> axes;  // keys
-  // Axes that are loads or other circumstances, which nobody can choose.
+  // Axes that are loads or other circumstances, not design choices.
   std::vector<std::size_t> loads;
-  // For each cell, what a year costs (yearly.h). Empty: nobody asked.
+  // For each cell, what a year costs (yearly.h). Empty if not requested.
   std::vector<std::string> years;
   // Workload, hardware, clocks and faults of all runs, as sentences.
   std::vector<std::string> tested;
@@ -107,8 +107,8 @@ bool Tested(const ComparedCell& cell, const Need& need);
 bool Meets(const ComparedCell& cell, const Need& need);
 // Meets all needs, and no run had a defect or ended with a dead cluster.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
-// `a` never loses acknowledged writes where `b` does not, and `b` does in more
-// cases.
+// True if the classes of faults under which `a` loses acknowledged writes are a
+// proper subset of those of `b`.
 bool IsSafer(const ComparedCell& a, const ComparedCell& b);
 
 }  // namespace wringer::reports

@@ -181,7 +181,7 @@ std::string CsvField(Slice text) {
   return absl::StrCat("\"", absl::StrReplaceAll(text, {{"\"", "\"\""}}), "\"");
 }
 
-// A text in TOML has quotes, and a table of data does not need them.
+// Removes the quotes of a TOML string, because CSV does not need them.
 Slice WithoutQuotes(Slice toml) {
   const bool quoted = toml.size() > 1 && toml.front() == '"';
   return quoted ? toml.substr(1, toml.size() - 2) : toml;

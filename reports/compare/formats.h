@@ -17,9 +17,10 @@ namespace wringer::reports {
 //   answers: [{measure, cell, value, against, clear}]   in words
 //   loads: axes that are loads, not designs
 //   riskier, refused, left_out, years, tested, notes, guarantee_notes:
-//   sentences measures: [{id, title, about, unit, more, relative, worst, blur}]
-//   that some
-//     run has; worst: the worst run counts; blur: per mille that mean nothing
+//     sentences
+//   measures: [{id, title, about, unit, more, relative, worst, blur}]
+//     only those that some run has; worst: the worst run counts;
+//     blur: a difference up to this many per mille is ignored
 //   guarantees: [{id, title}]
 //   seeds: ["1", ..]               as text: they have 64 bits
 //   ranks: [low, high]   of the sorted runs: a 95 % interval of the median

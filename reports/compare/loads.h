@@ -1,6 +1,6 @@
-// Comparisons in which some axis is a load. Nobody can take a load, so the
-// answer says how the measures change with it, and which design is the best one
-// under each load.
+// Comparisons in which some axis is a load. A load cannot be recommended like a
+// design. So the answer says how the measures change with the load, and which
+// design is the best under each load.
 #ifndef WR_REPORTS_COMPARE_LOADS_H_
 #define WR_REPORTS_COMPARE_LOADS_H_
 
@@ -26,9 +26,9 @@ struct Curve {
 // For each design and each measure of `comparison.best`.
 std::vector<Curve> CurvesOf(const Comparison& comparison);
 
-// The knee: the place in `figures` of the last load before the one that makes a
-// latency more than three times as long. Nothing if no load does, or if the
-// measure is no latency.
+// The knee: the index in `figures` of the last load before the latency becomes
+// more than three times as long. Nullopt if that never happens, or if the
+// measure is not a latency.
 std::optional<std::size_t> KneeOf(const Curve& curve);
 
 // "write, median: 1.2 ms with open 1000/s, 48 ms with open 8000/s."

@@ -10,9 +10,9 @@
 
 namespace wringer::reports {
 
-// Looks at operations called in [from_ns, to_ns). Fills in latency, throughput
-// and staleness; leaves the rest of `*values` alone. A measure of reads is
-// kNoValue if none was answered, and so for writes. REQUIRES: sealed.
+// Uses the operations called in [from_ns, to_ns). Fills in latency, throughput
+// and staleness; leaves the rest of `*values` unchanged. Read (or write)
+// measures are kNoValue if no read (or write) was answered. REQUIRES: sealed.
 //
 // Client n lives in region (n - 1) % regions; 0: there are no regions.
 void MeasureHistory(const History& history, std::int64_t from_ns,

@@ -16,10 +16,11 @@ constexpr bool kAbsolute = false;
 constexpr bool kWorst = true;
 constexpr bool kMedian = false;
 
-// MeasureInfo::blur. Three real nodes served 6 % more than the simulator said,
-// and their 99th percentile was twice as long (tests/bench/README.md, Servers).
-// Two designs share most of such an error. Counts are exact, but they depend a
-// little on times: a batch takes what has arrived.
+// Values for MeasureInfo::blur. Three real nodes served 6 % more than the
+// simulator predicted, and their 99th percentile was twice as long
+// (tests/bench/README.md, Servers). Most of this error is equal for two
+// designs. Counts are exact, but depend a little on timing, which sets the
+// batch sizes.
 constexpr std::int64_t kModel = 100;
 constexpr std::int64_t kTail = 250;
 constexpr std::int64_t kCounted = 30;
@@ -110,7 +111,7 @@ constexpr MeasureInfo kMeasures[] = {
 };
 static_assert(sizeof(kMeasures) / sizeof(kMeasures[0]) == kMeasureCount);
 
-// Below ten units with one decimal, else whole.
+// Shows one decimal below ten units, and a whole number otherwise.
 std::string Scaled(std::int64_t value, std::int64_t unit, const char* name) {
   const std::int64_t tenths = (value * 10 + unit / 2) / unit;
   if (tenths < 100 && unit > 1) {
@@ -174,7 +175,7 @@ std::string ValueText(Unit unit, std::int64_t value) {
 }
 
 std::string DifferenceText(const MeasureInfo& info, std::int64_t value) {
-  // Per mille; from here on "4x" and not "+300 %".
+  // In per mille. From this difference on, write "4x" instead of "+300 %".
   constexpr std::int64_t kManyTimes = 3'000;
   const char* sign = value > 0 ? "+" : value < 0 ? "-" : "";
   const std::int64_t size = std::abs(value);

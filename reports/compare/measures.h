@@ -71,11 +71,11 @@ struct MeasureInfo {
   bool more_is_better;
   // Differences are in per cent of the baseline, else in the unit itself.
   bool relative;
-  // The worst run counts, not the median: a design that stops for a minute in
-  // one of ten failovers is one that stops for a minute.
+  // True if the design is judged by its worst run, not by the median: an outage
+  // of a minute matters even if only one failover in ten has it.
   bool worst;
-  // Differences up to this many per mille are less than the simulator's model
-  // of processors and disks can tell. 0: every difference counts.
+  // Differences up to this many per mille are within the error of the
+  // simulator's model of processors and disks. 0: every difference counts.
   std::int64_t blur;
 };
 

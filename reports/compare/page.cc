@@ -42,7 +42,7 @@ std::string PageHeader(const Comparison& c) {
       "</header>\n");
 }
 
-// For readers without scripts; the script puts its own table in its place.
+// For browsers without JavaScript; the script replaces it with its own table.
 std::string PlainTable(const Comparison& c) {
   std::string out = "<table><thead><tr>";
   absl::StrAppend(&out, InTag("td", FiguresTitle(c)));

@@ -1,6 +1,6 @@
-// A comparison as one HTML file that opens offline: the answer and the table as
-// text, then the data ("wringer-compare-1", formats.h) and the script that
-// lets a reader change what is needed and look into every run.
+// A comparison as one HTML file that opens offline. It holds the answer and the
+// table as text, the data ("wringer-compare-1", formats.h), and a script. The
+// script lets a reader change the conditions and inspect every run.
 #ifndef WR_REPORTS_COMPARE_PAGE_H_
 #define WR_REPORTS_COMPARE_PAGE_H_
 

@@ -33,7 +33,7 @@ std::size_t CoinsBelow(std::size_t n) {
   }
   const std::uint64_t limit = (std::uint64_t{1} << n) / 40;
   std::uint64_t outcomes = 0;
-  std::uint64_t ways = 1;  // n over k
+  std::uint64_t ways = 1;  // n choose k
   std::size_t k = 0;
   while (outcomes + ways <= limit) {
     outcomes += ways;
@@ -45,7 +45,7 @@ std::size_t CoinsBelow(std::size_t n) {
   return k;
 }
 
-// The figure of the measure, with its sign changed if more is better: less is
+// The figure of the measure, negated if more is better, so that a lower cost is
 // always better.
 std::int64_t Cost(const ComparedCell& cell, Measure measure) {
   const Spread spread = SpreadOf(cell, measure);
@@ -53,9 +53,9 @@ std::int64_t Cost(const ComparedCell& cell, Measure measure) {
   return Info(measure).more_is_better ? -spread.figure : spread.figure;
 }
 
-// The model cannot tell two designs with these figures apart.
+// True if `a` and `b` differ by less than the error of the simulator's model.
 bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
-  // An outage that is shorter is an operation that took a little longer.
+  // A shorter outage is only an operation that took a little longer.
   constexpr std::int64_t kShortestOutage = 50'000'000;
   const std::int64_t larger = std::max(std::abs(a), std::abs(b));
   if (info.worst && info.unit == Unit::kTime && larger < kShortestOutage) {

@@ -1,9 +1,9 @@
 // Statistics over the runs of many seeds: spreads, differences with intervals,
 // the best trade-offs, and the choice of a design under given needs.
 //
-// Order statistics of integers only: no distribution is assumed, nothing is
-// drawn, and every number shown is a number that some run really had. Each run
-// is measured exactly: intervals show how much seeds differ, not measurement
+// Uses only order statistics of integers: it assumes no distribution, draws no
+// random numbers, and every number shown comes from some run. Each run is
+// measured exactly, so intervals show how much seeds differ, not measurement
 // errors.
 #ifndef WR_REPORTS_COMPARE_STATISTICS_H_
 #define WR_REPORTS_COMPARE_STATISTICS_H_
@@ -19,11 +19,11 @@ namespace wringer::reports {
 
 // The values of one measure over all runs that have it.
 struct Spread {
-  std::size_t runs = 0;  // 0: none has it, and the rest means nothing
+  std::size_t runs = 0;  // 0: the other fields are not valid
   std::int64_t median = kNoValue;
   std::int64_t low = kNoValue;  // 5th percentile
   std::int64_t high = kNoValue;
-  // What the design is judged by: the median, or the worst run if
+  // The value used to rank the design: the median, or the worst run if
   // MeasureInfo::worst.
   std::int64_t figure = kNoValue;
 };
@@ -38,19 +38,19 @@ struct Ranks {
 };
 std::optional<Ranks> IntervalOfMedian(std::size_t n);
 
-// `cell` against `base`, seed by seed. In per mille of the base for a relative
-// measure, else in its own unit. For MeasureInfo::worst, between the worst runs
-// of both: `low` and `high` are then equal to `median`.
+// The difference of `cell` from `base`, seed by seed. In per mille of the base
+// for a relative measure, else in the measure's unit. For MeasureInfo::worst,
+// the two worst runs are compared, and `low` and `high` equal `median`.
 struct Difference {
   bool known = false;
-  // Less than the simulator's model can tell: MeasureInfo::blur.
+  // True if within the error of the simulator's model: MeasureInfo::blur.
   bool blurred = false;
   std::int64_t median = 0;
   bool has_interval = false;
   std::int64_t low = 0;
   std::int64_t high = 0;
 
-  // True if the interval does not contain zero, and the model can tell it.
+  // True if the interval excludes zero and the difference is not blurred.
   bool clear() const {
     return has_interval && !blurred && (low > 0 || high < 0);
   }
@@ -60,11 +60,11 @@ Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
 
 // Cells that fulfil the conditions of `comparison.needs`.
 std::vector<std::size_t> EligibleCells(const Comparison& comparison);
-// Those of them that may be recommended first: no other one is safer.
+// The eligible cells for which no other eligible cell is safer.
 std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
-// The safest cells for which no other one is at least as good in every measure
-// of `comparison.best` and better in one.
+// The Pareto front of the safest cells: those for which no other one is at
+// least as good in every measure of `comparison.best` and better in one.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.
@@ -74,12 +74,12 @@ struct Choice {
   std::optional<std::size_t> next{};
   Difference difference{};  // of `cell` against `next`
 };
-// Chooses among the safest cells. One for each measure of `comparison.best`
-// that some of them has.
+// Chooses among the safest cells. Returns one Choice for each measure of
+// `comparison.best` for which at least one of them has a value.
 std::vector<Choice> Choose(const Comparison& comparison);
 
-// The run that shows most clearly what is wrong with the cell: a defect, else a
-// violated guarantee and the most lost writes, else the longest write outage.
+// The run that shows most clearly what is wrong with the cell. Ranks by: a
+// defect, a dead cluster, lost writes, violated guarantees, write outage.
 const ComparedRun& WorstRun(const ComparedCell& cell);
 
 // The number of seeds for which the faults did not hit the same nodes at the

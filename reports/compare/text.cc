@@ -31,8 +31,8 @@ std::string Wrapped(Slice text, std::size_t indent, std::size_t width) {
   return absl::StrCat(out, std::string(indent, ' '), line, "\n");
 }
 
-// The end of a dotted key is what tells two of them apart: "primary_backup.ack"
-// for "replication.primary_backup.ack".
+// Shortens a dotted key from the front, because keys differ at their end:
+// "primary_backup.ack" for "replication.primary_backup.ack".
 std::string Short(Slice title, std::size_t columns) {
   while (Utf8Columns(title) > columns) {
     const std::size_t dot = title.find('.');

@@ -1,13 +1,12 @@
-// What a design costs in a year: how long it does not serve, and what it loses.
+// What a design costs in a year: its downtime and its data loss.
 //
 // Failures are too rare to simulate a year of them. So the runs measure what
 // one failure does, and a formula adds up a year:
 //
 //   outage = failures of all nodes * measured outage of one
 //          + a year * P(more nodes are down than the design can lose)
-//   loss   = disks: the rate at which all copies of a write fail within the
-//   time
-//            that one rebuild takes
+//   loss   = the rate at which the disks of all copies of a write fail
+//            within the time that one rebuild takes
 //
 // P is binomial: each node is down for a share p = f r / (1 + f r) of the time,
 // if it fails f times a year and is repaired after r years (Trivedi,
@@ -42,7 +41,7 @@ std::string ParseRates(Slice text, FailureRates* rates);
 // One design: from sim/design, and from runs with one failure each.
 struct OneFailure {
   std::uint32_t nodes = 1;
-  std::uint32_t can_lose = 0;  // nodes, and the cluster still serves
+  std::uint32_t can_lose = 0;  // nodes that may fail without an outage
   std::uint32_t copies = 1;    // of a write when it is acknowledged
   double outage_seconds = 0;   // mean over the runs
   double lost_writes = 0;      // mean over the runs

@@ -1,4 +1,4 @@
-// Texts for what a history contains, so that all reports use the same words.
+// Describes the contents of a history, so that all reports use the same words.
 #ifndef WR_REPORTS_HISTORY_DESCRIBE_H_
 #define WR_REPORTS_HISTORY_DESCRIBE_H_
 
@@ -9,7 +9,7 @@
 
 namespace wringer::reports {
 
-// "1.8 s", "255 ms", "40.2 us", "13 ns": three digits, a unit always.
+// "1.8 s", "255 ms", "40.2 us", "13 ns": three digits, and always a unit.
 std::string DurationText(std::int64_t ns);
 // A moment of the run, always in seconds to the millisecond: "7.412 s".
 std::string MomentText(std::int64_t ns);

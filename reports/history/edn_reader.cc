@@ -73,7 +73,7 @@ class EdnStream::Parser {
     line_ = line;
   }
 
-  // The next event: a form of its own, or the next item of the list.
+  // Reads the next event: a top-level form, or the next item of the list.
   bool NextEvent(Edn* out) {
     if (close_ == 0) return NextForm(out);
     values_ = 0;
@@ -118,7 +118,7 @@ class EdnStream::Parser {
                              "' for the form of line ", opened));
   }
 
-  // Skips the sign that JSON has between two values.
+  // Skips the separator (',' or ':') that JSON has between two values.
   bool Separator(char sign) {
     if (!SkipBlank(0)) return false;
     if (Peek() != sign) {
@@ -181,7 +181,7 @@ class EdnStream::Parser {
     }
   }
 
-  // Reuses the items of the event before, to save allocations.
+  // Reuses the items of the previous event, to save allocations.
   bool Sequence(Edn::Type type, char close, Edn* out, int depth) {
     out->type = type;
     const std::uint32_t opened = line_;

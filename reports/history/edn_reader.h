@@ -57,16 +57,16 @@ struct Edn {
 
 enum class EdnDialect : std::uint8_t { kEdn, kJson };
 
-// Reads a file event by event, and holds one event at a time. Events are forms
-// of their own, or the items of one vector or list.
+// Reads a file event by event, and holds one event at a time. Events are
+// top-level forms, or the items of one top-level vector or list.
 class EdnStream {
  public:
   // `text` must outlive the stream.
   explicit EdnStream(Slice text, EdnDialect dialect = EdnDialect::kEdn);
   ~EdnStream();
 
-  // False at the end and at the first mistake, which status() names with its
-  // line. `*out` may be used again for the next event: that is fast.
+  // Returns false at the end and at the first error; status() gives the error
+  // and its line. Reusing `*out` for the next event saves allocations.
   bool Next(Edn* out);
   absl::Status status() const;
 
@@ -79,7 +79,7 @@ class EdnStream {
 // All top-level forms. InvalidArgument naming the line if malformed.
 absl::StatusOr<std::vector<Edn>> ParseEdn(Slice text);
 
-// One spelling for each value, e.g. "[0 3]", ":x", "\"a\"".
+// The canonical text of a value, e.g. "[0 3]", ":x", "\"a\"".
 std::string EdnText(const Edn& value);
 
 }  // namespace wringer::reports

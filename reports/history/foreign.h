@@ -86,7 +86,7 @@ struct NemesisEvent {
 struct LeftOut {
   std::size_t failed = 0;      // without effect
   std::size_t unanswered = 0;  // reads whose answer never came
-  std::size_t nil_reads = 0;   // answered nil, which may stand for anything
+  std::size_t nil_reads = 0;   // returned nil, which matches any value
 
   std::size_t total() const { return failed + unanswered + nil_reads; }
 };

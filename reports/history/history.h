@@ -13,9 +13,9 @@
 //   h.op(op).node = h.InternName("n2");
 //   h.Complete(op, Outcome::kOk, {seq, now});
 //
-// Two time axes. `seq` is the number of the simulator's event: strictly
-// increasing, free of ties, and what the checkers order by. `ns` is simulated
-// time and is only shown. Equal numbers mean "concurrent".
+// There are two time axes. `seq` is the number of the simulator's event. It is
+// strictly increasing, and the checkers order by it. `ns` is simulated time and
+// is only displayed. Equal numbers mean "concurrent".
 //
 // Tags. Every write carries its op_id into the version metadata (tombstones
 // too), and every read and every refused compare-and-set hands back the tag
@@ -54,18 +54,18 @@ enum class OpKind : std::uint8_t { kGet, kPut, kDelete, kCas };
 
 enum class Outcome : std::uint8_t {
   kUnknown,  // may take effect at any time after its call, or never
-  kOk,       // answered: `observed_*`, `cas_succeeded` say what
+  kOk,       // answered; see `observed_*` and `cas_succeeded`
   kFail,     // certain to have no effect, ever; says nothing about the state
 };
 
-// Consistency levels (README.md): what the client asked for, and
-// what the reply says it got. kNone: not stated.
+// Consistency levels (README.md), both for the level that the client asked for
+// and for the level that the reply reports. kNone: not stated.
 enum class WriteLevel : std::uint8_t {
   kNone,
   kMem,
   kOs,
   kLocal,
-  kCopies,  // k(n): the count stands beside it
+  kCopies,  // k(n); n is stored in a separate field
   kQuorum,
   kAll,
   kAny,
@@ -88,7 +88,7 @@ struct Moment {
 };
 
 // Where in the log an operation took effect, as the implementation reports it.
-// Checkers do not trust it: one that uses it proves it first.
+// Checkers do not trust it: they verify it before they use it.
 //
 // Order of effect is (index, sub): `index` is the index in the replicated log
 // (for a read: the last entry it saw), `sub` the position inside that entry,
@@ -110,7 +110,7 @@ struct Operation {
   // that made it (a delete's op_id for a tombstone), or kInitialTag.
   // Meaningless unless Observes().
   Tag observed_tag = kInitialTag;
-  Tag expected_tag = kInitialTag;     // cas only: applies iff this is current
+  Tag expected_tag = kInitialTag;     // cas only: must match the current tag
   std::uint64_t written_digest = 0;   // put, cas: digest of the new value
   std::uint64_t observed_digest = 0;  // digest of the value seen, if found
   std::uint64_t call_seq = 0;
@@ -135,8 +135,8 @@ struct Operation {
   std::uint8_t attempts = 1;  // requests sent, all with one request id
   bool found = false;         // the version seen holds a value
   bool cas_succeeded = false;
-  // False when the system under test hands no tag back: versions are then
-  // told apart by digest and the slower search decides.
+  // False if the system under test returns no tag. Versions are then identified
+  // by digest, and the slower search checks the history.
   bool tag_known = true;
 
   // True if it changed, or may have changed, the state.
@@ -162,8 +162,8 @@ struct Operation {
 };
 static_assert(sizeof(Operation) == 112);
 
-// The keys of one shard that a scan read: from `begin` on and before `end`; an
-// empty end stands for all that follow.
+// The keys of one shard that a scan read: [begin, end). An empty `end` means no
+// upper bound.
 struct ScannedKeys {
   std::string begin{};
   std::string end{};
@@ -183,9 +183,9 @@ struct ScanRow {
   std::uint64_t digest = 0;
 };
 
-// A read of many keys at once. Keys of its parts without a row had no value.
+// A read of many keys at once. A key in `parts` that has no row had no value.
 struct Scan {
-  Tag op_id = 0;  // like Operation::op_id, and unique among both
+  Tag op_id = 0;  // shares one id space with Operation::op_id
   std::uint32_t client = 0;
   Outcome outcome = Outcome::kUnknown;
   ReadLevel read_asked = ReadLevel::kNone;
@@ -204,7 +204,7 @@ struct TxnAccess {
   bool reads = false;
   bool writes = false;
   std::uint64_t seen = 0;  // reads: the tag of the version; 0: none yet
-  // Writes of a committed transaction: the tag of the version before.
+  // Writes of a committed transaction: the tag of the previous version.
   std::uint64_t replaced = 0;
   std::int64_t number = 0;  // reads: the value, if it is a number
 };
@@ -212,24 +212,24 @@ struct TxnAccess {
 // Several reads and writes that should take effect as one. The tag of all
 // versions that it writes is its `op_id`.
 struct Transaction {
-  Tag op_id = 0;  // like Operation::op_id, and unique among all
+  Tag op_id = 0;  // shares one id space with operations and scans
   std::uint32_t client = 0;
   Outcome outcome = Outcome::kUnknown;
   NameId node = 0;             // that answered last
   NameId error = 0;            // text of the error, 0 if none
   std::uint32_t groups = 0;    // that took part in the last attempt
-  std::uint32_t attempts = 1;  // it began anew after each conflict
+  std::uint32_t attempts = 1;  // it restarts after each conflict
   std::uint64_t call_seq = 0;
   std::uint64_t return_seq = kNeverSeq;
   std::int64_t call_ns = 0;
   std::int64_t return_ns = kNeverNs;
   // Of the last attempt. Each key at most once.
   std::vector<TxnAccess> accesses{};
-  // The sum of all numbers that it read, if it read all of a set whose sum
-  // never changes.
+  // Set if the transaction read every key of a set whose sum never changes. The
+  // numbers that it read must then add up to this value.
   std::optional<std::int64_t> expected_sum{};
 
-  // False if it was to write something, even if it failed.
+  // False if it tried to write something, even if it failed.
   bool ReadsOnly() const {
     for (const TxnAccess& access : accesses) {
       if (access.writes) return false;
@@ -239,12 +239,12 @@ struct Transaction {
   bool Writes() const { return !ReadsOnly() && outcome != Outcome::kFail; }
 };
 
-// One fault, from its witnessed start to its end.
+// One fault, from its observed start to its end.
 struct FaultWindow {
   std::string id{};      // "lose", as named in the scenario
   std::string kind{};    // "power-loss"
   std::string target{};  // "n2", "n1|n2 from n3"
-  std::string effect{};  // "3 unsynced WAL records gone"; empty: none witnessed
+  std::string effect{};  // "3 unsynced WAL records gone"; empty: none seen
   std::int64_t start_ns = 0;
   std::int64_t stop_ns = kNeverNs;  // kNeverNs: not ended in this run
   bool effective = false;           // it changed something
@@ -255,7 +255,7 @@ enum class NodeEventKind : std::uint8_t {
   kDown,
   kPaused,
   kResumed,
-  kLeader,  // roles: hold until the next role, or until kDown
+  kLeader,  // roles: each lasts until the next role or kDown
   kFollower,
   kCandidate,
   kLearner,
@@ -292,7 +292,7 @@ struct FinalReplica {
   NameId node = 0;
   std::uint64_t applied = 0;  // applied index; 0 if the model has none
   bool reachable = true;      // false: down at the end, not compared
-  // True if a `strong` read would return what this replica holds.
+  // True if a `strong` read would return the data of this replica.
   bool authoritative = false;
   std::vector<FinalEntry> entries{};  // sorted by key after History::Seal
 
@@ -310,13 +310,13 @@ struct KeyOwners {
   std::vector<NameId> nodes{};
 };
 
-// What was found after every fault was healed and the clients had stopped.
+// The state after every fault was healed and the clients had stopped.
 struct FinalState {
   bool recorded = false;
-  // False if replicas still applied log entries, or were stuck, when this was
-  // recorded. A replica that lagged behind then has not lost anything.
+  // False if replicas were still applying log entries, or were stuck, when this
+  // was recorded. In that case a lagging replica does not prove data loss.
   bool at_rest = true;
-  std::int64_t healed_ns = 0;  // when the load ended, all faults with it
+  std::int64_t healed_ns = 0;            // when the load and all faults ended
   std::int64_t converged_ns = kNeverNs;  // all replicas were equal from here on
   std::int64_t limit_ns =
       0;  // allowed time from healed_ns to converged_ns; 0: no limit
@@ -338,37 +338,37 @@ class History {
   // Ends an operation. Set the observed fields and levels through op() first.
   // kUnknown records when the client gave up; the operation stays open.
   void Complete(OpIndex index, Outcome outcome, Moment now);
-  // Begin and end a scan, as Call and Complete do for an operation. `scan` has
-  // what is known at the call.
+  // Begin and end a scan, as Call and Complete do for an operation. `scan`
+  // holds the fields that are known at the call.
   std::size_t CallScan(Scan scan, Moment now);
   void CompleteScan(std::size_t index, Outcome outcome, Moment now);
-  // The same for a transaction.
+  // Like CallScan and CompleteScan, for a transaction.
   std::size_t CallTxn(Transaction transaction, Moment now);
   void CompleteTxn(std::size_t index, Outcome outcome, Moment now);
   void Reserve(std::size_t operations) { ops_.reserve(operations); }
 
   KeyId InternKey(Slice key) { return keys_.Intern(key); }
-  // REQUIRES: fewer than 65,536 distinct names; later ones share the last.
+  // REQUIRES: fewer than 65,536 distinct names; further names get the last id.
   NameId InternName(Slice name);
 
   void AddFault(FaultWindow window) { faults_.push_back(std::move(window)); }
   void AddNodeEvent(NodeEvent event) {
     node_events_.push_back(std::move(event));
   }
-  // For pages and pictures only: the history's file does not have it. Roles in
-  // a cluster with one group are node events.
+  // Used only for pages and pictures; not saved in the history file. In a
+  // cluster with one group, roles are recorded as node events instead.
   void AddGroupRole(GroupRole role) { group_roles_.push_back(role); }
   // Makes `ns` the new time zero: subtracts it from the times of all
   // operations, roles and node events recorded so far.
   void CountTimesFrom(std::int64_t ns);
   FinalState& final_state() { return final_; }
 
-  // Forgets what clients learned from `ns` on: operations called later, answers
-  // that came later, and the final state. Other operations keep their places.
+  // Removes the operations called from `ns` on, the answers that arrived from
+  // `ns` on, and the final state. The other operations keep their indexes.
   void CutAt(std::int64_t ns);
 
-  // Sorts what arrived out of order: fault windows and node events by time,
-  // final entries by key. Idempotent.
+  // Sorts fault windows and node events by time, and final entries by key,
+  // because they may be added out of order. Idempotent.
   void Seal();
 
   Operation& op(OpIndex index) { return ops_[index]; }
@@ -407,7 +407,7 @@ Slice OutcomeName(Outcome outcome);
 std::string WriteLevelName(WriteLevel level, std::uint8_t copies);
 Slice ReadLevelName(ReadLevel level);
 Slice NodeEventName(NodeEventKind kind);
-// The reverse. False, and `*out` untouched, if no such name.
+// The reverse of the above. For an unknown name: false, and `*out` unchanged.
 bool ParseOpKind(Slice text, OpKind* out);
 bool ParseOutcome(Slice text, Outcome* out);
 bool ParseWriteLevel(Slice text, WriteLevel* out, std::uint8_t* copies);

@@ -14,9 +14,9 @@
 //                 A failed cas saw a value other than the expected one.
 //   porcupine-kv  {:process 0, :type :ok, :f :get, :key "k", :value "v"}; kv.
 //
-// Processes may have any name; only :nemesis is no client. Its events are
-// stored in ForeignHistory::nemesis. Operations that are left out are counted
-// in ForeignHistory::left_out.
+// Processes may have any name. All are clients except :nemesis, whose events
+// are stored in ForeignHistory::nemesis. Operations that are left out are
+// counted in ForeignHistory::left_out.
 #ifndef WR_REPORTS_HISTORY_IMPORT_H_
 #define WR_REPORTS_HISTORY_IMPORT_H_
 
@@ -31,11 +31,11 @@ namespace wringer::reports {
 
 struct ImportOptions {
   ForeignModel model = ForeignModel::kCasRegister;
-  // What every register (or string) holds at first, as the file would write
-  // it. If it is not given: nil, or "" for strings.
+  // The initial value of every register (or string), in the syntax of the file.
+  // If it is not given: nil, or "" for strings.
   std::optional<std::string> initial{};
-  // jepsen-edn and -json: a read that answers nil may have seen anything
-  // (Knossos), or saw an absent value.
+  // For jepsen-edn and -json. False: a read that returns nil may have seen any
+  // value, as in Knossos. True: it saw that there was no value.
   bool nil_read_is_absent = false;
 };
 

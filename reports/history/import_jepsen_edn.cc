@@ -62,9 +62,9 @@ bool IsPair(const Edn* value) {
   return value != nullptr && value->IsSequence() && value->items.size() == 2;
 }
 
-// Finds the place from the first calls. Registers may hold pairs, too. But only
-// with tuples does a call without an argument have a value, and only then is
-// the value of a cas [key [old new]].
+// Detects the KeyPlace from the first calls. A pair as :value is ambiguous,
+// because a register may hold pairs too. Only with kTuple does a call without
+// an argument have a value, and does a cas have the value [key [old new]].
 KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
   EdnStream events(text, dialect);
   Edn map;
@@ -222,7 +222,7 @@ class EdnImporter {
     return false;
   }
 
-  // Empty, or what is wrong.
+  // Returns an error message, or an empty string on success.
   Slice Arguments(const JepsenEvent& event, bool asks, ForeignOp* op,
                   bool* known) {
     if (options_.model == ForeignModel::kKv) return Kv(event, op);
@@ -262,10 +262,10 @@ class EdnImporter {
     return "";
   }
 
-  // `*known` is false for reads that all answered nil.
+  // Sets `*known` to false if the txn has only reads and all returned nil.
   Slice Txn(const JepsenEvent& event, bool asks, ForeignOp* op, bool* known) {
     const Edn* value = event.value;
-    // Registers of different keys are different, even if they have one name.
+    // Registers with the same name but under different keys are different.
     const std::string group =
         event.key == nullptr ? "" : absl::StrCat(EdnText(*event.key), " ");
     if (value == nullptr || !value->IsSequence()) {

@@ -19,8 +19,8 @@ enum class Phase : std::uint8_t { kFaultStart, kFaultStop, kCall, kReturn };
 
 struct Event {
   std::int64_t ns = 0;
-  // Orders events of one time. If a client gives up, there is no event number,
-  // so that comes last.
+  // Orders events with equal `ns`. When a client gives up, the event has no
+  // number, so it sorts last.
   std::uint64_t seq = kNeverSeq;
   Phase phase = Phase::kCall;
   std::uint32_t index = 0;  // of the operation or the fault
@@ -88,8 +88,8 @@ class Writer {
     return events;
   }
 
-  // A tag is the number of its version. Some systems under test return no tags;
-  // then the digest of the value is the number, without its highest bit,
+  // The number of a version is its tag. If the system under test returns no
+  // tags, the number is the digest of the value. Its highest bit is cleared,
   // because Jepsen's numbers are signed.
   std::string Version(Tag tag, bool found, std::uint64_t digest) const {
     if (!found) return "nil";
@@ -105,8 +105,8 @@ class Writer {
                                      : written->second;
   }
 
-  // A process of Jepsen has one open operation at most, and none after an
-  // unknown outcome. So a client can be several processes.
+  // A Jepsen process has at most one open operation, and cannot be used again
+  // after an unknown outcome. So one client may need several processes.
   std::uint32_t ProcessOf(std::uint32_t client) {
     std::vector<std::uint32_t>& idle = idle_[client];
     if (idle.empty()) return next_process_++;

@@ -3,11 +3,10 @@
 //
 // Each key is a register of numbers, as in jepsen.independent: the value of an
 // operation is [key number]. A number stands for a version, and nil for no
-// value. For Knossos, a read of nil may have seen anything; such reads also
-// have
-// `:found false`, which tells `wringer check` that they saw no value.
+// value. For Knossos, a read of nil may have seen anything. So such reads also
+// have `:found false`, which tells `wringer check` that they saw no value.
 //
-// Scans are left out, because a register has none.
+// Scans are left out, because the register model has no scans.
 #ifndef WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 #define WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 
@@ -17,7 +16,7 @@
 
 namespace wringer::reports {
 
-// One EDN map a line, by time. REQUIRES: history is sealed.
+// Writes one EDN map per line, in order of time. REQUIRES: history is sealed.
 std::string WriteJepsenEdn(const History& history);
 
 }  // namespace wringer::reports

@@ -27,12 +27,12 @@ struct Json {
   bool negative = false;
   std::uint64_t magnitude = 0;
   std::string text;
-  std::vector<Json> items;         // of an array; of an object its values,
-  std::vector<std::string> names;  // each with its name
+  std::vector<Json> items;         // elements of an array, values of an object
+  std::vector<std::string> names;  // of an object: the name of each item
 
   // The member of that name, or null.
   const Json* Find(Slice name) const;
-  // True, and `*out` set, iff this is an integer of that range.
+  // True, and `*out` set, iff this is an integer that fits the type of `*out`.
   bool GetUint(std::uint64_t* out) const;
   bool GetInt(std::int64_t* out) const;
 };

@@ -13,8 +13,8 @@
 namespace wringer::reports {
 namespace {
 
-// The members of one line. Members that were read are counted, so that Done()
-// can report unknown ones. Only the first problem is kept.
+// The members of one line. Records which members were read, so that Done() can
+// report unknown ones. Only the first error is kept.
 class Fields {
  public:
   explicit Fields(const Json& object) : object_(object) {}
@@ -97,7 +97,7 @@ class Fields {
     return moment;
   }
 
-  // The problem; empty if there is none and no member was left over.
+  // Returns the first error; empty if there is none and every member was read.
   std::string Done() {
     for (std::size_t i = 0; i < object_.names.size(); ++i) {
       bool known = false;
@@ -189,7 +189,7 @@ class Reader {
     return fields.Done();
   }
 
-  // The member `name`, or the bytes that `name`_hex has.
+  // The text of the member `name`, or the decoded bytes of `name`_hex.
   static std::string Bytes(Fields* fields, Slice name) {
     const std::string hex_name = absl::StrCat(name, "_hex");
     const Json* hex = fields->Take(hex_name);
@@ -208,8 +208,8 @@ class Reader {
     return fields->failed() ? 0 : history_.InternKey(key);
   }
 
-  // Reads what operations, scans and transactions have in common. `id` is the
-  // name of the member that has the id. Returns the time of the call.
+  // Reads the fields that operations, scans and transactions share. `id` is the
+  // name of the member that holds the id. Returns the time of the call.
   template <typename Call>
   Moment Begin(Slice id, Fields* fields, Call* call) {
     call->op_id = fields->Uint(id, kAny64);
@@ -224,8 +224,8 @@ class Reader {
     return at;
   }
 
-  // Reads when the call of time `call` returned, or when the client gave up,
-  // and gives it to `complete`.
+  // Reads when the operation returned, or when the client gave up, and passes
+  // that time to `complete`. `call` is the time of the call.
   template <typename Complete>
   static void End(Fields* fields, Outcome outcome, Moment call,
                   const Complete& complete) {

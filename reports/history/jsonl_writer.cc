@@ -23,8 +23,8 @@ class LineWriter {
   }
 
  private:
-  // Has the number of lines that follow, so that readers notice a truncated
-  // file.
+  // The header holds the number of lines that follow, so that readers can
+  // detect a truncated file.
   std::string Header() const {
     const char* const format =
         !history_.transactions().empty()         ? "wringer-history-4"
@@ -47,7 +47,7 @@ class LineWriter {
     json_ = JsonWriter(&text_);
   }
 
-  // Keys are bytes. Those that are no valid JSON string are written as hex.
+  // Keys are arbitrary bytes. A key that is not valid UTF-8 is written as hex.
   void BytesField(Slice name, Slice bytes) {
     if (IsUtf8(bytes)) {
       json_.Field(name, bytes);

@@ -1,8 +1,8 @@
 // Pairs the events of a Jepsen-like file into operations.
 //
 // A process has at most one open operation; its next event that is not an
-// invocation completes it. After :info the process has lost its answer and the
-// operation stays open for ever.
+// invocation completes it. :info means that no answer arrived: the outcome is
+// unknown, and the operation never returns.
 #ifndef WR_REPORTS_HISTORY_OP_PAIRING_H_
 #define WR_REPORTS_HISTORY_OP_PAIRING_H_
 
@@ -28,9 +28,9 @@ class OpPairing {
  public:
   explicit OpPairing(ForeignHistory* history) : history_(history) {}
 
-  // One event, in file order; `op` is what this event alone says: kind, key,
-  // values, process. `*finished` is the invocation it completes, to be filled
-  // in by the caller, or null for an invocation.
+  // Adds one event, in file order. `op` holds only the fields of this event:
+  // kind, key, values, process. Sets `*finished` to the invocation that the
+  // event completes, for the caller to fill in, or to null for an invocation.
   absl::Status Add(EventType type, const ForeignOp& op, std::int64_t ns,
                    std::uint32_t line, ForeignOp** finished);
 
@@ -38,14 +38,15 @@ class OpPairing {
   // state. Adds one to `*reason`.
   void Drop(ForeignOp* op, std::size_t* reason);
 
-  // Ends the file: drops what was marked, leaves open operations unknown.
+  // Call at the end of the file. Erases the operations passed to Drop(). The
+  // outcome of open operations stays unknown.
   void Finish();
 
  private:
   ForeignHistory* history_;
   std::uint64_t time_ = 0;
   static constexpr std::size_t kNothing = ~std::size_t{0};
-  std::vector<std::size_t> open_;  // by process: place of its open operation
+  std::vector<std::size_t> open_;  // by process: index of its open operation
   std::vector<std::size_t> dropped_;
 };
 

@@ -14,8 +14,8 @@
 
 namespace wringer::reports {
 
-// InvalidArgument if the file is damaged, of an encoding that is not read, or
-// longer than `most` bytes when unpacked: a small file can unpack to any size.
+// InvalidArgument if the file is damaged, has an unsupported encoding, or is
+// longer than `most` bytes when unpacked (a small file can unpack to any size).
 absl::StatusOr<std::string> UnpackHistory(std::string bytes,
                                           std::size_t most = std::size_t{4}
                                                              << 30);

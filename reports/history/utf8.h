@@ -17,8 +17,9 @@ std::size_t Utf8Length(Slice text);
 bool IsUtf8(Slice text);
 // Appends `code` (a scalar value below 0x110000) to `*out`.
 void AppendUtf8(std::uint32_t code, std::string* out);
-// `text` with every byte and character escaped (\x1b, \u202e) that a terminal
-// would obey instead of show: controls, changes of direction, malformed bytes.
+// Escapes (\x1b, \u202e) everything in `text` that a terminal would interpret
+// instead of display: control characters, changes of direction, malformed
+// bytes.
 std::string PrintableText(Slice text);
 // The number of columns that `text` takes on a terminal: one for each
 // character, because our reports use no wide characters. A malformed byte

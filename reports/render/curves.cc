@@ -20,14 +20,14 @@ namespace {
 constexpr std::size_t kPoints = 240;
 constexpr std::size_t kLeaderLines = 4;
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
-// Lines whose values stay far below these are flat: a few entries on their way,
-// or a disk that is rarely busy, are no event.
+// Minimum scales of the lag and disk curves. They keep a curve flat for normal
+// values, such as a few entries in flight or a disk that is rarely busy.
 constexpr std::int64_t kLagOfNote = 30;
 constexpr std::int64_t kQueueOfNote = 1000;
 
 using Values = std::vector<std::int64_t>;
 
-// The columns of a curve: a line has 40 more at most.
+// The width of a curve. The rest of its line takes at most 40 columns.
 std::size_t ColumnsFor(const Style& style) {
   return static_cast<std::size_t>(std::clamp(style.width - 40, 20, 60));
 }
@@ -36,7 +36,7 @@ std::int64_t GreatestOf(const Values& values) {
   return values.empty() ? 0 : *absl::c_max_element(values);
 }
 
-// One sign for each value, and a blank for 0. `full` has the highest one.
+// One bar for each value, and a blank for 0. `full` gets the highest bar.
 std::string Sparkline(const Values& values, std::int64_t full,
                       const Style& style) {
   static constexpr const char* kBars[] = {"\u2581", "\u2582", "\u2583",
@@ -55,9 +55,8 @@ std::string Sparkline(const Values& values, std::int64_t full,
   return line;
 }
 
-// Nothing if all values are 0. `tell` turns the greatest one into words. A
-// value of `scale` or the greatest one, whichever is more, has the highest
-// sign.
+// Empty if all values are 0. `tell` turns the greatest value into words. The
+// highest bar stands for `scale` or the greatest value, whichever is more.
 template <typename Tell>
 std::string Line(Slice name, const Values& values, const Style& style,
                  Tell tell, std::int64_t scale = 1) {
@@ -157,7 +156,7 @@ std::string AllLeadersText(const std::vector<ReportLeader>& leaders,
   return text;
 }
 
-// The line of all nodes, and the name of the one that has the greatest value.
+// The maximum over all nodes in each column, and the node that had the peak.
 std::pair<Values, std::string> GreatestLine(const std::vector<NodeLine>& lines,
                                             std::size_t columns) {
   std::pair<Values, std::string> result{Values(columns), ""};

@@ -1,4 +1,4 @@
-// The course of a run as lines of a terminal. What was always 0 has no line:
+// Draws a run over time in a terminal. A curve that is always 0 is left out:
 //
 //   reads     ▃▅▇▇▇▇▂    ▁▆▇▇▇▇▇   up to 390/s
 //   writes    ▃▅▇▇▇▇▂    ▁▆▇▇▇▇▇   up to 820/s
@@ -23,13 +23,13 @@
 
 namespace wringer::reports {
 
-// From the start of the run to the end of the load. Empty for a history of
-// fewer operations than a line has columns.
+// Covers the time from the start of the run to the end of the load. Empty if
+// the history has fewer operations than a curve has columns.
 std::string CurvesText(const RunReport& run, const History& history,
                        const Style& style);
 
-// The value of a key: one object of lists, with an element for each
-// "bucket_ns" until the load ended.
+// Writes the curves as one JSON object of lists. A list has one element for
+// each interval of "bucket_ns" until the load ended.
 void WriteCurves(const RunReport& run, const History& history,
                  JsonWriter* json);
 

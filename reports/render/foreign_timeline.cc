@@ -28,8 +28,8 @@ struct Stretch {
   char fill = '-';
 };
 
-// The :f that ends the fault which the event `name` begins; empty if `name`
-// begins no fault.
+// The :f of the event that ends the fault started by the event `name`. Empty if
+// `name` starts no fault.
 std::string EndOf(const std::string& name) {
   constexpr std::array<std::pair<const char*, const char*>, 3> kPairs = {
       {{"start", "stop"}, {"kill", "start"}, {"pause", "resume"}}};
@@ -56,7 +56,7 @@ std::vector<Stretch> FaultStretches(const ForeignHistory& history) {
         it = open.erase(it);
         known = true;
       } else {
-        known = known || (!end.empty() && it->first == end);  // asked, done
+        known = known || (!end.empty() && it->first == end);  // duplicate
         ++it;
       }
     }

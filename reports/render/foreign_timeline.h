@@ -6,7 +6,7 @@
 //   process 1: read -> 419                      |------|
 //   nemesis: partition n1                %%%%%%%%%%%%%%%%%%%%%%
 //
-// Columns are lines of the file, not time: what matters is who came first.
+// Columns are lines of the file, not time, because only the order matters.
 #ifndef WR_REPORTS_RENDER_FOREIGN_TIMELINE_H_
 #define WR_REPORTS_RENDER_FOREIGN_TIMELINE_H_
 
@@ -24,7 +24,7 @@ namespace wringer::reports {
 std::vector<std::string> ForeignFaults(const ForeignHistory& history,
                                        const Finding& finding);
 
-// Ends in a newline; empty if the finding has no operations, or more than fit.
+// Ends in a newline; empty if the finding has no operations, or too many.
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style);
 

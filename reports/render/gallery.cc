@@ -14,8 +14,8 @@ namespace {
 struct Topic {
   const char* title;
   const char* question;
-  // A scenario belongs to the topic if it has one of these tags and to no topic
-  // with a higher rank.
+  // A scenario belongs to the topic with the highest rank among those that
+  // share a tag with it.
   int rank;
   std::vector<Slice> tags;
 };

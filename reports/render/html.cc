@@ -35,9 +35,9 @@ std::string RunPage(const RunReport& report, std::size_t bytes_most) {
   std::size_t operations = report.operations.size();
   std::size_t messages = report.scene.messages.size();
   for (int i = 0; i < kAttempts && page.size() > bytes_most; ++i) {
-    // Messages take the most space and are needed the least. Operations are
-    // reduced by more than the file is too long, because the text does not
-    // shrink.
+    // Drop messages first: they take the most space and are needed the least.
+    // Reduce operations by more than the ratio of the sizes, because the text
+    // of the page does not shrink.
     messages /= 4;
     if (i > 0) {
       operations = operations * bytes_most / page.size() * 3 / 4;

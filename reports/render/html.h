@@ -26,8 +26,8 @@ inline constexpr std::size_t kPageBytesMost = 5'000'000;
 std::string RunPage(const RunReport& report,
                     std::size_t bytes_most = kPageBytesMost);
 
-// The page of reports/viewer with `title` and `body`, which are HTML, at its
-// two marks.
+// The page template of reports/viewer, with its two placeholders replaced by
+// `title` and `body`, which are HTML.
 std::string FilledTemplate(Slice title, Slice body);
 
 }  // namespace wringer::reports

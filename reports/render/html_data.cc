@@ -50,7 +50,8 @@ class Columns {
 
 std::string Columns::Packed() const {
   z_stream stream{};
-  // A negative window: no header, which DecompressionStream calls deflate-raw.
+  // Negative window bits omit the header ("deflate-raw" in
+  // DecompressionStream).
   deflateInit2(&stream, 6, Z_DEFLATED, -15, 9, Z_DEFAULT_STRATEGY);
   std::string out(deflateBound(&stream, bytes_.size()), '\0');
   // zlib only reads the bytes, but its interface has no const.
@@ -99,8 +100,8 @@ Columns OperationColumns(const std::vector<ReportOperation>& ops) {
   return out;
 }
 
-// The index of a node + 1, or kFirstClient + the number of a client; 0: a party
-// that the page does not know.
+// A number for each party: the index of a node + 1, or kFirstClient + the
+// number of a client, or 0 for any other party.
 std::vector<std::uint64_t> PartyNumbers(const RunReport& r) {
   constexpr std::uint64_t kFirstClient = 1'000;
   std::vector<std::uint64_t> numbers;
@@ -117,7 +118,7 @@ std::vector<std::uint64_t> PartyNumbers(const RunReport& r) {
   return numbers;
 }
 
-// Numbers that are near the last one of the same kind.
+// Adds a column of differences from the previous row of the same kind.
 template <typename Row>
 void AddNear(const std::vector<Row>& rows, std::uint64_t Row::* value,
              Columns* out) {
@@ -343,7 +344,8 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
   json->End();
 }
 
-// A table: its rows and lengths in the document, its columns in `elements`.
+// Writes the row count and column lengths of a table to `json`, and its columns
+// to `elements`.
 void WriteTable(Slice name, std::size_t rows, const Columns& columns,
                 JsonWriter* json, std::string* elements) {
   json->Key(name).Object().Field("n", std::uint64_t{rows}).Key("len").Array();

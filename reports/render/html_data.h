@@ -2,7 +2,7 @@
 // as columns, because a JSON array of 200,000 operations is slow to read.
 //
 // The document is one JSON object; every time is in microseconds of simulated
-// time, and places count from 0:
+// time, and indexes count from 0:
 //
 //   format, verdict (pass | fail | inconclusive), head, what, why, repro
 //   scenario, design, seed, version, commit, digest, events
@@ -20,8 +20,7 @@
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
 //   bucket: width     buckets: {reads, writes, failed, unknown, p50, p99}
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [a value a bucket]], ..],
-//   as
-//     in ReportNodeCurve; one line for all nodes if there are many
+//     as in ReportNodeCurve; one line for all nodes if there are many
 //   whole: [[from, to], ..]   operations elsewhere were left out
 //   groups, shards: see WriteShards
 //   scene: [from, to]    unsure: as in Scene    sent: messages of the whole run
@@ -39,8 +38,7 @@
 //         | count; as in SceneMessage, but `from` and `to` are the index of a
 //         node + 1, or 1000 + the number of a client
 //   logs  time (minus the one before) | node + 1 | kind | a, b: like `first`;
-//   as
-//         in SceneEvent
+//         as in SceneEvent
 #ifndef WR_REPORTS_RENDER_HTML_DATA_H_
 #define WR_REPORTS_RENDER_HTML_DATA_H_
 
@@ -55,7 +53,7 @@ namespace wringer::reports {
 // The four <script> elements, one after the other.
 std::string PageData(const RunReport& report);
 
-// The groups of a cluster with shards, and what they hold, as two fields:
+// Writes the groups of a sharded cluster, and their shards, as two fields:
 //
 //   groups: [[number, ["n1", ..]], ..]      none if there is only one group
 //   shards: [[at, group, [[first key, end, state], ..]], ..]   as SceneShards

@@ -123,9 +123,9 @@ std::string Evidence(const RunReport& r) {
   return out;
 }
 
-// A picture of who owned which keys: time goes to the right, keys go down, and
-// each group has a colour. The height says how many shards there were, not how
-// many keys they have.
+// A picture of which group owned which keys: time goes to the right, keys go
+// down, and each group has a colour. The height shows the number of shards, not
+// the number of keys.
 class ShardPicture {
  public:
   explicit ShardPicture(const RunReport& r) : report_(r) {
@@ -168,7 +168,7 @@ class ShardPicture {
   static constexpr std::int64_t kAxis = 20;
 
   std::int64_t Rows() const { return std::int64_t(cuts_.size()); }
-  // As the time line above it: the load, and a little more.
+  // Matches the time line above: the end of the load, plus a small margin.
   std::int64_t End() const {
     const std::int64_t load = report_.load_to_ns + report_.load_to_ns / 25;
     return load == 0 ? report_.end_ns : std::min(report_.end_ns, load);
@@ -211,7 +211,7 @@ class ShardPicture {
   }
 
   std::string Box(const ReportShard& shard) const {
-    constexpr std::uint32_t kGoldenAngle = 137;  // neighbours differ
+    constexpr std::uint32_t kGoldenAngle = 137;  // adjacent groups contrast
     const std::int64_t x = X(shard.from_ns);
     const std::int64_t y = Y(shard.begin);
     const std::int64_t width = std::max<std::int64_t>(1, X(shard.to_ns) - x);
@@ -424,8 +424,8 @@ std::string HtmlEscaped(Slice text) {
 std::string InTag(Slice tag, Slice text) { return Element(tag, "", text); }
 
 std::string DataElement(Slice json) {
-  // A text of a user must not end the <script> element. In JSON, '<' occurs
-  // only inside strings, where it can be escaped.
+  // Text from a user must not be able to close the <script> element. In JSON,
+  // '<' occurs only inside strings, where it can be escaped.
   return absl::StrCat("<script type=\"application/json\" id=\"data\">",
                       absl::StrReplaceAll(json, {{"<", "\\u003c"}}),
                       "</script>\n");

@@ -1,5 +1,5 @@
-// A report as HTML text: what the page shows before any script has run, and
-// all that a screen reader, a search or `grep` can find.
+// A report as HTML text. The page shows it before any script has run, and it is
+// the only part that a screen reader, a search or `grep` can find.
 //
 // Scripts use these attributes:
 //   #picture           the script draws the time line here
@@ -20,7 +20,7 @@
 
 namespace wringer::reports {
 
-// Text as HTML: nothing in it is a tag, an entity or the end of an attribute.
+// Escapes `text`, so that it cannot form a tag or entity, or end an attribute.
 std::string HtmlEscaped(Slice text);
 
 // <tag>text</tag>, the text escaped.

@@ -103,7 +103,7 @@ class Writer {
   std::string Take() { return std::move(bytes_); }
 
  private:
-  // Perfetto asks for the id of the writer; this trace has one.
+  // Perfetto requires a sequence id for each writer; there is only one writer.
   static constexpr std::uint32_t kOnlySequence = 1;
 
   template <typename Fill>
@@ -195,8 +195,8 @@ void WriteNodes(const RunReport& report, Writer* out) {
   }
 }
 
-// Slices of one track must not overlap, so a client whose operations do has
-// several tracks. They have one name, and Perfetto shows them as one.
+// Slices of one track must not overlap, so a client with overlapping operations
+// gets several tracks. They share a name, and Perfetto shows them as one.
 void WriteClients(const RunReport& report, Writer* out) {
   struct ClientTrack {
     std::uint64_t id = 0;

@@ -4,9 +4,9 @@
 // The file is a sequence of TracePacket messages with TrackEvents, the format
 // that Perfetto documents for synthetic traces. Its groups of tracks:
 //   faults    one track for each fault that fired
-//   nodes     the roles of each node, and the messages that it sent and
-//   received clients   the operations of each client load      throughput and
-//   latency as counters
+//   nodes     the roles of each node, and its sent and received messages
+//   clients   the operations of each client
+//   load      throughput and latency as counters
 #ifndef WR_REPORTS_RENDER_PERFETTO_H_
 #define WR_REPORTS_RENDER_PERFETTO_H_
 

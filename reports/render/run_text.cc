@@ -34,14 +34,14 @@ FaultCounts Count(const std::vector<ReportFault>& ledger) {
   return counts;
 }
 
-// The shards as the run ends, and which ones moved.
+// The number of shards at the end of the run, and the shards that moved.
 std::string ShardsText(const RunReport& run) {
   if (run.shards.empty()) return "";
   std::size_t now = 0;
   std::string moves;
   for (const ReportShard& shard : run.shards) {
     if (shard.to_ns == run.end_ns) ++now;
-    // The shard that had its first key until then.
+    // Find the previous owner of the shard's first key.
     for (const ReportShard& old : run.shards) {
       const bool had = old.to_ns == shard.from_ns && old.group != shard.group &&
                        old.begin <= shard.begin &&
@@ -141,8 +141,8 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
   return out;
 }
 
-// The finding whose story is told: the first broken promise. If there is none
-// and the scenario expects a violation, the first finding of any check.
+// The finding to explain: the first violation of a promised guarantee. If there
+// is none and the scenario expects a violation, the first finding of any check.
 const Finding* FindingToTell(const CheckedRun& run) {
   const Finding* finding = FirstFinding(run.checks);
   if (finding != nullptr || run.report.expected.empty()) return finding;

@@ -11,8 +11,8 @@
 
 namespace wringer::reports {
 
-// A report with the history and the results of its checks, from which the text
-// tells what went wrong. References only: everything must outlive this.
+// A report, its history and the results of its checks: the input of the
+// functions below. Holds references only, so all three must outlive it.
 struct CheckedRun {
   const RunReport& report;
   const History& history;

@@ -92,7 +92,7 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   const auto last = sorted.begin() + static_cast<std::ptrdiff_t>(
                                          std::min(most, sorted.size() - 1));
   std::nth_element(sorted.begin(), last, sorted.end());
-  const std::int64_t reach = *last;  // operations up to this distance stay
+  const std::int64_t reach = *last;  // closer operations stay
   const std::vector<bool> mentioned = MentionedIn(*report);
   std::vector<std::int32_t> places(report->operations.size(), kNoPlace);
   std::vector<ReportOperation> kept;
@@ -112,7 +112,7 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   Move(places, report);
 }
 
-// Keeps the last messages, because the damage shows at the end of the scene.
+// Keeps the last messages, because the failure shows at the end of the scene.
 void ShortenMessages(std::size_t most, RunReport* report) {
   std::vector<SceneMessage>& messages = report->scene.messages;
   if (messages.size() <= most) return;

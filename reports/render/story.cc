@@ -40,8 +40,8 @@ std::string Title(const Finding& finding, const Style& style) {
   return absl::StrCat(style.Paint(Color::kBold, Clip(title, width)), "\n");
 }
 
-// `text` behind `head`. What does not fit goes on below it: the end of a line
-// often has the number that matters.
+// Appends `text` to `head`. Wraps instead of clipping, because the end of a
+// line often has the number that matters.
 std::string Folded(const std::string& head, const std::string& text,
                    std::size_t width) {
   std::string out;
@@ -64,7 +64,7 @@ class Story {
   std::string Text() {
     for (const OpIndex i : finding_.ops) Op(history_.op(i));
     if (finding_.ops.empty()) SpanOfEnd();
-    // Only the end of the run shows the damage.
+    // No operation saw the error, so extend the story to the end of the run.
     if (finding_.witness_op == kNoOp && finding_.victim_op != kNoOp) {
       end_ = std::max(end_, finding_.at_ns);
     }
@@ -89,8 +89,8 @@ class Story {
                      OutcomeText(history_, op)});
   }
 
-  // A finding without operations is about the end of the run: its story goes
-  // from the first of its faults until the replicas agreed.
+  // A finding without operations is about the final state. Its story lasts from
+  // its first fault until the replicas converged.
   void SpanOfEnd() {
     start_ = finding_.at_ns;
     for (const std::uint32_t i : finding_.faults) {
@@ -119,7 +119,7 @@ class Story {
     std::set<NameId> fallen;
     for (const NodeEvent& event : history_.node_events()) {
       if (event.kind == NodeEventKind::kDown) fallen.insert(event.node);
-      // The first boot of a node is no news.
+      // Skip the first boot of a node, because it is not a restart.
       const bool first_boot =
           event.kind == NodeEventKind::kUp && !fallen.contains(event.node);
       if (first_boot) continue;
@@ -170,7 +170,7 @@ class Story {
   std::int64_t end_ = 0;
 };
 
-// `sentence` below a number, folded to the width.
+// Appends `sentence` as a numbered list item, wrapped to the width.
 void AppendNumbered(std::size_t number, const std::string& sentence,
                     const Style& style, std::string* text) {
   const auto width = static_cast<std::size_t>(std::max(60, style.width));

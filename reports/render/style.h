@@ -1,6 +1,6 @@
-// How text is drawn: with or without colour, with or without Unicode. A sign
-// or a word always says the same as a colour, so nothing is lost without
-// colours.
+// How text is drawn: with or without colour, with or without Unicode. Every
+// colour comes with a symbol or word of the same meaning, so no information is
+// lost without colours.
 #ifndef WR_REPORTS_RENDER_STYLE_H_
 #define WR_REPORTS_RENDER_STYLE_H_
 

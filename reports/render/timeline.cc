@@ -86,7 +86,7 @@ class Timeline {
 
   std::size_t Column(std::int64_t ns) const {
     const std::int64_t inside = std::clamp(ns, start_, end_) - start_;
-    // Divide first: a span of hours times a hundred columns still fits.
+    // Divide instead of multiplying by `columns_`, to avoid an overflow.
     const std::int64_t unit =
         (end_ - start_) / static_cast<std::int64_t>(columns_) + 1;
     return std::min(columns_ - 1, static_cast<std::size_t>(inside / unit));

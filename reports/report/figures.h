@@ -1,5 +1,5 @@
-// Numbers as people read them. Every output uses these functions, so that a
-// number looks alike everywhere.
+// Formats numbers for people. Every output uses these functions, so that
+// numbers look the same everywhere.
 #ifndef WR_REPORTS_REPORT_FIGURES_H_
 #define WR_REPORTS_REPORT_FIGURES_H_
 
@@ -15,7 +15,7 @@ std::string ShortDuration(std::int64_t ns);
 std::string CountText(std::uint64_t n);
 // Bytes as "640 KiB", or "12 MiB" from 10 MiB on. Rounds down.
 std::string SizeText(std::uint64_t bytes);
-// Parts per million as "97.3 %". Rounds down: only all is "100 %".
+// Parts per million as "97.3 %". Rounds down, so only 1000000 is "100 %".
 std::string ShareText(std::uint64_t per_million);
 // "9f3c5b02 71aae410"
 std::string DigestText(std::uint64_t digest);

@@ -40,7 +40,7 @@ void FillNodes(const History& history, RunReport* report) {
   });
 }
 
-// The place of each node in `report`, by NameId of the history.
+// The index of each node in `report.nodes`, by NameId of the history.
 std::vector<std::int32_t> PlacesOf(const History& history,
                                    const RunReport& report) {
   std::vector<std::int32_t> places;
@@ -115,7 +115,7 @@ std::vector<RoleEvent> RoleEvents(const History& history) {
 // Turns the events of one node into intervals without gaps.
 class RolesOfNode {
  public:
-  // `up`: what a node without a role does.
+  // `up`: the state to show while the node is up but has no role.
   RolesOfNode(std::int32_t node, const char* up, std::vector<ReportRole>* out)
       : node_(node), up_(up), out_(out) {}
 
@@ -155,7 +155,7 @@ class RolesOfNode {
     std::uint64_t term = 0;
   };
 
-  // The greatest role of its replicas.
+  // The role to show for the node: leader if any of its replicas is a leader.
   ReportRole Now() const {
     ReportRole now;
     now.role = paused_ ? "paused" : state_;
@@ -191,7 +191,7 @@ class RolesOfNode {
   const std::int32_t node_;
   const char* const up_;
   std::vector<ReportRole>* const out_;
-  std::string state_;  // without its replicas
+  std::string state_;  // shown while it has no role
   bool paused_ = false;
   std::map<std::uint32_t, Role> roles_;  // by group
   ReportRole now_;
@@ -217,8 +217,8 @@ void FillRoles(const History& history, const std::vector<std::int32_t>& places,
   }
 }
 
-// A leader that was paused or cut off learns late that it was replaced. Its
-// leadership ended when the term of the next leader began.
+// A paused or partitioned leader notices late that it was replaced. So end its
+// leadership when the leader of a later term begins.
 void EndWithSuccessors(std::vector<ReportLeader>* leaders) {
   for (ReportLeader& leader : *leaders) {
     for (const ReportLeader& next : *leaders) {

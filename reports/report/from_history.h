@@ -23,7 +23,7 @@ struct Buckets {
 };
 // Divides the time from 0 to `end_ns` into `count` intervals. Counts operations
 // when they are answered, so that an outage is visible. Leaves out clients
-// after `last_client`, with which the simulator checks the data in the end.
+// above `last_client`: the simulator uses them for its final check of the data.
 Buckets BucketsOf(const History& history, std::int64_t end_ns,
                   std::size_t count, std::uint32_t last_client);
 
@@ -34,12 +34,12 @@ struct ReportLeader {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
 };
-// The replicas that led, by group and time, until `end_ns`. A pause ends a
+// The leaders until `end_ns`, sorted by group and time. A pause ends a
 // leadership.
 std::vector<ReportLeader> LeadersOf(const History& history,
                                     std::int64_t end_ns);
 
-// The index of a node in `nodes`; kNoPlace if it is none of them.
+// The index of a node in `report.nodes`; kNoPlace if it is not there.
 std::int32_t PlaceOfNode(const RunReport& report, Slice name);
 
 }  // namespace wringer::reports

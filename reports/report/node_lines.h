@@ -1,5 +1,5 @@
-// The curves of the nodes, arranged for a picture: as many points as it has
-// columns, and no more lines than a reader can tell apart.
+// The curves of the nodes, prepared for a picture: one point for each column,
+// and few enough lines to be readable.
 #ifndef WR_REPORTS_REPORT_NODE_LINES_H_
 #define WR_REPORTS_REPORT_NODE_LINES_H_
 
@@ -24,8 +24,8 @@ using NodeValues = std::vector<std::int64_t> ReportNodeCurve::*;
 // `length_ns`, from the start of the load.
 std::vector<NodeLine> LinesOf(const RunReport& run, NodeValues values,
                               std::int64_t length_ns, std::size_t count);
-// Replaces more than seven lines by one, which has the greatest value of all
-// nodes and says so in its name.
+// If there are more than seven lines, replaces them by one line with the
+// maximum over all nodes, named "greatest of N nodes".
 std::vector<NodeLine> FewLines(std::vector<NodeLine> lines);
 
 }  // namespace wringer::reports

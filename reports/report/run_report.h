@@ -1,14 +1,13 @@
-// Everything that any output says about one run, as plain data. The command
-// that ran the scenario fills it in; text, JSON and the HTML page only arrange
-// it.
+// All data that any output shows about one run, as plain data. The command that
+// ran the scenario fills it in; text, JSON and the HTML page only format it.
 //
 // RunReport has two halves. The first is cheap, and every output needs it: what
-// ran, the verdict and its reasons. Only a page needs the second: the story of
-// a failure step by step, and the data of the pictures.
+// ran, the verdict and its reasons. Only the HTML page needs the second: the
+// steps that led to a failure, and the data of the pictures.
 //
-// Nothing here knows the simulator. "Place" means the index into a vector of
-// the same RunReport; -1 is "none". Times are nanoseconds of simulated time
-// since the start of the run, also in sentences.
+// This code does not depend on the simulator. "Place" means the index into a
+// vector of the same RunReport; -1 is "none". Times are nanoseconds of
+// simulated time since the start of the run; times in texts have the same zero.
 #ifndef WR_REPORTS_REPORT_RUN_REPORT_H_
 #define WR_REPORTS_REPORT_RUN_REPORT_H_
 
@@ -38,8 +37,8 @@ struct VerdictLine {
 struct Violation {
   std::string id;       // "safety/lost-ack"
   std::string summary;  // one line for a person
-  // True if the run does not fail because of it: the design does not promise
-  // otherwise, or the scenario says that it may appear.
+  // True if it does not fail the run: the design does not promise this
+  // guarantee, or the scenario allows the violation.
   bool excused = false;
 };
 
@@ -74,8 +73,7 @@ struct ReportRole {
   std::string groups{};
 };
 
-// Work that a node did beside the requests of clients, and that may have made
-// them slow.
+// Background work of a node that may have slowed down client requests.
 struct ReportWork {
   // The numbers are part of the format of a page.
   enum Kind : std::uint8_t {
@@ -100,10 +98,10 @@ struct ReportShard {
   std::string keys;   // in words: "k1" .. "k5", or slots 0..5460
   std::uint32_t group = 0;
   std::int64_t from_ns = 0;
-  std::int64_t to_ns = 0;  // the end of the run if it is still so
+  std::int64_t to_ns = 0;  // the end of the run if it still owns them
 };
 
-// Other nodes are the members of a group now.
+// A change of the members of a group.
 struct ReportMembersChange {
   std::int64_t at_ns = 0;
   std::uint32_t group = 0;
@@ -140,20 +138,20 @@ struct ReportFault {
 // How long the disk of one node held the write that a story is about.
 struct ReportCopy {
   std::int32_t node = 0;
-  std::int64_t from_ns = -1;  // -1: it never had it
+  std::int64_t from_ns = -1;  // -1: it never had the write
   std::int64_t to_ns = -1;
   // Empty if the disk held it until the end; else why not: "erased",
   // "discarded".
   std::string end;
 };
 
-// One sentence of a story. At most one of the places is set: what the sentence
-// is about, so that words and picture can share a number.
+// One sentence of a story. At most one of `operation`, `fault` and `role` is
+// set. It names the subject, so that text and picture can show the same number.
 struct ReportStep {
   enum Weight : std::uint8_t {
     kPlain,
-    kSubject,  // the write in question
-    kWrong,    // where the damage shows
+    kSubject,  // the write that the story is about
+    kWrong,    // the step that shows the error
   };
   std::int64_t at_ns = 0;
   std::string text{};
@@ -170,7 +168,7 @@ struct ReportStory {
   std::string rule;   // the rule broken, a sentence
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
-  std::int32_t subject = kNoPlace;  // the write in question
+  std::int32_t subject = kNoPlace;  // the write that the story is about
   std::string wrong_word;           // beside the wrong answer: "old value"
   std::vector<ReportStep> steps;
   std::vector<ReportCopy> copies;
@@ -185,7 +183,7 @@ struct ReportCheck {
   // True: broken, and the scenario says that it must be.
   bool expected = false;
   std::string summary{};
-  std::uint64_t coverage = 0;  // operations that it looked at; 0: not said
+  std::uint64_t coverage = 0;        // operations checked; 0: not reported
   std::vector<std::string> proof{};  // sentences
 };
 
@@ -193,13 +191,13 @@ struct ReportCheck {
 struct ReportEvidence {
   std::string text{};
   std::string detail{};
-  // The part of the run that shows it; if both are equal, no part does.
+  // The interval of the run that shows it; none if both times are equal.
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::string command{};  // may be empty
 };
 
-// Another choice with which the same faults do no harm.
+// Other settings with which the same faults do no harm.
 struct ReportRemedy {
   std::string text;
   std::string detail;    // what it costs
@@ -220,7 +218,7 @@ struct ReportBucket {
   std::uint32_t unknown = 0;
   std::uint32_t failed_reads = 0;   // counted in `failed`, too
   std::uint32_t unknown_reads = 0;  // counted in `unknown`, too
-  std::int64_t p50_ns = 0;          // of what was answered; 0: nothing was
+  std::int64_t p50_ns = 0;          // of answered operations; 0: none
   std::int64_t p99_ns = 0;
 };
 
@@ -249,9 +247,8 @@ struct RunReport {
   std::string design;    // "3 nodes, raft, wal synced every record, 8 clients"
   // What the promises of the design depend on: "raft, lease reads".
   std::string design_class;
-  std::string
-      may_violate;   // what it does not promise under the faults that hit
-  std::string seed;  // "0x1f"
+  std::string may_violate;   // guarantees not promised under the actual faults
+  std::string seed;          // "0x1f"
   std::uint64_t digest = 0;  // hash of all events
   std::uint64_t events = 0;
   std::int64_t end_ns = 0;
@@ -273,9 +270,9 @@ struct RunReport {
 
   // ---- the verdict ----
   ReportVerdict verdict = ReportVerdict::kPass;
-  // Answers that promise something, and those among them that no fault excuses:
-  // a lost write or a wrong read there would have failed the run. Both are 0 if
-  // the scenario says what must hold.
+  // `promising`: the answers that carry a guarantee. `judged`: those among them
+  // that no fault excuses, so a lost write or a wrong read would have failed
+  // the run. Both are 0 if the scenario says what must hold.
   std::uint64_t promising = 0;
   std::uint64_t judged = 0;
   // Why the other answers are not judged: "faults excuse the others".
@@ -290,12 +287,12 @@ struct RunReport {
   // First those that fail the run, last those that are excused.
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
-  std::vector<std::string> halts;  // nodes that stopped for good, and why
+  std::vector<std::string> halts;  // nodes that stopped permanently, and why
   // Why the cluster could not recover; empty if it did.
   std::string stuck_because;
-  // The cluster need not recover, so that the run does not fail.
+  // True if the cluster is not required to recover, so the run does not fail.
   bool stuck_excused = false;
-  std::string repro;  // one line to paste
+  std::string repro;  // the command that repeats the run
 
   // ==== Only for a page ====
 
@@ -305,7 +302,7 @@ struct RunReport {
   std::string why;   // the cause; may be empty
 
   // ---- what led to the verdict ----
-  std::vector<ReportStory> stories;  // the one to read first comes first
+  std::vector<ReportStory> stories;  // the most important one first
   std::vector<ReportRemedy> remedies;
   std::vector<ReportEvidence> evidence;
   std::string limits;  // what the run does not show
@@ -318,23 +315,22 @@ struct RunReport {
   // ---- what the pictures are drawn from ----
   std::int64_t load_to_ns = 0;  // clients were active until here
   std::vector<std::string> nodes;
-  std::uint32_t clients = 0;  // of the workload: 1 to this
+  std::uint32_t clients = 0;  // workload clients are 1 to `clients`
   std::vector<std::string> keys;
   std::vector<ReportOperation> operations;  // by call
-  // Empty if every operation is there; else what was left out to keep a file
-  // small, as a sentence, and the parts of the run that are whole.
+  // Both are empty if no operation was left out to keep the file small. Else a
+  // sentence on what was left out, and the intervals that are complete.
   std::string left_out;
   std::vector<std::pair<std::int64_t, std::int64_t>> whole;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;
   std::uint64_t messages_sent = 0;
-  // A part of the run as people watch it: its messages, and the logs of the
-  // first group. Times as everywhere in this report.
+  // The part of the run that the page plays back: its messages, and the logs of
+  // the first group. Times are as everywhere in this report.
   std::int64_t scene_from_ns = 0;
   std::int64_t scene_to_ns = 0;
   Scene scene;
 
-  // The name under which a reader knows the scenario.
   const std::string& scenario_or_path() const {
     return scenario.empty() ? path : scenario;
   }

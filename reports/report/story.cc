@@ -153,8 +153,8 @@ class Describer {
     }
   }
 
-  // Adds the last step if no client saw the damage, and only the final state
-  // of the replicas shows it.
+  // Adds the last step if no client saw the error, and only the final state of
+  // the replicas shows it.
   void TheEnd() {
     ReportStep step;
     step.at_ns = std::max(finding_.at_ns, to_);
@@ -167,8 +167,8 @@ class Describer {
     story_.steps.push_back(std::move(step));
   }
 
-  // Adds the nodes that became leader after the write and before the damage
-  // was seen.
+  // Adds the nodes that became leader after the write and before the error was
+  // seen.
   void Leaders() {
     std::vector<std::int32_t> places;
     for (std::size_t i = 0; i < report_.roles.size(); ++i) {
@@ -199,8 +199,7 @@ class Describer {
     }
   }
 
-  // Adds the latest faults that had an effect between the write and the
-  // damage.
+  // Adds the latest faults that had an effect between the write and the error.
   void Faults() {
     std::vector<std::int32_t> places;
     for (std::size_t i = 0; i < report_.faults.size(); ++i) {
@@ -228,8 +227,8 @@ class Describer {
     }
   }
 
-  // The interval of the story: all its steps, and its operations from their
-  // calls on.
+  // Sets the interval of the story, so that it covers all steps and the calls
+  // of all its operations.
   void Span() {
     story_.from_ns = from_;
     story_.to_ns = to_;
@@ -260,7 +259,7 @@ class Describer {
   std::int64_t subject_ns_ = 0;
 };
 
-// Why the node of `copy` did not have the write. Follows the name of the node.
+// Why the node of `copy` did not have the write, as text to follow its name.
 std::string LackOf(const ReportCopy& copy) {
   if (copy.from_ns < 0) return "had never received the write";
   if (copy.end.empty()) return "";

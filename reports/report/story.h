@@ -1,5 +1,5 @@
-// A finding of a check as a story: a handful of sentences in order of time,
-// each tied to the operation, the fault or the role that it is about.
+// Turns a finding into a story: a few sentences in order of time, each linked
+// to the operation, the fault or the role that it describes.
 #ifndef WR_REPORTS_REPORT_STORY_H_
 #define WR_REPORTS_REPORT_STORY_H_
 
@@ -11,8 +11,9 @@
 
 namespace wringer::reports {
 
-// `report` has the operations of `history` in its order, the roles and the
-// faults. `copies` stays empty, because a history does not contain them.
+// `report` must hold the operations of `history` in the same order, the roles
+// and the faults. `copies` stays empty, because a history does not contain
+// them.
 ReportStory StoryOf(const History& history, const Finding& finding,
                     const RunReport& report);
 
@@ -22,10 +23,10 @@ ReportStory StoryOf(const History& history, const Finding& finding,
 std::string WhatWasSeen(const History& history, const Finding& finding,
                         std::uint32_t clients);
 
-// What went wrong before a client saw it, judged by which node answered and
-// what its disk held: "n1 crashed, and n3 became leader. It had never received
-// the write." If `with_fault` is false, the fault is left out. Empty if
-// `story.copies` does not show the cause.
+// The cause of the finding, derived from which node answered and what its disk
+// held: "n1 crashed, and n3 became leader. It had never received the write." If
+// `with_fault` is false, the fault is left out. Empty if `story.copies` does
+// not show the cause.
 std::string CauseOf(const ReportStory& story, const RunReport& report,
                     bool with_fault);
 

@@ -1,6 +1,6 @@
-// What a film of a run shows: the messages between nodes and clients, and what
-// the log of each node held, in memory and on disk. Plain data; times are
-// nanoseconds since the moment that its maker says.
+// The data for playing back a run: the messages between nodes and clients, and
+// the log of each node, in memory and on disk. Plain data; times are
+// nanoseconds since a moment that the creator of the Scene chooses.
 #ifndef WR_REPORTS_SCENE_SCENE_H_
 #define WR_REPORTS_SCENE_SCENE_H_
 
@@ -23,18 +23,18 @@ struct SceneMessage {
     kHas = 3,      // "I have everything up to `first`"
     kNoMatch = 4,  // "my log differs from yours"
     kRequest = 5,  // `first` is the operation
-    kAnswer = 6,   // so here
-    kRefusal = 7,  // so here: not executed
-    kAskVote = 8,  // `count` 1: only asks whether an election would succeed
-    kVote = 9,     // so here
-    kNoVote = 10,  // so here
+    kAnswer = 6,   // `first` is the operation
+    kRefusal = 7,  // `first` is the operation; it was not executed
+    kAskVote = 8,  // `count` 1: a pre-vote, not a real election
+    kVote = 9,     // `count` as for kAskVote
+    kNoVote = 10,  // `count` as for kAskVote
     kSnapshot = 11,
     kStore = 12,  // leaderless: `first` is the write to store
     kStored = 13,
     kAskValue = 14,
     kValue = 15,   // `first` is the write that made it; 0: none
     kConfig = 16,  // to or from the config service
-    kMove = 17,    // a step of the move of a shard, for the log of a group
+    kMove = 17,    // a step of a shard move, sent to a group's log
   };
 
   std::int64_t sent_ns = 0;
@@ -54,7 +54,7 @@ struct SceneEvent {
     kAppend = 1,   // the log has operation `b` at index `a`, and ends there
     kDurable = 2,  // on disk up to index `a`
     kEnd = 3,      // the log ends at `a`
-    kBegin = 4,    // entries up to `a` are only in the state
+    kBegin = 4,    // entries up to `a` are in the state, not in the log
     kDown = 5,     // `a`: 0 the process crashed, 1 power lost, 2 disk lost
     kUp = 6,
     kHold = 7,  // leaderless: the write `b` is stored under key `a`
@@ -73,10 +73,10 @@ struct SceneFile {
   std::int32_t node = 0;     // place in Scene::parties
   std::string path;          // "/data/000001.log"
   std::int64_t bytes = 0;    // -1: it was removed
-  std::int64_t on_disk = 0;  // of them, what a power failure cannot take
+  std::int64_t on_disk = 0;  // the bytes that survive a power loss
 };
 
-// What a group of a cluster with shards holds from a moment on.
+// The shards that a group holds from `at_ns` on.
 struct SceneShards {
   enum State : std::uint8_t {
     kArrives = 1,  // its records are copied to the group
@@ -103,12 +103,13 @@ struct Scene {
   std::vector<std::string> parties;    // "n1", "c2"
   std::vector<SceneMessage> messages;  // by departure
   std::vector<SceneEvent> events;      // by time
-  std::vector<SceneFile> files;        // by time, only if the recorder is asked
+  std::vector<SceneFile> files;        // by time; recorded only on request
   std::vector<SceneGroup> groups;      // empty if there is only one
   std::vector<SceneShards> shards;     // by time, from the first moment on
-  // There was more, and it was left out.
+  // True if part of the data was left out.
   bool cut = false;
-  // Nodes do not wait for syncs, so what a log shows as on disk may be lost.
+  // True if nodes do not wait for syncs, so entries shown as on disk may be
+  // lost.
   bool unsure = false;
 };
 

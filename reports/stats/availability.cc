@@ -14,7 +14,7 @@ constexpr std::int64_t kMillisecond = 1000000;
 constexpr std::int64_t kPatienceLeast = 50 * kMillisecond;
 constexpr std::int64_t kPatienceMost = 1000 * kMillisecond;
 
-// A client with fewer answers may have met an outage in half of them.
+// With fewer answers, an outage could distort the median latency of a client.
 constexpr std::size_t kAnswersLeast = 8;
 
 std::int64_t MedianOf(std::vector<std::int64_t>* values) {
@@ -78,8 +78,8 @@ Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
   FindOutages();
 }
 
-// Cuts the time in which somebody waited at each answer. After a failure, the
-// wait goes on if somebody asks again soon.
+// Splits the time in which some client waited at each successful answer. After
+// a failed call, the wait continues if a client calls again within `patience_`.
 void Service::FindOutages() {
   std::vector<std::int64_t> answers;
   for (const ClientCall& call : calls_) {
@@ -179,8 +179,8 @@ std::optional<std::uint32_t> Service::Available(
   return std::min(time, calls.OkPerMillion());
 }
 
-// In the worst window either an outage or a row of failed operations touches
-// one of the ends, or a fault or the load limits it.
+// Only a few windows need testing: the worst one begins or ends at the edge of
+// an outage, of a series of failed operations, of a fault, or of the load.
 std::optional<Service::Window> Service::Worst(
     std::int64_t length, const std::vector<Interval>& without) const {
   std::optional<Window> worst;

@@ -1,5 +1,5 @@
-// When clients were served: the one measure of availability. `run`, [expect],
-// `sweep` and `compare` use it.
+// Measures when clients were served. This is the only definition of
+// availability: `run`, [expect], `sweep` and `compare` all use it.
 //
 //   for (const ServedStream& one : MeasureService(history, load)) {
 //     one.service.longest_wait().length();    // the worst outage
@@ -7,15 +7,15 @@
 //     one.service.Available(load);            // share of time or operations
 //   }
 //
-// Reads and writes are measured apart, for each group of replicas: a cluster
-// that answers reads, but no writes, is not available, nor is one that lost the
-// half of its keys.
+// Reads and writes are measured separately, for each group of replicas. So a
+// cluster is not available if it answers reads but no writes, or if it serves
+// only half of its keys.
 //
-// Clients that wait for an answer call nothing else, so the share of answered
-// operations hides an outage: in ten seconds without writes, perhaps only eight
-// operations fail. So time counts as well. An outage is a time in which clients
-// asked and none got an answer, if it is longer than usual (Service::patience).
-// Between two outages, an answer counts only for the time that it took.
+// A client that waits for an answer calls nothing else, so the share of
+// answered operations hides an outage: in ten seconds without writes, perhaps
+// only eight operations fail. So time counts as well. An outage is an interval
+// longer than Service::patience() in which clients waited and none got an
+// answer. An answer between two outages counts only for the time that it took.
 #ifndef WR_REPORTS_STATS_AVAILABILITY_H_
 #define WR_REPORTS_STATS_AVAILABILITY_H_
 
@@ -29,14 +29,14 @@
 
 namespace wringer::reports {
 
-// From one moment to another, which is not part of it.
+// The half-open interval [from_ns, to_ns).
 struct Interval {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::int64_t length() const { return to_ns - from_ns; }
 };
 
-// True if the interval touches one of `times`, which are disjoint and by time.
+// True if `interval` touches one of `times`, which are disjoint and sorted.
 bool Touches(const std::vector<Interval>& times, const Interval& interval);
 
 // Operations called in this interval count as load.
@@ -73,27 +73,27 @@ class Service {
   // Times in which clients waited or were refused, and none was answered ok;
   // only those longer than patience(). By time.
   const std::vector<Interval>& outages() const { return outages_; }
-  // Like the longest outage, but also if it is short.
+  // The longest wait, even if it is too short to count as an outage.
   const Interval& longest_wait() const { return longest_wait_; }
-  // Three times the median latency of the client with the longest one, at least
-  // 50 ms, at most 1 s: a client far away waits for each answer, and this is no
-  // outage.
+  // The longest wait that is not an outage: three times the median latency of
+  // the slowest client, at least 50 ms and at most 1 s. It depends on latency
+  // because a distant client waits long for every answer.
   std::int64_t patience() const { return patience_; }
   // The load, from its first call on.
   const Interval& asked() const { return asked_; }
 
   // Operations called in the interval.
   Tally Calls(const Interval& interval) const;
-  // Operations that somebody waited for in the interval; `ok`: those that were
+  // Operations that were pending in the interval; `ok`: those that were
   // answered ok in it.
   Tally Open(const Interval& interval) const;
   // Share of the time outside outages.
   std::uint32_t TimeServed(const Interval& interval) const;
-  // The smaller one of the share of operations answered ok and the share of
-  // time. Nothing if nobody asked or waited.
+  // The minimum of the share of operations answered ok and the share of time
+  // served. Nullopt if no client called or waited.
   std::optional<std::uint32_t> Available(const Interval& interval) const;
-  // The worst one of all windows of this length within the load, wherever they
-  // begin, that touch none of `without` (disjoint, by time).
+  // The least available window of this length within the load. It may begin at
+  // any time, but must touch none of `without` (disjoint, sorted).
   struct Window {
     std::int64_t from_ns = 0;
     std::uint32_t available = 0;
@@ -129,9 +129,9 @@ inline bool IsRead(const Operation& op) {
 // The group that owns a key at a time.
 using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 
-// One stream for the reads and one for the writes of each group, in which
-// something was called; without `group_of`, of the whole cluster. A scan is a
-// read. Scans and transactions may ask several groups, and are in group 0.
+// One stream for the reads and one for the writes of each group that had calls.
+// Without `group_of`, the whole cluster is one group. A scan is a read. Scans
+// and transactions may span several groups, so they count in group 0.
 std::vector<ServedStream> MeasureService(const History& history,
                                          const LoadSpan& load = {},
                                          const GroupOf& group_of = nullptr);
@@ -139,8 +139,8 @@ std::vector<ServedStream> MeasureService(const History& history,
 // When effective faults were active: disjoint, by time.
 std::vector<Interval> FaultTimes(const History& history);
 
-// Time from call to answer of everything answered ok; `outside_faults` leaves
-// out what overlapped an effective fault.
+// The latencies of all calls that were answered ok. `outside_faults` leaves out
+// the calls that overlapped an effective fault.
 Histogram MeasureLatency(const History& history, bool outside_faults,
                          const LoadSpan& load = {});
 

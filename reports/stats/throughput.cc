@@ -34,8 +34,8 @@ std::optional<Throughput> WorstThroughput(
     const auto rate = static_cast<std::uint64_t>(count * kSecondNs / length_ns);
     if (!worst || rate < worst->per_second) worst = {from, rate};
   };
-  // The window with the fewest answers begins behind one of them, or at a
-  // limit.
+  // The window with the fewest answers begins just after an answer, or touches
+  // an edge of the load or of `without`.
   look(first);
   look(load.to - length_ns);
   for (const Interval& time : without) {

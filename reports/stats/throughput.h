@@ -1,4 +1,4 @@
-// How many operations were answered a second, in the worst part of a run.
+// The operations answered per second, in the worst part of a run.
 #ifndef WR_REPORTS_STATS_THROUGHPUT_H_
 #define WR_REPORTS_STATS_THROUGHPUT_H_
 
@@ -16,10 +16,10 @@ struct Throughput {
   std::uint64_t per_second = 0;
 };
 
-// The window of this length in which the fewest operations were answered ok,
-// wherever it begins between the first call and the end of the load, and
-// touches none of `without` (disjoint, by time). Nothing if there is no such
-// window. REQUIRES: load.to is set, and length_ns > 0.
+// The window of this length in which the fewest operations were answered ok. It
+// lies between the first call and the end of the load, and touches none of
+// `without` (disjoint, sorted). Nullopt if there is no such window. REQUIRES:
+// load.to is set, and length_ns > 0.
 std::optional<Throughput> WorstThroughput(const History& history,
                                           std::int64_t length_ns,
                                           const LoadSpan& load,

@@ -3,13 +3,11 @@
 //   bank     :read returns all balances: their sum never changes, and none is
 //            below 0
 //   set      :add one element, :read the whole set: the last read has every
-//            element whose :add was answered, and nothing that nobody added
+//            element whose :add was answered, and only added elements
 //   counter  :add a number, :read the sum: it counts every :add that was
-//   answered
-//            before the read, and none that began after it
-//   queue    :enqueue, :dequeue, :drain: what was dequeued had been enqueued,
-//   and
-//            after a drain nothing is missing
+//            answered before the read, and none that began after it
+//   queue    :enqueue, :dequeue, :drain: every dequeued element was enqueued,
+//            and after a drain no element is missing
 #ifndef WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 

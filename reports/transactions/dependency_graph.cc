@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint64_t kNeverReturned =
     std::numeric_limits<std::uint64_t>::max();
-// So many edges of a kind are tried for a shorter cycle, once one is found.
+// After a cycle is found, up to this many edges are tried for a shorter one.
 constexpr std::size_t kTriedForShorter = 256;
 
 }  // namespace
@@ -153,8 +153,8 @@ bool DependencyGraph::Allows(const Shape& shape, const Edge& edge) {
   return false;
 }
 
-// Breadth-first, from the end of the first edge back to its beginning. Steps
-// between moments count nothing, so the cycle has the fewest transactions.
+// Breadth-first search from the end of the first edge back to its beginning.
+// Edges to time nodes have length 0, so the cycle has the fewest transactions.
 bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
                                   std::size_t below,
                                   std::vector<CycleStep>* steps) {
@@ -184,7 +184,7 @@ bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
         continue;
       }
       if (edge.to == start.from) {
-        // The first edge follows the last one.
+        // In the cycle, this last edge is adjacent to the first edge.
         if (apart && is_rw && start.kind == EdgeKind::kRw) continue;
         steps->clear();
         came_by_[begin] = first;
@@ -249,7 +249,7 @@ bool DependencyGraph::FindShape(const Shape& shape, Cycle* cycle) {
   return !cycle->steps.empty();
 }
 
-// What the cycle shows, given the most general anomaly that it may be.
+// The anomaly that the cycle shows, by its wr and rw edges and its variant.
 Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
   const std::vector<CycleStep>& steps = cycle.steps;
   std::size_t rw = 0;
@@ -274,7 +274,7 @@ Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
       {Anomaly::kGNonadjacent, Anomaly::kGNonadjacentProcess,
        Anomaly::kGNonadjacentRealtime},
       {Anomaly::kG2, Anomaly::kG2Process, Anomaly::kG2Realtime}};
-  // Both read the version that the first one replaced.
+  // A lost update: both transactions read the version that the first replaced.
   const bool lost = rw > 0 && steps.size() == 2 && !wr && one_key &&
                     variant == Variant::kPlain;
   return lost ? Anomaly::kLostUpdate : kNames[kind][std::size_t(variant)];
@@ -320,8 +320,9 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
       break;
     }
   }
-  // Those that need no order in time first: they break weaker levels. It is
-  // easier to see that a read was old than that two writes changed places.
+  // Cycles that need no order in time come first, because they break weaker
+  // levels. Cycles with a ww edge inferred from real time come last, because a
+  // stale read is easier to understand than two swapped writes.
   const auto place = [](const Cycle& cycle) {
     const bool writes = std::any_of(
         cycle.steps.begin(), cycle.steps.end(), [](const CycleStep& step) {

@@ -1,10 +1,10 @@
-// Which transaction must come before which, and why. Finds cycles: they show
-// that no order exists (levels.h).
+// A graph of which transaction must come before which, and why. A cycle shows
+// that no valid order exists (levels.h).
 //
-// The order in real time has n^2 edges. So there is a node for each return,
-// these are connected in order of time, and a transaction follows the last
-// return before its call. That makes 3 n edges, and a cycle may pass through
-// such nodes.
+// The real-time order would need n^2 edges. Instead, each return gets an extra
+// node, these time nodes are linked in order, and a transaction follows the
+// last return before its call. That makes 3 n edges. A cycle may pass through
+// time nodes.
 #ifndef WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 #define WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 
@@ -17,9 +17,9 @@
 namespace wringer::reports {
 
 enum class EdgeKind : std::uint8_t {
-  kWw = 0,  // it overwrote a version of the other
-  kWr = 1,  // it read a version of the other
-  kRw = 2,  // it overwrote a version that the other had read
+  kWw = 0,  // `to` overwrote a version that `from` wrote
+  kWr = 1,  // `to` read a version that `from` wrote
+  kRw = 2,  // `to` overwrote a version that `from` read
   kProcess = 3,
   kRealtime = 4,
 };
@@ -27,13 +27,13 @@ enum class EdgeKind : std::uint8_t {
 struct TxnTimes {
   std::uint32_t process = 0;
   std::uint64_t call = 0;
-  std::uint64_t ret = 0;  // the greatest number: it never returned
+  std::uint64_t ret = 0;  // UINT64_MAX: it never returned
 };
 
 struct CycleStep {
   std::uint32_t txn = 0;
   EdgeKind kind = EdgeKind::kWw;  // to the transaction of the next step
-  std::uint32_t key = 0;          // unless the edge is one of time
+  std::uint32_t key = 0;          // unused for kProcess and kRealtime
   bool by_time = false;           // see DependencyGraph::Add
 };
 
@@ -53,10 +53,10 @@ class DependencyGraph {
   void Add(std::uint32_t from, std::uint32_t to, EdgeKind kind,
            std::uint32_t key, bool by_time = false);
 
-  // The shortest cycle found of each kind of anomaly. Of the variants of one
-  // kind only the strongest: G0, else G0-process, else G0-realtime. Call once.
-  // Looks at no more than `most_steps` edges: `*all_tried` is false if that was
-  // not enough to rule out the missing kinds.
+  // The shortest cycle found for each kind of anomaly. Returns only the
+  // strongest variant of a kind: G0, else G0-process, else G0-realtime. Call
+  // once. Each search visits at most `most_steps` edges; `*all_tried` is false
+  // if that was not enough to rule out the missing kinds.
   std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
 
   std::size_t edges() const { return edges_.size(); }
@@ -72,7 +72,7 @@ class DependencyGraph {
   // What a cycle must look like.
   struct Shape {
     EdgeKind must = EdgeKind::kWw;  // it has an edge of this kind
-    bool wr = false;                // and may have some of these
+    bool wr = false;                // it may have wr edges
     enum class Rw : std::uint8_t { kNone, kApart, kAny } rw = Rw::kNone;
     bool process = false;
     bool realtime = false;
@@ -83,12 +83,13 @@ class DependencyGraph {
   // Which edges of time a cycle may have.
   enum class Variant : std::uint8_t { kPlain, kProcess, kRealtime };
 
-  // Numbers the strongly connected components of the edges that a cycle of this
-  // shape may have; those of one node get 0. False if there are no others.
+  // Numbers the strongly connected components, using only the edges that
+  // `shape` allows. Single-node components get 0. False if all are single
+  // nodes.
   bool FindComponents(const Shape& shape);
   static Anomaly Classify(const Cycle& cycle, Variant variant);
   static bool Allows(const Shape& shape, const Edge& edge);
-  // The edge may be the one that the cycle must have.
+  // True if `edge` can be the required edge (Shape::must) of the cycle.
   static bool Begins(const Shape& shape, const Edge& edge);
   // The shortest cycle of this shape through edge `first`.
   bool FindThrough(const Shape& shape, std::uint32_t first, std::size_t below,
@@ -101,11 +102,12 @@ class DependencyGraph {
   const std::vector<TxnTimes> txns_;
   std::size_t nodes_ = 0;
   std::vector<Edge> edges_;           // by `from` once sorted
-  std::vector<std::uint32_t> first_;  // edge of each node
+  std::vector<std::uint32_t> first_;  // index of each node's first edge
   std::vector<std::uint32_t> component_;
   std::uint64_t steps_left_ = 0;
-  // Of the search under way, by state: node * 2 + "came over an rw edge".
-  std::vector<std::uint32_t> seen_;  // in which search
+  // For the current search, indexed by state: node * 2 + "came over an rw
+  // edge".
+  std::vector<std::uint32_t> seen_;  // the last search that reached the state
   std::vector<std::uint32_t> came_by_;
   std::vector<std::uint64_t> came_from_;
   std::uint32_t search_ = 0;

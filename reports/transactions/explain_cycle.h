@@ -17,7 +17,7 @@ struct TxnWords {
   std::function<std::string(std::uint32_t key)> key;
 };
 
-// One sentence for each transaction, one for each edge, and what follows.
+// One sentence for each transaction, one for each edge, and the conclusion.
 std::vector<std::string> ExplainCycle(const Cycle& cycle,
                                       const TxnWords& words);
 

@@ -17,7 +17,7 @@ bool IsGuarded(Slice key) { return key.find("/guarded") != Slice::npos; }
 CheckResult CheckFencing(const History& history) {
   CheckResult result{.name = "a lock has one user at a time", .id = "fencing"};
   result.method = "tokens";
-  // The token of a version is known if anybody has read it. Never iterated.
+  // The token of each version that some client has read. Never iterated.
   absl::flat_hash_map<std::pair<KeyId, Tag>, std::int64_t> tokens;
   const auto each = [&history](auto visit) {
     for (const Transaction& txn : history.transactions()) {

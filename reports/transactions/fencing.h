@@ -1,9 +1,8 @@
 // Checks that two clients never use a lock at the same time.
 //
-// Whoever takes the lock gets a fencing token, greater than that of every
-// holder before. What the lock protects keeps the token of its last writer, as
-// a number under a key ".../guarded...". So its versions must have ascending
-// tokens.
+// A client that takes the lock gets a fencing token, greater than all earlier
+// tokens. The protected resource is a key ".../guarded..." whose value is the
+// token of its last writer. So the tokens of its versions must never decrease.
 #ifndef WR_REPORTS_TRANSACTIONS_FENCING_H_
 #define WR_REPORTS_TRANSACTIONS_FENCING_H_
 

@@ -1,5 +1,5 @@
-// The operations of a Jepsen history as they are written, for models whose
-// values need no other form: bank, set, counter, queue.
+// The operations of a Jepsen history with their raw values, for models that
+// need no conversion: bank, set, counter, queue.
 #ifndef WR_REPORTS_TRANSACTIONS_IMPORT_CALLS_H_
 #define WR_REPORTS_TRANSACTIONS_IMPORT_CALLS_H_
 
@@ -21,7 +21,7 @@ struct ForeignCall {
   std::string process{};
   std::string f{};
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // places of the events in the file
+  std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
   std::uint32_t line = 0;  // of the answer, or of the call
   Edn value{};             // of the answer if it is ok, else of the call

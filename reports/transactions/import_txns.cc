@@ -113,7 +113,7 @@ class TxnImporter {
     return absl::OkStatus();
   }
 
-  // Empty, or what is wrong.
+  // Returns an error message, or an empty string on success.
   Slice Step(const Edn& item, bool answered) {
     if (!item.IsSequence() || item.items.size() != 3 ||
         !item.items[0].IsName()) {

@@ -8,10 +8,9 @@
 // each value of a register in such a file, the import adds a
 // transaction that wrote it. Its outcome is unknown, and it has no line.
 //
-// Read from EDN or JSON. A completion without a call is accepted, as in Elle's
-// examples: then the transaction took no time. Numbers, not texts, stand for
-// keys and values, and all lists are in one array, so that a large file fits
-// into memory.
+// Reads EDN or JSON. A completion without a call is accepted, as in Elle's
+// examples: then the transaction took no time. Keys and values are interned,
+// and all lists share one array, so that a large file fits into memory.
 #ifndef WR_REPORTS_TRANSACTIONS_IMPORT_TXNS_H_
 #define WR_REPORTS_TRANSACTIONS_IMPORT_TXNS_H_
 
@@ -33,7 +32,7 @@ struct TxnStep {
   bool known = true;        // a read whose answer is known
   std::uint32_t key = 0;    // in ForeignTxns::keys
   std::uint32_t value = 0;  // in ForeignTxns::values; 0: nil
-  std::uint32_t first = 0;  // a read of a list: its place in `elements`
+  std::uint32_t first = 0;  // a read of a list: its start in `elements`
   std::uint32_t count = 0;
 };
 
@@ -42,9 +41,9 @@ struct ForeignTxn {
       std::numeric_limits<std::uint64_t>::max();
   std::uint32_t process = 0;
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // places of the events in the file
+  std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
-  std::uint32_t line = 0;   // of the completion, else of the call; 0: of none
+  std::uint32_t line = 0;   // of the completion, else of the call; 0: none
   std::uint32_t first = 0;  // in ForeignTxns::steps
   std::uint32_t count = 0;
 };

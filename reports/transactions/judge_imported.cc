@@ -28,7 +28,7 @@ constexpr std::uint64_t kMostEdges = 50'000'000;
 constexpr std::size_t kSpareEdges = 4'000'000;
 constexpr std::size_t kFewEdges = 16;
 
-// Who wrote a value of a key.
+// The transaction that wrote a value of a key.
 struct Writer {
   std::uint32_t txn = kNobody;
   std::uint32_t step = 0;            // in ForeignTxns::steps
@@ -156,12 +156,12 @@ class ForeignTxnChecker {
     // level above read committed, so the read needs no rw edges.
     bool internal = false;
   };
-  // What a transaction knows of a key while its steps are followed.
+  // What a transaction has read and written of one key, up to the current step.
   struct Known {
     std::uint32_t key = 0;
     std::optional<Read> read{};        // the first one
     std::uint32_t value = 0;           // register
-    std::vector<std::uint32_t> own{};  // appended since
+    std::vector<std::uint32_t> own{};  // appended by the transaction
     bool wrote = false;
   };
   // Why the check cannot say that `from` and the levels above it hold.
@@ -288,7 +288,7 @@ class ForeignTxnChecker {
   void ReadList(std::uint32_t txn, const TxnStep& step, Known* known) {
     const std::uint32_t* const list = history_.elements.data() + step.first;
     const auto own = static_cast<std::uint32_t>(known->own.size());
-    // It must end with what the transaction has appended since.
+    // The list must end with the elements that this transaction has appended.
     const bool ends_with_own =
         step.count >= own && std::equal(known->own.begin(), known->own.end(),
                                         list + step.count - own);
@@ -317,10 +317,9 @@ class ForeignTxnChecker {
     }
   }
 
-  // Keeps the longest list of each key, and looks for elements that it has
-  // twice. Returns how many elements of this list were the beginning of an
-  // earlier one: most lists only add some to the last, so the time does not
-  // grow with their length.
+  // Keeps the longest list of each key, and reports duplicate elements. Returns
+  // the length of the prefix that an earlier list already had, so that it is
+  // not checked again. Most lists add only a few elements to the previous one.
   std::uint32_t NoteList(std::uint32_t txn, const TxnStep& step) {
     Read& longest = longest_[step.key];
     const auto list = history_.elements.begin();
@@ -391,7 +390,8 @@ class ForeignTxnChecker {
     }
   }
 
-  // A transaction without an answer took effect if somebody saw it.
+  // A transaction without an answer is committed if a read saw one of its
+  // writes.
   void FindCommitted() {
     committed_.resize(history_.txns.size());
     for (std::size_t i = 0; i < committed_.size(); ++i) {
@@ -535,7 +535,7 @@ class ForeignTxnChecker {
     if (read.count < longest.count) {
       const std::uint32_t next =
           WriterOf(read.key, history_.elements[longest.first + read.count]).txn;
-      // The same transaction: the read saw half of it, which is G1b.
+      // If `next` is `writer`, the read saw only part of it, which is G1b.
       if (next != kNobody && next != writer) {
         graph->Add(read.txn, next, EdgeKind::kRw, read.key);
       }

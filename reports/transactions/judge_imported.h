@@ -1,11 +1,11 @@
 // Judges transactions that another tool recorded (import_txns.h).
 //
-// The order of versions must be found out. In list-append, a read shows all
-// versions before it: the longest list of a key has their order. In
-// rw-register, a transaction that reads a version and writes another one
-// replaced it, or something newer; and nothing comes before nil. Real time
-// tells the order of other writes, which counts for strict serializability
-// alone. So fewer anomalies can show.
+// The order of versions must be inferred. In list-append, a read shows all
+// earlier versions, so the longest list of a key gives their order. In
+// rw-register, nil is the first version, and a transaction that reads a version
+// and writes another one orders the two. Other writes are ordered by real time,
+// which counts only for strict serializability. So fewer anomalies can be
+// found.
 //
 // Names, and which levels they break, are those of Elle (Kingsbury and Alvaro,
 // "Elle: inferring isolation anomalies from experimental observations", 2020).

@@ -8,7 +8,8 @@ namespace {
 struct AnomalyRow {
   Slice name;
   Slice text;
-  // The weakest levels that forbid it. Each also breaks all that are stronger.
+  // The weakest levels that forbid the anomaly. All stronger levels forbid it
+  // too.
   TxnLevel first;
   TxnLevel second;
 };
@@ -71,7 +72,7 @@ constexpr Slice kLevels[kTxnLevelCount] = {
     "snapshot isolation", "serializable",   "strong session serializable",
     "strict serializable"};
 
-// True if `stronger` keeps all that `weaker` promises.
+// True if `stronger` gives every guarantee of `weaker`.
 bool Implies(TxnLevel stronger, TxnLevel weaker) {
   const bool apart =
       stronger == TxnLevel::kSnapshot && weaker == TxnLevel::kRepeatableRead;

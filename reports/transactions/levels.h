@@ -9,8 +9,8 @@
 //   G1a, G1b, G1c  a read of an aborted transaction; of a version that its
 //                  transaction replaced itself; a cycle of ww and wr
 //   G-single       a cycle with one rw: a read from two moments (read skew)
-//   lost update    two transactions replaced the same version that both had
-//   read G-nonadjacent  a cycle with several rw, never two in a row (long fork)
+//   lost update    two transactions read and replaced the same version
+//   G-nonadjacent  a cycle with several rw, never two in a row (long fork)
 //   G2             any other cycle (write skew)
 //
 // "-process" and "-realtime" mean that the cycle also needs the order of a

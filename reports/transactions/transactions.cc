@@ -28,8 +28,8 @@ std::string SpanText(const Transaction& txn) {
       txn.return_ns == kNeverNs ? "the end" : MomentText(txn.return_ns));
 }
 
-// "client 3 read x = v5, y = v9, and wrote y, 1.204 s to 1.215 s". Of many
-// keys, those in `about` are shown.
+// "client 3 read x = v5, y = v9, and wrote y, 1.204 s to 1.215 s". If there are
+// many keys, only those in `about` are shown.
 std::string TransactionText(const History& history, const Transaction& txn,
                             const std::vector<KeyId>& about) {
   constexpr std::size_t kShown = 6;
@@ -224,7 +224,7 @@ class TransactionChecker {
       dependent_ |= writer != by;
     }
     if (is_first || next->second == by) return;
-    // Two transactions replaced one version: each would have to come first.
+    // Two transactions replaced the same version: record that as a ww cycle.
     graph->Add(next->second, by, EdgeKind::kWw, key);
     graph->Add(by, next->second, EdgeKind::kWw, key);
   }
@@ -358,7 +358,7 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   results->back().promised = level.has_value();
   results->push_back(CheckSums(history));
   results->push_back(CheckFencing(history));
-  // Below this level, transactions may overwrite each other.
+  // Below snapshot isolation, transactions may overwrite each other.
   for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
     (*results)[i].promised = level >= TxnLevel::kSnapshot;
   }

@@ -4,9 +4,9 @@
 // key is known, and nothing has to be guessed: time and memory grow with the
 // number of reads and writes.
 //
-// A transaction with an unknown outcome was committed if anybody saw one of its
-// versions. Which version it replaced follows if all others on that key are
-// known.
+// A transaction with an unknown outcome counts as committed if another one saw
+// one of its versions. The version that it replaced can be inferred if all
+// other writes of that key are known.
 #ifndef WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 
@@ -27,8 +27,8 @@ CheckResult CheckTransactions(const History& history, TxnLevel level);
 // find that sum (Transaction::expected_sum).
 CheckResult CheckSums(const History& history);
 
-// Adds these results and that of CheckFencing, if the history has transactions.
-// `level`: what they promise; nothing: no check fails.
+// Adds the results of the checks above and of CheckFencing, if the history has
+// transactions. `level` is the promised level; with nullopt, no check fails.
 void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
                           std::vector<CheckResult>* results);
 

@@ -1,9 +1,9 @@
 // The HTML page that shows a run, before the data of a run is put in: HTML,
 // style and script in one text. Vite builds it from src/. The result,
 // template.html, is in the repository, so that a C++ build needs no Node.
-// `.ci/run` proves that it is fresh.
+// `.ci/run` checks that it is up to date.
 //
-// It holds two marks, each once, for reports/render/html.cc to replace:
+// It holds two placeholders, each once, that reports/render/html.cc replaces:
 //   <!--wringer:title-->    the title
 //   <!--wringer:report-->   the report as text, then its data
 #ifndef WR_REPORTS_VIEWER_TEMPLATE_H_

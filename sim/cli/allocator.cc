@@ -1,5 +1,5 @@
-// Settings of mimalloc, the allocator of the `wringer` command. With that of
-// glibc a swarm spends a seventh of its time in malloc and free.
+// Settings of mimalloc, the allocator of the `wringer` command. With glibc's
+// allocator, a swarm spends a seventh of its time in malloc and free.
 #include <mimalloc.h>
 #include <sys/mman.h>
 
@@ -8,14 +8,14 @@
 
 namespace {
 
-// Only touched pages take memory. A run that needs more gets pages of 4 KiB.
+// Only touched pages take memory. Allocations beyond this heap use 4 KiB pages.
 constexpr std::size_t kHeapBytes = std::size_t{1} << 30;
 constexpr std::size_t kSegmentBytes = std::size_t{64} << 20;  // of mimalloc
 
-// A run touches tens of megabytes for the first time, which takes a seventh of
-// its CPU time with pages of 4 KiB. The large pages of mimalloc's own option
-// are no remedy: they may come from a fixed pool, and a forked worker is killed
-// when that is empty.
+// Gives mimalloc a heap of transparent huge pages. With 4 KiB pages, a run
+// spends a seventh of its CPU time on first touching tens of megabytes.
+// mimalloc's own large-page option is unsafe: the pages may come from a fixed
+// pool, and a forked worker is killed when the pool is empty.
 void ReserveHeap(int, char**, char**) {
   // The next run of a sweep needs the same memory again.
   mi_option_set_default(mi_option_allow_decommit, 0);
@@ -29,8 +29,8 @@ void ReserveHeap(int, char**, char**) {
                       /*is_large=*/false, /*is_zero=*/true, /*numa_node=*/-1);
 }
 
-// Libraries allocate before main begins, and the first allocation chooses the
-// place of all that follow.
+// Run before any library allocates, which happens before main. The first
+// allocation decides where all later ones are placed.
 [[gnu::section(".preinit_array"), gnu::used]] constexpr auto kAtStart =
     &ReserveHeap;
 

@@ -13,8 +13,8 @@
 
 namespace wringer::cli {
 
-// Adds an option whose value is a count. CheckCount returns the error message
-// for `text`, or "".
+// AddCount adds an option whose value is a count. CheckCount returns the error
+// message for `text`, or "".
 std::string CheckCount(const std::string& text);
 template <typename T>
 void AddCount(CLI::App* app, const char* name, T* count, const char* about) {

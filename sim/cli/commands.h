@@ -98,7 +98,7 @@ struct SweepOptions {
   std::optional<std::int64_t> run_ns;
   std::vector<std::string> settings;
   bool seeds_from_commit = false;
-  bool guided = false;  // choose seeds by what earlier runs have reached
+  bool guided = false;  // choose seeds by the coverage of earlier runs
   ShardFlags shards;
   std::string resume;    // continue the campaign of this results directory
   bool force = false;    // --resume although another build began it
@@ -157,7 +157,7 @@ struct ShrinkOptionsCli {
   std::optional<std::int64_t> real_ns;  // --for
   int workers = 0;                      // 0: one for each core
   std::string output;                   // -o; empty: a name is chosen
-  bool probe = true;  // find out how exact times and values must be
+  bool probe = true;  // test how exact times and values must be
 };
 
 struct CheckOptionsCli {

@@ -26,7 +26,7 @@ struct CompareOptions {
   std::string format = "text";         // text | json | csv | md
   std::string html;                    // write the HTML page here
   ShardFlags shards;
-  std::string resume;  // take over the runs of this results directory
+  std::string resume;  // reuse the runs of this results directory
 };
 
 int CompareDesigns(const CommonOptions& common, const CompareOptions& options);

@@ -14,7 +14,7 @@ struct ProgramOptionsCli {
   std::string setup;
   std::string run;
   std::string verify;
-  std::string ack;                // --ack: which printed lines are promises
+  std::string ack;                // --ack: which output lines are acks
   std::vector<std::string> also;  // --also: recovery, again, full
   std::string html;               // --html: the page
   std::string junit;              // --junit: for CI servers
@@ -30,7 +30,7 @@ struct ProgramOptionsCli {
   }
 };
 
-// `crashcheck`: the options that other uses of the command have, too.
+// `crashcheck` holds the options shared with the command's other modes.
 int CrashcheckProgram(const CommonOptions& common,
                       const ProgramOptionsCli& options,
                       const CrashcheckOptions& crashcheck);
@@ -40,9 +40,9 @@ int CrashcheckProgram(const CommonOptions& common,
 bool IsProgramFinding(const std::string& folder);
 int ReplayProgram(const CommonOptions& common, const std::string& folder);
 
-// `command` with absolute paths for scripts of the user that start it, because
-// it runs in another folder: "python3 save.py" becomes "python3
-// /home/me/save.py" if there is such a file in `from`.
+// Makes the paths of the user's scripts in `command` absolute, because it runs
+// in another folder. "python3 save.py" becomes "python3 /home/me/save.py" if
+// there is such a file in `from`.
 std::string WithScriptsFrom(const std::string& from,
                             const std::string& command);
 

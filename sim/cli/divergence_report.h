@@ -1,5 +1,5 @@
-// Reports the first event in which two runs differ that should be equal: its
-// number, simulated time, node and kind, and the last event that is equal.
+// Reports the first event that differs between two runs that should be equal:
+// its number, simulated time, node and kind, and the last equal event.
 #ifndef WR_SIM_CLI_DIVERGENCE_REPORT_H_
 #define WR_SIM_CLI_DIVERGENCE_REPORT_H_
 

@@ -1,7 +1,7 @@
 // The errors of a command as JSON.
 //
-// Errors are text on stderr. With --json a program reads stdout, so it must
-// find them there, too: if the command wrote no result, it gets one document
+// Errors are printed as text on stderr. With --json, the calling program reads
+// only stdout. So if the command wrote no result, stdout gets one document
 // (format wringer-error-1) with every error and warning.
 #ifndef WR_SIM_CLI_ERRORS_H_
 #define WR_SIM_CLI_ERRORS_H_

@@ -7,7 +7,7 @@ namespace {
 
 struct Example {
   Slice command;
-  Slice words;  // behind "wringer COMMAND "
+  Slice words;  // after "wringer COMMAND "
 };
 
 constexpr Example kExamples[] = {

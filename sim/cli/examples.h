@@ -1,5 +1,4 @@
-// What --help says below the options: for each command, lines that can be
-// pasted.
+// The example command lines that --help prints below the options.
 #ifndef WR_SIM_CLI_EXAMPLES_H_
 #define WR_SIM_CLI_EXAMPLES_H_
 

@@ -34,7 +34,7 @@ std::vector<std::string> NamesOf(const std::vector<const CLI::App*>& commands) {
 
 // ---- the man page ----
 
-// Lines of text as troff reads them: no line may begin a command.
+// Escapes `text` for troff, so that no line is read as a troff command.
 std::string Troff(const std::string& text) {
   std::string out;
   for (const Slice line : absl::StrSplit(text, '\n')) {

@@ -1,5 +1,5 @@
-// Texts that are made from the options of all commands, so that none can be
-// forgotten: help, a man page, and completion for shells.
+// Help, a man page, and shell completion. They are generated from the options
+// of all commands, so that no option is missing.
 #ifndef WR_SIM_CLI_HELP_TEXTS_H_
 #define WR_SIM_CLI_HELP_TEXTS_H_
 

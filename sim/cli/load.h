@@ -29,7 +29,7 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
 
 // Reads a whole file; fails like sim::ReadWholeFile.
 absl::StatusOr<std::string> ReadFile(const std::string& path);
-// Makes the folder and those above it. kUnavailable.
+// Creates the folder and its parents. Fails with kUnavailable.
 absl::Status MakeFolder(const std::string& path);
 absl::Status WriteFile(const std::string& path, Slice text);
 

@@ -63,8 +63,8 @@ std::int64_t Duration(const std::string& text) {
   return value;
 }
 
-// A flag that switches `*on` off. CLI11 has the notation "!--flag" for it, and
-// then shows users "--flag{false}".
+// Adds a flag that sets `*on` to false. CLI11's own notation for this,
+// "!--flag", would show "--flag{false}" to users.
 void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
   app->add_flag_callback(flag, [on] { *on = false; }, about);
 }
@@ -97,7 +97,7 @@ CLI::App* AddRun(CLI::App* top, AllOptions* all, const char* name,
   AddSeed(app, all);
   AddSettings(app, &all->run.settings);
   AddCommon(app, all);
-  // Explain chooses the trace lines itself.
+  // `explain` chooses the trace lines itself.
   if (std::string(name) == "explain") return app;
   AddRepeated(app, "--log", &all->run.log,
               "Print the trace of nodes and parts, such as n2,replication")

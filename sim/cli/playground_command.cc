@@ -17,7 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Beside the build tree of this program, or where an installation has it.
+// Looks for the playground beside this program's build tree, then in its
+// installation. Returns "" if there is none.
 std::string FolderOfPlayground() {
   std::error_code error;
   const fs::path program = fs::read_symlink("/proc/self/exe", error);
@@ -30,7 +31,8 @@ std::string FolderOfPlayground() {
   return "";
 }
 
-// Another process opens the browser as soon as the server answers.
+// Opens the browser from a child process, which first gives the server one
+// second to start.
 void OpenBrowser(const std::string& address) {
   if (::fork() != 0) return;
   ::sleep(1);

@@ -96,7 +96,8 @@ void FillFaults(const sim::RunResult& result, reports::RunReport* report) {
   }
 }
 
-// The bound of a shard. The names of slots sort like the slots.
+// The text for a shard boundary. Slot numbers are padded with zeros, so that
+// the texts sort in slot order.
 std::string BoundText(const std::string& key, shard::Placement placement) {
   if (placement == shard::Placement::kRange || key.empty()) return key;
   return absl::StrCat("slot ",
@@ -114,7 +115,7 @@ std::vector<reports::ReportShard> ShardsOf(const shard::Table& table) {
   return shards;
 }
 
-// A shard that stays as it is from one table to the next is one item.
+// A shard that is unchanged in consecutive tables is reported only once.
 void FillShards(const sim::RunResult& result, reports::RunReport* report) {
   if (result.shards.empty()) return;
   const auto& last = result.shards.back().table.rows();

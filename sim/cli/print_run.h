@@ -30,8 +30,8 @@ struct PrintedRun {
 
 // "3 nodes, raft, wal group 2.0 ms, 8 clients".
 std::string DesignLine(const sim::Scenario& scenario);
-// The first half of a RunReport: all that text and JSON need. The other half,
-// which a page needs, takes longer: sim/cli/report/run_report_of.h.
+// Fills the part of a RunReport that text and JSON output need. An HTML page
+// also needs the slower part in sim/cli/report/run_report_of.h.
 reports::RunReport BriefReportOf(const PrintedRun& run);
 // See reports/render/run_text.h.
 std::string RunText(const PrintedRun& run, const reports::Style& style);

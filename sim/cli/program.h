@@ -1,5 +1,5 @@
-// What `wringer` says about itself, and how it writes numbers and words of a
-// command line. Needs no terminal and no process.
+// The name and version of `wringer`, and helpers that format numbers and
+// command-line arguments. Needs no terminal and no process.
 #ifndef WR_SIM_CLI_PROGRAM_H_
 #define WR_SIM_CLI_PROGRAM_H_
 

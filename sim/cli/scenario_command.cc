@@ -92,8 +92,8 @@ int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   return kHeld;
 }
 
-// Keeps the scenarios that have every one of `tags`. Returns all tags that they
-// had before, with the number of scenarios.
+// Keeps the scenarios that have all of `tags`. Returns the number of scenarios
+// per tag, counted before the filtering.
 std::map<std::string, int> KeepTagged(
     const std::vector<std::string>& tags,
     std::vector<sim::ScenarioEntry>* entries) {

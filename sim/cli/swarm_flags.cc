@@ -15,8 +15,8 @@
 namespace wringer::cli {
 namespace {
 
-// If even convergence may be violated, the design promises nothing after such
-// a fault.
+// A design survives a kind of fault if it still promises convergence after it.
+// Without convergence, the design promises nothing.
 bool Survives(const sim::Scenario& scenario, sim::FaultKind kind) {
   return (MayViolate(scenario, {kind}) & sim::kConv) == 0;
 }

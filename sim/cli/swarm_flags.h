@@ -1,5 +1,5 @@
 // --swarm: the seed draws the design, the load and the faults of the scenario
-// (sim/explore/swarm). What is not drawn comes from a base: a scenario file, or
+// (sim/explore/swarm). All other settings come from a base: a scenario file, or
 // the defaults.
 #ifndef WR_SIM_CLI_SWARM_FLAGS_H_
 #define WR_SIM_CLI_SWARM_FLAGS_H_
@@ -32,8 +32,8 @@ sim::ParseResult LoadSwarm(const std::string& path,
                            const std::vector<std::string>& settings);
 
 // The scenario to run with `seed`. With --swarm, it is drawn on top of `base`,
-// and `settings` replace what was drawn. Otherwise it is `base`, which has the
-// settings already.
+// and `settings` override the drawn values. Otherwise it is `base`, which
+// already includes the settings.
 sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,
                              std::uint64_t seed);
@@ -45,28 +45,27 @@ struct ChosenRun {
   std::string subject;  // the path of the scenario, or kSwarmPath
 };
 // Reads the scenario at `path`, or draws it if --swarm is given, and chooses
-// the seed. If something is wrong, prints it and returns nothing. `command` is
-// for the message that a scenario is missing.
+// the seed. On an error, prints it and returns nothing. `command` is used in
+// the error message for a missing scenario.
 std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::string& path,
                                    const SwarmFlags& swarm,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed);
 
-// The flags for a command line that the user may paste: " --swarm --model
-// raft";
-// "" without --swarm.
+// The swarm flags for a command line that the user may paste, such as " --swarm
+// --model raft". Returns "" without --swarm.
 std::string SwarmWords(const SwarmFlags& flags);
 
 // A command line that repeats the run of `command` ("run" or "replay").
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed);
 
-// The words that choose a run besides its scenario and seed: {"--swarm",
+// The arguments, other than scenario and seed, that define a run: {"--swarm",
 // "--model", "raft", "--set", "a=b"}.
 std::vector<std::string> RunWords(const SwarmFlags& flags,
                                   const std::vector<std::string>& settings);
-// Reads what RunWords wrote. Returns false if there are other words.
+// Parses the result of RunWords. Returns false for any other argument.
 bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
                   std::vector<std::string>* settings);
 

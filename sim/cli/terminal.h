@@ -1,4 +1,4 @@
-// What all commands of `wringer` use to print: colours and width, output and
+// Output helpers for all commands of `wringer`: colours, width, results and
 // errors.
 //
 // Results go to stdout. Progress and diagnostics go to stderr.
@@ -22,22 +22,22 @@ namespace wringer::cli {
 // user or the locale requires it, and is as wide as the terminal.
 reports::Style StyleFor(const CommonOptions& common, int fd);
 
-// The width of a progress line. It is drawn over again and again, so it must
-// not wrap.
+// The width of a progress line. The line is redrawn in place, so it must not
+// wrap.
 std::size_t StatusWidth(int fd);
 
 void Out(Slice text);  // to stdout, flushed
 void Err(Slice text);  // to stderr
-// The first line of a command that makes runs: build, scenario and seed. Then
-// the design, if there is one. Lines that are too long are broken.
+// Prints the header of a command that makes runs: build, scenario and seed,
+// then `design` if it is not empty. Long lines are wrapped.
 void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
              Slice design = Slice());
-// The exit code for a command that returned `code`: kToolFailed, after an error
-// message, if a write to stdout failed.
+// The final exit code of a command that returned `code`. If a write to stdout
+// failed, prints an error and returns kToolFailed.
 int CodeAfterOutput(int code);
 // "error: MESSAGE\n  = help: HELP" on stderr; returns kUsage.
 int Complain(Slice message, Slice help = Slice());
-// Prints the message of `status` in that form; returns kToolFailed.
+// Prints the message of `status` like Complain; returns kToolFailed.
 int FailTool(const absl::Status& status);
 // Prints the diagnostics of a scenario and their summary on stderr.
 void PrintDiagnostics(const CommonOptions& common,

@@ -18,7 +18,8 @@
 namespace wringer::sim {
 namespace {
 
-// As wringerd does when it starts in a folder that was copied.
+// Adds the "restored" marker file to each log folder, as wringerd does when it
+// starts in a copied folder.
 void MarkRestored(DurableImage* image) {
   constexpr Slice kCell = "/log/meta";
   for (const std::string& path : image->Files()) {
@@ -202,9 +203,10 @@ node::NodeOptions Cluster::OptionsOf(NodeId id) const {
 
 node::TxnResolverOptions Cluster::ResolverOptions() const {
   node::TxnResolverOptions options{.client = PatientClient(), .first_op = {}};
-  options.client.client.lane = 1;  // the manager of the shards has 0
+  options.client.client.lane = 1;  // the shard manager uses lane 0
   if (!replaces()) return options;
-  // All first members may have left when a node begins to end transactions.
+  // List all nodes, because a group's initial members may all have left by the
+  // time this node resolves a transaction.
   for (client::GroupNodes& group : options.client.groups) {
     group.nodes = replicas_;
   }
@@ -416,7 +418,7 @@ bool Cluster::ShardsRest() const {
 SimClientOptions Cluster::ScriptOptions() const {
   WR_CHECK(options_.extra_client);
   SimClientOptions options = ClientOptions(scenario_.workload.clients + 1);
-  // All first members of the directory may have been replaced since.
+  // Use the directory's current members; the initial ones may be replaced.
   for (const shard::GroupMembers& row : directory_.directory().groups()) {
     if (row.group == kClusterGroup) options.directory = row.Places();
   }
@@ -461,7 +463,7 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt) {
   client.home = replicas_[attempt % replicas_.size()];
   client.max_attempts = kPatientAttempts;
   client.attempt_timeout = kProbeAttempt;
-  // Requests that may be sent again get enough time to try every replica.
+  // With a leader, requests may be retried, so allow time to try every replica.
   const std::size_t tries = capabilities_.has_leader ? replicas_.size() + 1 : 1;
   client.deadline = kProbeAttempt * static_cast<Nanos>(tries);
   return ReplaceScriptClient(options);
@@ -482,7 +484,7 @@ bool Cluster::ClientsIdle() const {
                      [](const auto& host) { return host->client().idle(); });
 }
 
-// ---- life ----
+// ---- startup and state ----
 
 void Cluster::BootAll() {
   if (config_host_ != nullptr) config_host_->Boot();
@@ -580,8 +582,8 @@ void Cluster::Note(NodeId node, reports::NodeEventKind kind,
 // ---- reports from nodes and clients ----
 
 void Cluster::OnServing(GroupId group, NodeId node) {
-  // A node is up when the replica of its first group is. The first start is not
-  // reported to the driver.
+  // A node counts as up when the replica of its first group serves. The first
+  // start is not reported to the driver.
   if (FindProcess(node)->process().group() != group) return;
   const bool again = fallen_.contains(node);
   if (again && driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeUp, node);
@@ -615,7 +617,7 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
   supervisor_.OnHalted(halted.node);
 }
 
-// For the oracles of the group it is as if the node had lost its disk.
+// The group's oracles see a deleted replica as a disk wipe and a new boot.
 void Cluster::OnDeleted(const replica::ReplicaDeleted& deleted) {
   SimNode* const process = FindNode(deleted.node);
   process->NoteLeft(deleted.group);

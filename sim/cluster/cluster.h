@@ -2,8 +2,8 @@
 // with the operations on them. Implements FaultTarget, through which the
 // nemesis injects faults.
 //
-// The cluster records who was up and who led, and passes the reports of nodes
-// on to the oracles. The phases of a run are controlled by run.cc.
+// The cluster records which nodes were up and which were leaders, and forwards
+// the reports of nodes to the oracles. run.cc controls the phases of a run.
 #ifndef WR_SIM_CLUSTER_CLUSTER_H_
 #define WR_SIM_CLUSTER_CLUSTER_H_
 
@@ -64,11 +64,11 @@ class Cluster final : public FaultTarget,
 
   // Starts every replica and config node.
   void BootAll();
-  // From now on, nodes that halt stay as they are.
+  // From now on, halted nodes are not restarted.
   void StopSupervisor() { supervisor_.Stop(); }
-  // From now on `observer` gets all reports of the replicas of `group`, and
-  // everything that is done to nodes. Observers are called in order of
-  // addition.
+  // From now on `observer` gets all reports of the replicas of `group`, and the
+  // boots, deaths and disk faults of nodes. Observers are called in the order
+  // in which they were added.
   void AddObserver(Oracle* observer, GroupId group = kFirstDataGroup);
   // Tells all observers that the node lost synced data and cannot notice it.
   void TellSilentLoss(NodeId node) const;
@@ -103,13 +103,14 @@ class Cluster final : public FaultTarget,
   bool AllServing() const;
   // Every replica serves and, if the model has leaders, each group has one.
   bool Ready() const;
-  // Every replica serves, has executed as much as the others, and holds the
-  // same data. Leaderless models: all owners of a key hold the same version.
+  // Every replica serves, has applied the same log index as the others, and
+  // holds the same data. Leaderless models: all owners of a key hold the same
+  // version.
   bool Converged() const;
   // See Design::WitnessOf.
   NodeId Witness() const;
-  // Whether the replicas of `group` on `nodes` have executed equally much and
-  // hold the same data. For models with a log.
+  // Whether the replicas of `group` on `nodes` have applied the same log index
+  // and hold the same data. For models with a log.
   bool Agree(const std::vector<const SimNode*>& nodes,
              GroupId group = kFirstDataGroup) const;
   // The current view of the config service; null without one.
@@ -119,9 +120,9 @@ class Cluster final : public FaultTarget,
   }
   // The groups that store user data. Never empty.
   const std::vector<client::GroupNodes>& groups() const { return groups_; }
-  // These, and behind them group 1 if it holds the directory of shards. With
-  // all nodes that may ever have a replica: every node, if dead members are
-  // replaced.
+  // groups(), followed by group 1 if it holds the directory of shards. Each
+  // group lists all nodes that may ever have a replica of it. If dead members
+  // are replaced, that is every node.
   const std::vector<client::GroupNodes>& all_groups() const { return places_; }
   // The members with which the cluster begins.
   const std::vector<NodeId>& FirstMembers(GroupId group) const;
@@ -130,7 +131,7 @@ class Cluster final : public FaultTarget,
   bool sharded() const { return groups_.size() > 1; }
   // Which group owns which key range.
   const shard::Table& table() const { return directory_.directory().table(); }
-  // That table and all before it.
+  // The current table and all earlier ones.
   std::vector<DatedTable> Tables() const { return directory_.Tables(); }
   // The members of every group as the run began, and all changes.
   std::vector<DatedMembers> MembersOverTime() const;
@@ -159,8 +160,8 @@ class Cluster final : public FaultTarget,
   const std::vector<std::unique_ptr<SimNode>>& config_members() const {
     return config_members_;
   }
-  // Things that dead nodes still did, and the reasons of halted replicas, as
-  // text. Empty if there are none.
+  // Defects() describes what dead nodes still did; halts() lists why replicas
+  // halted. Both are empty if nothing of that kind happened.
   std::vector<std::string> Defects() const;
   const std::vector<std::string>& halts() const { return halts_; }
 
@@ -220,20 +221,20 @@ class Cluster final : public FaultTarget,
   GroupWatch& WatchOf(GroupId group) const;
   // Calls `tell` for every group of which `node` may have a replica.
   void TellGroups(NodeId node, absl::FunctionRef<void(GroupWatch*)> tell) const;
-  // The same for all oracles of these groups.
+  // Like TellGroups, but calls `tell` for each oracle of these groups.
   void TellOracles(NodeId node, absl::FunctionRef<void(Oracle*)> tell) const;
-  // Tells them that a fault damaged stored bytes of the node.
+  // Tells the oracles that a fault damaged stored bytes of the node.
   void TellDamage(NodeId node);
-  // The node has read damaged bytes of `path`. Tells the oracles if a scrub did
-  // it.
+  // The node has read damaged bytes of `path`. Tells the oracles if the reader
+  // was a scrub.
   void OnDamagedRead(const SimNode& process, Slice path) const;
-  // Tells them which lost writes the next boot of the node may notice.
+  // Tells the oracles which lost writes the next boot of the node may notice.
   void TellLosses(NodeId node, const DiskLosses& losses);
   void SetLinks();
   void SetClocks(NodeRuntime* runtime) const;
   void BuildClients();
   void BuildShardOperator();
-  // A client of the groups that gives up late.
+  // Options for a client of the groups with many retries and a long deadline.
   client::ShardedOptions PatientClient() const;
   SimClientOptions ClientOptions(std::uint32_t number) const;
   SimClientOptions ScriptOptions() const;
@@ -255,7 +256,7 @@ class Cluster final : public FaultTarget,
   void OnOwnership(const replica::OwnershipChanged& change) override;
   void OnHalted(const replica::ReplicaHalted& halted) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
-  // Only the oracles of the first group check this.
+  // Only the oracles of the first group check which keys were served.
   void TellServed(const KeysServed& served) {
     for (Oracle* oracle : watches_.front()->observers()) {
       oracle->OnServed(served);
@@ -284,7 +285,7 @@ class Cluster final : public FaultTarget,
   const std::vector<client::GroupNodes> groups_;
   std::vector<client::GroupNodes> all_groups_;  // with their first members
   std::vector<client::GroupNodes> places_;      // see all_groups()
-  const shard::Table born_;                     // as the run begins
+  const shard::Table born_;                     // the initial table
   DirectoryMirror directory_;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> config_nodes_;

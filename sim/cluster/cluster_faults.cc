@@ -82,8 +82,9 @@ DeathReport Cluster::Kill(NodeId node, Death death,
   WR_CHECK(Up(node));
   DeathReport report;
   SimNode* process = FindProcess(node);
-  // The process can start again only after the machine has mounted the file
-  // system again. What was not written back by then is lost.
+  // A read-only file system must be mounted again before the process can
+  // restart. That loses the data not yet written back, so treat it as an OS
+  // crash.
   const bool mounts = death == Death::kProcess && process != nullptr &&
                       process->disk().read_only();
   if (mounts) death = Death::kOsCrash;
@@ -137,9 +138,9 @@ void Cluster::TellDamage(NodeId node) {
 }
 
 void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
-  // Every byte of a table counts. Other files have places whose damage does no
-  // harm: the zeros with which direct I/O fills a page, or the second head of a
-  // B-tree.
+  // Report only LSM tables without direct I/O, where every byte matters. Other
+  // files have bytes whose damage is harmless: the zero padding of direct I/O,
+  // or the second header of a B-tree.
   const bool matters =
       absl::StrContains(path, "/table-") && !scenario_.storage.lsm.direct_io;
   if (!matters) return;
@@ -161,8 +162,8 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
 
 void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
   if (losses.places > 0) TellDamage(node);
-  // If writes to two places were lost, one place may have held the record that
-  // would have shown the loss at the other.
+  // Report two lost places as double damage: one may have held the record that
+  // would have revealed the loss of the other.
   if (losses.places > 1) TellDamage(node);
   if (losses.silent > 0) TellSilentLoss(node);
 }
@@ -291,7 +292,8 @@ OrderResult Cluster::ChangeGroup(MembershipAction action,
     const bool adds = action == MembershipAction::kAdd ||
                       action == MembershipAction::kSetVoters;
     if (adds && replaces()) {
-      // New members may need a replica first, and its data.
+      // Go through the directory, because new members may first need a replica
+      // and its data.
       operator_->SetVoters(group, FirstMembers(group), members.voters);
       return Done(absl::StrCat("the directory asks for ", members.Text()));
     }
@@ -310,8 +312,8 @@ OrderResult Cluster::ChangeShards(const FaultSpec& order) {
   const Kind kind = order.kind == FaultKind::kSplitShard  ? Kind::kSplit
                     : order.kind == FaultKind::kMoveShard ? Kind::kMove
                                                           : Kind::kMerge;
-  // A slot is never divided, so with hash placement the order is about the slot
-  // of the key.
+  // A hash slot is never split, so with hash placement the order applies to the
+  // key's whole slot.
   const std::string key = table().placement() == shard::Placement::kHash
                               ? shard::FirstOfSlot(shard::SlotOf(order.key))
                               : order.key;

@@ -1,7 +1,7 @@
 // The host m1 of the scripted config service.
 //
-// The state of this service is never lost: while m1 is down, it only does not
-// answer.
+// The state of this service is never lost. While m1 is down, the service just
+// does not answer.
 #ifndef WR_SIM_CLUSTER_CONFIG_HOST_H_
 #define WR_SIM_CLUSTER_CONFIG_HOST_H_
 

@@ -1,5 +1,5 @@
-// Which group owned which keys, and which nodes were its members, and since
-// when.
+// Records over time which group owned which keys, and which nodes were the
+// members of each group.
 #ifndef WR_SIM_CLUSTER_DATED_TABLE_H_
 #define WR_SIM_CLUSTER_DATED_TABLE_H_
 

@@ -12,8 +12,8 @@ namespace wringer::sim {
 void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
   if (applied.position.index <= at_) return;
   at_ = applied.position.index;
-  // The group did not execute the batch again if it was a retry, and not at all
-  // if it had forgotten the session or an expectation did not hold.
+  // Skip batches that the group did not execute: a retry, a batch whose session
+  // had expired, or a batch whose precondition failed.
   const session::Result& result = *applied.result;
   const bool executed = result.outcome == wire::Outcome::kOk &&
                         result.position == applied.position &&

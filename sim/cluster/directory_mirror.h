@@ -29,10 +29,11 @@ class DirectoryMirror final : public Oracle {
 
   void set_on_change(Hook hook) { on_change_ = std::move(hook); }
   const shard::Directory& directory() const { return directory_; }
-  // Every table since the load began. The first one was in force then.
+  // Every table since the load began, starting with the table valid at that
+  // time.
   std::vector<DatedTable> Tables() const;
-  // Every group whose members changed, and when; 0 if that was before the load.
-  // Only what the directory says: the group itself had its new members a little
+  // Every change of a group's members, with its time (0 if before the load).
+  // The times are those of the directory; the group itself changed a little
   // earlier.
   std::vector<DatedMembers> Members() const;
 
@@ -50,7 +51,7 @@ class DirectoryMirror final : public Oracle {
   const World* const world_;
   Hook on_change_;
   shard::Directory directory_;
-  // By the clock of the world, because that of the scenario starts later.
+  // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
   LogIndex at_;

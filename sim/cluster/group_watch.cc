@@ -57,8 +57,8 @@ void GroupWatch::OnStoreRead(const replica::StoreRead& read) {
 }
 
 void GroupWatch::OnStateLost(NodeId node, const absl::Status& damage) {
-  // Then the data are not damaged, but the replica has executed what its group
-  // has lost. It sets its log aside as well.
+  // kAborted means that the data is intact, but the replica has applied entries
+  // that its group has lost. The replica then discards its log as well.
   const bool diverged = absl::IsAborted(damage);
   if (diverged || !options_.has_log) reset_.insert(node);
   if (diverged) return;
@@ -107,8 +107,8 @@ void GroupWatch::OnOwnership(const replica::OwnershipChanged& change) {
 }
 
 void GroupWatch::OnHalted(const replica::ReplicaHalted& halted) {
-  // After a failed sync the page cache may drop what the disk lacks. For a log,
-  // PromiseOracle::OnHalted allows for that.
+  // After a failed sync, the page cache may drop data that never reached the
+  // disk. For models with a log, PromiseOracle::OnHalted handles this case.
   const bool disk_failed =
       absl::IsUnavailable(halted.why) || absl::IsFailedPrecondition(halted.why);
   if (!options_.has_log && disk_failed) failed_.insert(halted.node);

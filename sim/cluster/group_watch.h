@@ -76,7 +76,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
 
  private:
-  // Gives a frequent report to the observers that have not ignored it yet.
+  // Passes a frequent report to the observers, and drops the observers that
+  // ignore it (see Oracle::Frequent).
   template <typename Tell>
   void TellInterested(Oracle::Frequent report, Tell tell);
 
@@ -85,12 +86,12 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::vector<Oracle*> observers_;
   struct Interested {
     std::vector<Oracle*> observers;
-    bool untried = false;  // one of them has not got this report yet
+    bool untried = false;  // an observer has not got this report yet
   };
   std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
-  std::set<NodeId> reset_;   // nodes that set log and data aside in this life
-  std::set<NodeId> failed_;  // nodes whose disk failed in this life
+  std::set<NodeId> reset_;   // discarded log and data since the last boot
+  std::set<NodeId> failed_;  // had a disk failure since the last boot
   NodeId leader_;
   NodeId former_leader_;
   Term leader_term_;

@@ -1,5 +1,5 @@
-// Damage at the end of a journal, which recovery takes for the write that a
-// crash interrupted.
+// Detects damage at the end of a journal. Recovery cannot tell such damage from
+// a write that a crash interrupted.
 #ifndef WR_SIM_CLUSTER_JOURNAL_END_H_
 #define WR_SIM_CLUSTER_JOURNAL_END_H_
 
@@ -8,9 +8,9 @@
 
 namespace wringer::sim {
 
-// True if bits have changed at `place` of the journal of a storage engine, and
-// no record says that these bytes had been durable (engine/wal/recovery.h). The
-// logs of replicas are not looked at: SilentLosses judges them.
+// True if the changed bits at `place` are in a storage engine's journal, and no
+// record says that these bytes had been durable (engine/wal/recovery.h).
+// Ignores the logs of replicas; SilentLosses handles those.
 bool EndsJournal(const DurableImage& image, const SeenLoss& place);
 
 }  // namespace wringer::sim

@@ -10,7 +10,7 @@ namespace {
 
 // Greater than all ids used by clients, preloading and final reads.
 constexpr std::uint64_t kFirstOp = std::uint64_t{1} << 50;
-// The wait before an order is given again, if group 1 did not answer.
+// The delay before an order is retried, if group 1 did not answer.
 constexpr Nanos kPause = 100 * kMillisecond;
 
 }  // namespace
@@ -46,7 +46,8 @@ ShardOperator::~ShardOperator() {
 OrderResult ShardOperator::Give(const shard::Order& order,
                                 const shard::Directory& now) {
   shard::Directory later = now;
-  // An order may be there already, if its answer is still under way.
+  // Ignore errors: `now` may already contain an order whose reply is still in
+  // flight.
   for (const shard::Order& earlier : orders_) later.Add(earlier).IgnoreError();
   const absl::Status status = later.Add(order);
   if (!status.ok()) return {false, std::string(status.message())};

@@ -22,8 +22,9 @@ namespace wringer::sim {
 
 class ShardOperator final : private env::TimerTarget {
  public:
-  // `options`: those of a client of group 1, whose members may change if
-  // `look_every` is not 0. Pointers must outlive the operator.
+  // `options` are for a client of group 1. If `look_every` is not 0, the
+  // operator re-reads that group's members at this interval. Pointers must
+  // outlive the operator.
   ShardOperator(World* world, SimNetwork* network, env::Trace* trace, NodeId id,
                 const client::ClientOptions& options, shard::Table born,
                 Nanos look_every);
@@ -36,19 +37,19 @@ class ShardOperator final : private env::TimerTarget {
     if (look_every_ > 0) Look();
   }
 
-  // `now` is the directory as it is. Refuses an order that would have no effect
-  // once all earlier ones are done.
+  // Queues `order`. `now` is the current directory. Refuses an order that would
+  // have no effect once all earlier orders are done.
   OrderResult Give(const shard::Order& order, const shard::Directory& now);
 
-  // `group` should have these voters. They get replicas if they have none.
-  // `first`: its members as the cluster began.
+  // Requests `voters` as the voters of `group`. Nodes without a replica get
+  // one. `first`: the group's initial members.
   void SetVoters(GroupId group, const std::vector<NodeId>& first,
                  const std::vector<NodeId>& voters);
 
-  // From now on shards only go where orders say.
+  // From now on shards move only on explicit orders.
   void PauseBalancer();
 
-  // The directory has all orders.
+  // True if all orders have been delivered to the directory.
   bool idle() const { return orders_.empty(); }
 
  private:
@@ -57,7 +58,7 @@ class ShardOperator final : private env::TimerTarget {
   void OnTimer(std::uint64_t cookie) override {
     cookie == kLook ? Look() : SendNext();
   }
-  // Learns who the members of group 1 are.
+  // Refreshes the member list of group 1, and schedules the next refresh.
   void Look();
   void SendNext();
   void OnSent(const absl::Status& status);

@@ -17,8 +17,8 @@
 namespace wringer::sim {
 namespace {
 
-// The first operation number of the process itself. Greater than the numbers of
-// all clients, and different at each boot.
+// The first id for operations that the node itself issues. Greater than the ids
+// of all clients, and different at each boot.
 OpId FirstOpOf(NodeId node, Incarnation boot) {
   constexpr int kNodeShift = 44;
   constexpr int kBootShift = 24;

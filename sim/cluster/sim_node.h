@@ -30,7 +30,7 @@
 
 namespace wringer::sim {
 
-// Called after every successful file write and sync.
+// Called after every successful change of a file (see watched_files.h).
 using DiskEventHook = std::function<void(FaultEvent event, NodeId node)>;
 
 struct SimNodeParts {
@@ -72,7 +72,8 @@ class SimNode {
   bool Halted(GroupId group) const {
     return StateOf(group) == replica::ReplicaState::kHalted;
   }
-  // Of process(); of a replica that boots if there is none. REQUIRES: up().
+  // The view of process(), or of a booting replica if the node has no replica.
+  // REQUIRES: up().
   replica::ReplicaView Inspect() const;
   // The replica of the node's first group. Without shards it is the only one.
   // REQUIRES: the node has not left all its groups.
@@ -91,13 +92,13 @@ class SimNode {
     return up() ? Find(group) != nullptr
                 : born_.contains(group) && !HasLeft(group);
   }
-  // The node left the group, deleted its replica, and has made no other since.
+  // The node left the group, deleted its replica, and has not created a new
+  // one.
   bool HasLeft(GroupId group) const {
     return left_.contains(group) && Find(group) == nullptr;
   }
   // Call when the node has deleted its replica of `group`. A later replica then
-  // starts like one that has lost its data, and not like the first one of the
-  // group.
+  // starts as one that has lost its data, and does not bootstrap the group.
   void NoteLeft(GroupId group) {
     left_.insert(group);
     born_.insert(group);

@@ -32,7 +32,7 @@ void Supervisor::OnTime(void* supervisor, std::uint64_t node) {
 
 void Supervisor::Restart(NodeId node) {
   planned_.erase(node);
-  // A fault may have restarted it meanwhile, or may keep it down.
+  // A fault may have restarted the node meanwhile, or may keep it down.
   if (!halted_(node)) return;
   // A paused node cannot be stopped now; try again later.
   if (cluster_->Paused(node)) return Schedule(node);

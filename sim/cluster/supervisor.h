@@ -1,5 +1,5 @@
-// Starts nodes again that halted, as the service manager of a real machine
-// does (cluster.restart_halted).
+// Restarts halted nodes, as the service manager of a real machine does
+// (cluster.restart_halted).
 //
 // A node halts after an error of its disk or its data: its process still runs,
 // but refuses every request. The restarted process recovers from its disk. If

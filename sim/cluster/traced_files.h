@@ -2,8 +2,7 @@
 // and error: `--log disk`. Only used if the trace wants disk events, so other
 // runs pay nothing for it.
 //
-//   0.013217668 n1   disk        disk.write  /log/00000001.wal 512 B at 4096, 9
-//   us
+//   0.013217668 n1  disk  disk.write  /log/00000001.wal 512 B at 4096, 9 us
 #ifndef WR_SIM_CLUSTER_TRACED_FILES_H_
 #define WR_SIM_CLUSTER_TRACED_FILES_H_
 

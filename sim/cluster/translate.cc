@@ -122,7 +122,7 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
   return first;
 }
 
-// The nodes in the zone of `node`; only itself without zones.
+// The nodes in the zone of `node`; only `node` if it is in no zone.
 std::vector<NodeId> RegionOf(const Scenario& scenario, NodeId node) {
   for (const Zone& zone : scenario.cluster.zones) {
     std::vector<NodeId> nodes = zone.nodes;

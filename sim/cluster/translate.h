@@ -1,8 +1,8 @@
 // Translates a scenario into the options of engine and simulator.
 //
-// Only this file knows both sets of names. It makes no choices that a scenario
-// could make; values that scenarios cannot set (directories, cluster id) are
-// fixed here.
+// Only this file uses both the scenario's and the engine's option names. It
+// never decides a value that a scenario can set. Values that scenarios cannot
+// set (directories, cluster id) are fixed here.
 #ifndef WR_SIM_CLUSTER_TRANSLATE_H_
 #define WR_SIM_CLUSTER_TRANSLATE_H_
 
@@ -50,7 +50,7 @@ std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
 // `self` and `bootstrap` describe the node that boots.
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed);
-// For one of several groups, without the keys that it owns in the beginning.
+// The options for one of several groups. Does not set the group's initial keys.
 // REQUIRES: `self` is a replica of the group.
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed,

@@ -26,7 +26,8 @@ DigestTrail TrailOf(const World& world) {
 std::optional<EventWindow> FirstDifference(const DigestTrail& left,
                                            const DigestTrail& right) {
   const std::size_t common = std::min(left.marks.size(), right.marks.size());
-  // Digests chain, so once different they stay different: bisect.
+  // Each digest depends on the previous one, so once two runs differ they stay
+  // different. That allows a binary search.
   std::size_t equal = 0;
   std::size_t differ = common;
   while (equal < differ) {

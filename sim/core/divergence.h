@@ -1,9 +1,9 @@
 // Finds the first event in which two runs differ.
 //
 // Two runs of one (build, scenario, seed) must give one digest. If they do not,
-// their digest marks bound the place: FirstDifference() names the window
-// between the last equal mark and the first differing one. Run both again with
-// a WindowRecorder each and CompareWindows() names the event.
+// their digest marks narrow down the place: FirstDifference() returns the
+// window between the last equal mark and the first differing one. Repeat both
+// runs, each with a WindowRecorder; then CompareWindows() finds the event.
 //
 //   Window w = *FirstDifference(TrailOf(a), TrailOf(b));
 //   WindowRecorder left(w), right(w);    // rerun with each as an observer,
@@ -22,7 +22,7 @@
 
 namespace wringer::sim {
 
-// What a run leaves behind for comparison.
+// The digests of a run, kept for comparison with another run.
 struct DigestTrail {
   std::vector<DigestMark> marks;
   std::uint64_t events_run = 0;

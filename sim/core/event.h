@@ -1,5 +1,5 @@
-// What an event is: as callers describe it (EventSpec), as the queue stores it
-// (Event), and as it is recorded and printed (EventRecord).
+// Three forms of an event: as callers describe it (EventSpec), as the queue
+// stores it (Event), and as it is recorded and printed (EventRecord).
 #ifndef WR_SIM_CORE_EVENT_H_
 #define WR_SIM_CORE_EVENT_H_
 
@@ -16,7 +16,7 @@ namespace wringer::sim {
 // A time that is never reached.
 inline constexpr Nanos kNever = std::numeric_limits<Nanos>::max();
 
-// What an event is, for digest, trace and profile. Append only: the numbers
+// The kind of an event, for digest, trace and profile. Append only: the numbers
 // are part of the digest format.
 enum class EventKind : std::uint8_t {
   kNone = 0,
@@ -37,8 +37,7 @@ Slice EventKindName(EventKind kind);
 // an event that has run is recognised as stale. 0: no event.
 using EventId = StrongInt<struct EventIdTag>;
 
-// The function that an event calls. `object` is the receiver; `arg` is for its
-// own use.
+// The callback of an event. It gets `object` and `arg` from the EventSpec.
 using EventFn = void (*)(void* object, std::uint64_t arg);
 
 struct EventSpec {
@@ -46,8 +45,8 @@ struct EventSpec {
   EventKind kind = EventKind::kNone;
   // kNoNode: the event belongs to the world itself and passes no gate (gate.h).
   NodeId node{};
-  // 0 with a node: the event reaches the incarnation that is alive at that
-  // time, as a message does.
+  // If 0 and `node` is set, the event goes to the incarnation that is alive
+  // when it runs, as a message does.
   Incarnation incarnation{};
   std::uint64_t op = 0;  // stable number for digest and trace: request, message
   EventFn fn = nullptr;
@@ -58,7 +57,7 @@ struct EventSpec {
   Nanos deadline = 0;
 };
 
-// One line of the flight recorder: enough to name an event to a person.
+// One entry of the flight recorder, with enough data to identify the event.
 struct EventRecord {
   std::uint64_t number = 0;  // from 1, counting the events that ran
   Nanos at = 0;
@@ -80,9 +79,9 @@ using EventIndex = std::uint32_t;
 enum class EventState : std::uint8_t {
   kFree,
   kQueued,  // in the wheel
-  kHead,    // in the wheel, and first in its node's line (gate.h)
-  kHeld,    // in its node's line, not in the wheel
-  kTaken,   // popped or unlinked; the caller decides
+  kHead,    // in the wheel, and first in its node's wait line (gate.h)
+  kHeld,    // in its node's wait line, not in the wheel
+  kTaken,   // popped or unlinked; the caller must free or requeue it
 };
 
 // The slab's record: one cache line, moved by memcpy when the slab grows.
@@ -99,7 +98,7 @@ struct Event {
   std::uint16_t slot;  // level * 256 + digit while in the wheel
   EventKind kind;
   EventState state;
-  bool is_timer;  // the queue knows its deadline
+  bool is_timer;  // EventQueue::deadline() is valid
 };
 static_assert(sizeof(Event) <= 64);
 static_assert(std::is_trivially_copyable_v<Event>);

@@ -80,7 +80,7 @@ void EventQueue::RequeueFirst(EventIndex index, Nanos at) {
   PushFront(&slots_[position], index);
 }
 
-// Fetches the records of a list some steps before a walk comes to them.
+// Prefetches the records of a list, a few steps ahead of the iteration.
 class EventQueue::Ahead {
  public:
   Ahead(const EventQueue& queue, EventIndex first)
@@ -100,7 +100,7 @@ class EventQueue::Ahead {
   EventIndex index_;
 };
 
-// Like Ahead, but fetches nothing: for a queue that fits into the cache.
+// Like Ahead, but does not prefetch: for a queue that fits into the CPU cache.
 class EventQueue::AtHand {
  public:
   AtHand(const EventQueue&, EventIndex) {}

@@ -38,10 +38,10 @@ namespace wringer::sim {
 
 class EventQueue {
  public:
-  // Limit of pending events. A simulation that reaches it is out of control.
+  // Limit of pending events. Only a runaway simulation reaches it.
   static constexpr std::size_t kEventsMax = std::size_t{1} << 26;
-  // 146 years. An event scheduled at this time or later never runs: a timer
-  // waits at kNever while its node's clock stands still.
+  // 146 years. An event scheduled at this time or later never runs. For
+  // example, a timer is set to kNever while its node's clock is stopped.
   static constexpr Nanos kEndOfTime = Nanos{1} << 62;
 
   EventQueue();
@@ -53,7 +53,7 @@ class EventQueue {
   // may grow. Aborts on a time before the last pop, which is a bug of the
   // simulator.
   EventIndex Add(const EventSpec& spec) {
-    // As unsigned numbers, so that a negative time fails too.
+    // Compare as unsigned numbers, so that a negative time fails too.
     if (std::uint64_t(spec.at) - base_ > std::uint64_t(kNever) - base_)
         [[unlikely]] {
       FailPast(spec.at);
@@ -235,7 +235,7 @@ class EventQueue {
     used_[group] &= ~(std::uint64_t{1} << (position % kGroup));
     if (used_[group] == 0) groups_ &= ~(1u << group);
   }
-  // Takes the head of a slot of level 0, or of a slot with one event.
+  // Removes the first event of a level-0 slot, or of a slot with one event.
   EventIndex Take(EventIndex index, unsigned position) {
     EventList* list = &slots_[position];
     Event* event = slab_ + index;

@@ -21,7 +21,7 @@ class MessageWatcher {
  public:
   virtual ~MessageWatcher() = default;
   virtual void OnSent(const MessageSent&) {}
-  // The end of a message: the receiver gets it, or it is lost.
+  // Called when the receiver gets the message, or when the message is lost.
   virtual void OnArrived(std::uint64_t /*id*/) {}
   virtual void OnLost(std::uint64_t /*id*/) {}
 };

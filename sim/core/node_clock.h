@@ -27,7 +27,7 @@ inline constexpr Nanos kMonotonicAtBoot = kSecond;
 
 class NodeClock {
  public:
-  static constexpr std::int64_t kDriftPpbMax = 500'000'000;  // twice as fast
+  static constexpr std::int64_t kDriftPpbMax = 500'000'000;  // 50% fast or slow
 
   Nanos MonotonicAt(Nanos now) const {
     return ReadingAt(now) - boot_ + kMonotonicAtBoot;
@@ -77,7 +77,7 @@ class NodeClock {
 
  private:
   static constexpr std::int64_t kBillion = 1'000'000'000;
-  // The sum of two such values does not overflow.
+  // The sum of two values up to this limit does not overflow.
   static constexpr Nanos kPlainMax = kNever / 4;
 
   Nanos ReadingAt(Nanos now) const {

@@ -1,4 +1,4 @@
-// The fibers of one node: their names, their states, and what will wake them.
+// The fibers of one node: their names, their states, and their wake-up events.
 //
 // A fiber waits in one of three ways: parked until Unpark, asleep until a
 // deadline of the node's clock, or blocked until a true time (a disk request).

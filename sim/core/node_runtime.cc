@@ -11,8 +11,8 @@
 namespace wringer::sim {
 namespace {
 
-// Names of the callers, nearest first: " < F < G". No decision may depend on
-// it.
+// Names of the callers, nearest first: " < F < G". For messages only: no
+// decision may depend on this text.
 std::string StackText() {
   std::array<void*, 12> frames;
   constexpr int kSkip = 2;  // this function and RecordDefect
@@ -149,8 +149,8 @@ void NodeRuntime::BlockUntil(Nanos at, EventKind kind, std::uint64_t op) {
   fibers_.BlockUntil(at, kind, op);
 }
 
-// No defect on a dead node: a dying fiber that releases a lock unparks the
-// fiber that waits for it.
+// A call on a dead node is not a defect: a fiber that is being unwound may
+// release a lock, which unparks the next waiting fiber.
 void NodeRuntime::Unpark(env::FiberId fiber) {
   if (!alive()) return;
   fibers_.Unpark(fiber);

@@ -97,7 +97,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   Nanos busy_until() const { return std::max(gate_.busy_until(), TrueNow()); }
   // Multiplies every later charge (percent, 100 = nominal): a slow CPU.
   void SetCpuFactor(std::uint32_t percent);
-  // How much longer the charges were because of it, added up.
+  // The total extra time that the CPU factor added to the charges.
   Nanos cpu_lost() const { return cpu_lost_; }
 
   // ---- for sim/disk and sim/net ----

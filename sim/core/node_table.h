@@ -1,4 +1,4 @@
-// Finds a node by its id with two loads. Takes a kilobyte for the usual ids.
+// Finds a node by its id with two memory reads. Uses 1 KB for the usual ids.
 #ifndef WR_SIM_CORE_NODE_TABLE_H_
 #define WR_SIM_CORE_NODE_TABLE_H_
 

@@ -42,7 +42,7 @@ class NodeTimers {
   static void Fire(void* target, std::uint64_t cookie);
 
   NodeRuntime* node_;
-  std::uint64_t ordinals_ = 0;  // of arming: `op` of a timer's event
+  std::uint64_t ordinals_ = 0;  // counts the armed timers; the event's `op`
 };
 
 }  // namespace wringer::sim

@@ -179,8 +179,8 @@ std::size_t World::CountEventsOf(const NodeRuntime& node) const {
 
 bool World::WorkPending() const {
   if (work_pending_ != nullptr) return work_pending_(work_pending_object_);
-  // Events are left that wait at the gate of a paused node, or for a clock that
-  // stands still.
+  // Any remaining event waits at the gate of a paused node, or waits for a
+  // frozen clock.
   if (queue_.size() > 0) return true;
   for (const NodeRuntime* node : nodes_.All()) {
     if (node->fibers_.live() > 0) return true;

@@ -66,7 +66,7 @@ class WorldObserver {
 class World : public RunContext {
  public:
   explicit World(const WorldOptions& options);
-  // Ends every node first, so that no event, fiber or memory of theirs is left.
+  // Ends every node first, so that no node leaves an event, a fiber or memory.
   ~World() override;
   World(const World&) = delete;
   World& operator=(const World&) = delete;
@@ -184,7 +184,7 @@ class World : public RunContext {
   Nanos scenario_start_ = 0;
   Nanos now_ = 0;
   std::uint64_t events_run_ = 0;
-  NodeId current_node_;  // whose code runs now; kNoNode: that of the world
+  NodeId current_node_;  // the node whose code runs now; kNoNode: the world
   bool in_loop_ = false;
   bool stop_requested_ = false;
   EventQueue queue_;

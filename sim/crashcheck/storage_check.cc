@@ -27,8 +27,8 @@ constexpr int kMaxWorkSteps = 100;
 // Time for the work that an engine does after its last operation: it removes
 // files and writes markers.
 constexpr Nanos kAfterwards = 30 * kMillisecond;
-// What is written after a recovery, and how many states are tried of a power
-// loss after that: all that is unsynced survives, or nothing does.
+// kKeyAfter is written after a recovery. A power loss after this write is tried
+// with two states: all unsynced data survives, or none of it does.
 constexpr char kKeyAfter[] = "after";
 constexpr std::size_t kStatesAfterWrite = 2;
 
@@ -38,12 +38,12 @@ struct Bounds {
   std::uint64_t applied = 0;  // batches that may be there
 };
 
-// The contents after a recovery and one more batch. The batches before it are
-// those of `before`, or of the workload.
+// The contents after a recovery and one more batch. Earlier batches come from
+// `before`, or from the workload.
 struct Continued {
   const Continued* before = nullptr;  // an earlier recovery
   std::uint64_t sequence = 0;         // of the batch
-  StorageContents contents;           // after it
+  StorageContents contents;           // after the batch
   std::uint64_t id = 0;  // equal for equal contents of all batches; never 0
 };
 
@@ -64,10 +64,10 @@ class Explorer {
   absl::StatusOr<StorageCheckResult> Run();
 
  private:
-  // What is known of a disk state that was recovered before.
+  // The result for a disk state that was already recovered.
   struct Seen {
     std::size_t level = 0;  // number of power losses before it
-    // The fewest batches found by it and by the recoveries that followed it.
+    // The fewest batches that its recovery, or a recovery after it, found.
     std::uint64_t fewest = 0;
   };
 
@@ -104,10 +104,10 @@ class Explorer {
   EngineLifeOptions life_;
 
   CrashPath path_;                        // to the current boot
-  const Continued* continued_ = nullptr;  // by the boots before it
+  const Continued* continued_ = nullptr;  // writes of the earlier boots
   absl::flat_hash_map<std::uint64_t, Seen> seen_;
   Bounds bounds_;              // of the workload, up to now
-  std::size_t operation_ = 0;  // number of the current one
+  std::size_t operation_ = 0;  // number of the current operation
   StorageCheckResult result_;
 };
 
@@ -221,7 +221,7 @@ std::uint64_t Explorer::Crash(EngineLife* life, const Bounds& bounds,
 std::uint64_t Explorer::Visit(const DurableImage& image, const Bounds& bounds) {
   const std::uint64_t digest =
       image.Digest() ^ (continued_ == nullptr ? 0 : continued_->id);
-  // While it is being recovered, it counts as seen.
+  // The state counts as seen already during its own recovery.
   const Seen now{.level = path_.size(),
                  .fewest = std::numeric_limits<std::uint64_t>::max()};
   const auto [at, is_new] = seen_.try_emplace(digest, now);
@@ -248,7 +248,8 @@ std::uint64_t Explorer::Recover(const DurableImage& image,
   const bool crashed_again =
       result_.violation && result_.violation->path.size() > path_.size();
   if (!crashed_again || !options_.only.empty()) return fewest;
-  // If this recovery fails without another power loss, too, report only that.
+  // If this recovery also fails without a second power loss, report only this
+  // simpler failure.
   std::optional<StorageViolation> longer;
   longer.swap(result_.violation);
   RecoverOnce(image, bounds, /*crash_again=*/false);
@@ -256,7 +257,7 @@ std::uint64_t Explorer::Recover(const DurableImage& image,
   return fewest;
 }
 
-// A recovered engine must not only read: what it writes next must survive, too.
+// Writes one batch after a recovery, because new writes must be durable, too.
 absl::Status Explorer::WriteOne(StorageEngine* engine, std::uint64_t sequence) {
   storage::WriteBatch batch;
   batch.Put(kKeyAfter, absl::StrCat("v", sequence));
@@ -348,7 +349,7 @@ std::uint64_t Explorer::RecoverOnce(const DurableImage& image,
   return std::min(fewest, found);
 }
 
-// What the engine must hold after the batch `sequence`.
+// The expected contents of the engine after the batch `sequence`.
 const StorageContents& Explorer::Contents(std::uint64_t sequence) const {
   const Continued* at = continued_;
   while (at != nullptr && at->sequence > sequence) at = at->before;

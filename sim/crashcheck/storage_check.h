@@ -48,8 +48,8 @@ struct StorageCheckOptions {
   std::uint64_t seed = 1;
   // Enough for flushes and compactions of an LSM engine with tiny tables.
   std::uint32_t operations = 24;
-  // How many power losses may hit recoveries, each the recovery from the one
-  // before.
+  // How many more power losses may follow the first. Each one interrupts the
+  // recovery from the previous one.
   std::uint32_t depth = 1;
   // How many states to try at a crash point. If it has more, they are sampled.
   std::size_t states = 64;
@@ -61,7 +61,7 @@ struct StorageCheckCount {
   std::uint64_t points = 0;           // in the workload
   std::uint64_t recovery_points = 0;  // in recoveries
   std::uint64_t states = 0;           // distinct disks, each recovered
-  std::uint64_t sampled = 0;  // crash points of either kind with more states
+  std::uint64_t sampled = 0;  // crash points of either kind that were sampled
 };
 
 // A power loss, described for people.
@@ -80,8 +80,8 @@ struct StorageViolation {
 
 struct StorageCheckResult {
   StorageCheckCount count;
-  // Planted bugs whose changed line was never executed: nothing is known of
-  // them.
+  // Planted bugs whose changed line was never executed, so the check did not
+  // test them.
   std::vector<Mutant> unreached;
   std::optional<StorageViolation> violation;  // the first; ends the check
 };

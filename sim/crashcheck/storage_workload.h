@@ -1,5 +1,5 @@
-// What a storage crash check does to its engine: a few operations drawn from a
-// seed, and the contents that each of them must lead to.
+// The workload of a storage crash check: a few operations drawn from a seed,
+// and the expected contents after each of them.
 #ifndef WR_SIM_CRASHCHECK_STORAGE_WORKLOAD_H_
 #define WR_SIM_CRASHCHECK_STORAGE_WORKLOAD_H_
 
@@ -17,8 +17,8 @@ namespace wringer::sim {
 struct StorageOperation {
   enum class Kind : std::uint8_t {
     kApply,
-    kReplace,     // of the whole contents, by the puts of `batch`
-    kCheckpoint,  // then all background work that the engine offers
+    kReplace,     // replaces all contents by the puts of `batch`
+    kCheckpoint,  // checkpoints, then runs all background work
   };
   Kind kind = Kind::kApply;
   storage::WriteBatch batch;

@@ -1,6 +1,5 @@
-// A running cluster between two events: as much of it as a design needs to say
-// whether the cluster can continue. Looking changes nothing. sim/run implements
-// it.
+// A read-only view of a running cluster between two events. A design uses it to
+// decide whether the cluster can continue. sim/run implements it.
 #ifndef WR_SIM_DESIGN_CLUSTER_STATE_H_
 #define WR_SIM_DESIGN_CLUSTER_STATE_H_
 
@@ -16,7 +15,8 @@ class ClusterState {
  public:
   virtual ~ClusterState() = default;
 
-  // Every node that keeps data or may be chosen to, in ascending order.
+  // Every node that stores data or may be chosen to store it, in ascending
+  // order.
   virtual const std::vector<NodeId>& Replicas() const = 0;
   // False if `node` was not chosen yet, and has no data.
   virtual bool KeepsReplica(NodeId) const { return true; }
@@ -26,11 +26,12 @@ class ClusterState {
   // The view in force, as the config service knows it; null without one.
   virtual const replication::ClusterView* ConfigView() const = 0;
 
-  // What the replication model of a replica says about itself. Null while the
+  // The status that the replication model of a replica reports. Null while the
   // node is down or boots, and after it has stopped.
   virtual const replication::Status* StatusOf(NodeId replica) const = 0;
-  // The replica votes for logs that reach at least this far; nothing: it votes
-  // for no candidate. REQUIRES: StatusOf(replica) != nullptr.
+  // The replica votes only for candidates whose logs reach at least this
+  // position; nullopt: it votes for no candidate. REQUIRES: StatusOf(replica)
+  // != nullptr.
   virtual std::optional<LogPosition> VotesFrom(NodeId replica) const = 0;
   // How far the replica's log is durable. REQUIRES: as above.
   virtual LogPosition DurableLog(NodeId replica) const = 0;

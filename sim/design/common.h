@@ -1,4 +1,4 @@
-// Answers that several designs share.
+// Helpers that several designs share.
 #ifndef WR_SIM_DESIGN_COMMON_H_
 #define WR_SIM_DESIGN_COMMON_H_
 
@@ -21,7 +21,7 @@ namespace wringer::sim {
 Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help);
 // Models with a log have no reads of the level `quorum`.
 Mistake CheckReadsOfALog(const Scenario& s);
-// For models that stop for good when one node fails for good.
+// For models that stop permanently when one node fails permanently.
 Mistake NeedsAllItsNodes(const Scenario& s);
 // For models with timeouts of their own.
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
@@ -37,12 +37,12 @@ bool LeasesHold(const Scenario& s, Ppm bound);
 
 // ---- expectations -----------------------------------------------------------
 
-// The rows of a design that is strict while copies are synced and reads go
-// through the log.
+// The expectations of a design that is strict as long as copies are synced and
+// reads go through the log.
 struct StrictRows {
   const Expectation* strong;
   const Expectation* lease;   // reads under a lease
-  const Expectation* leader;  // reads at the leader, which may be a former one
+  const Expectation* leader;  // reads at a leader that may be outdated
   const Expectation* unsynced;
 };
 Design::Expectations RowsOf(const StrictRows& rows, const Scenario& s,
@@ -64,8 +64,8 @@ std::string RefusedText(const ClusterState& state);
 inline bool WritesWaitForAll(const Scenario& s) {
   return s.workload.levels.write.kind == WriteLevelSpec::Kind::kAll;
 }
-// For Design::WhyOneStops: the level of the workload's writes asks for every
-// copy. ok() if it does not.
+// For Design::WhyOneStops. Returns a mistake if the workload's write level
+// waits for every replica, and ok() otherwise.
 Mistake WhyWritesNeedAll(const Scenario& s);
 
 }  // namespace wringer::sim

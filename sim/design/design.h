@@ -1,10 +1,10 @@
-// What a replication model means to the simulator: one file a model.
+// Describes a replication model to the simulator. Each model has one file.
 //
-// All code of sim/ that depends on the model under test asks here: the checks
-// of scenario files, the options of the engine, the oracles, the judgement of a
-// run, the healing of a cluster, the swarm. To learn what "raft" means, read
-// raft.cc. To add a model, write its file and answer these questions; no other
-// file of sim/ may tell models apart (tests/lint/check_models.py).
+// All code of sim/ that depends on the model under test uses this interface:
+// the checks of scenario files, the options of the engine, the oracles, the
+// judgement of a run, the healing of a cluster, the swarm. For example, raft.cc
+// describes "raft". To add a model, implement Design in a new file. No other
+// file of sim/ may distinguish between models (tests/lint/check_models.py).
 //
 // A Design has no state: every answer is a function of the scenario and, during
 // a run, of the state of the cluster.
@@ -71,33 +71,33 @@ class Design {
 
   // ---- scenario files ---------------------------------------------------
 
-  // Fills in what `document` leaves out and what depends on the model.
+  // Sets the model's defaults for the options that `document` leaves out.
   virtual void SetDefaults(const DocValue& /*document*/, Scenario*) const {}
   // Reports options that contradict each other, the cluster or the WAL.
   virtual void CheckOptions(const Scenario& s,
                             DiagnosticsByPath* diagnostics) const = 0;
-  // Why run.core = "smallest" is impossible: the cluster stops for good when
-  // one node fails for good. ok() if the cluster can lose nodes.
+  // Why run.core = "smallest" is impossible: the cluster stops permanently when
+  // one node fails permanently. ok() if the cluster can lose nodes.
   virtual Mistake NeedsEveryNode(const Scenario& s) const = 0;
   // Nodes that keep each key.
   virtual std::uint32_t CopiesOfAKey(const Scenario& s) const = 0;
-  // Nodes that have a write, at least, when it is acknowledged.
+  // The minimum number of nodes that have a write when it is acknowledged.
   virtual std::uint32_t CopiesWhenAcknowledged(const Scenario& /*s*/) const {
     return 1;
   }
   // The node that votes and keeps no data; 0: there is none.
   virtual NodeId WitnessOf(const Scenario& /*s*/) const { return kNoNode; }
-  // A read may ask only nodes that do not have the last acknowledged write,
-  // although no fault happened.
+  // True if a read may miss the last acknowledged write even without faults,
+  // because none of the nodes that it asks has this write.
   virtual bool ReadsMayMissWrites(const Scenario& /*s*/) const { return false; }
   // The write levels that the model has, in the order of the enumerators.
   virtual WriteLevels WriteLevelsOf(const Scenario& s) const = 0;
   // What is wrong with the write level of the workload. REQUIRES: it is one of
   // WriteLevelsOf.
   virtual Mistake CheckWriteLevel(const Scenario& /*s*/) const { return {}; }
-  // How long nodes wait for each other before they act as if the leader had
-  // failed, and the key that sets it. No leader lasts if answers take longer.
-  // 0: the model has no such limit.
+  // The timeout after which nodes assume that the leader has failed, and the
+  // scenario key that sets it. If answers take longer, the leader changes all
+  // the time. 0: the model has no such timeout.
   struct Patience {
     Nanos wait = 0;
     const char* key = "";
@@ -105,14 +105,14 @@ class Design {
   virtual Patience PatienceOf(const Scenario& /*s*/) const { return {}; }
   // What is wrong with the read level of the workload.
   virtual Mistake CheckReadLevel(const Scenario& s) const = 0;
-  // Why one replica that is away stops the reads, or the writes, of the
-  // workload: "strong reads ask every backup in sync", and what to set instead.
-  // ok() if the other replicas serve them.
+  // Why one unavailable replica stops the reads, or the writes, of the workload
+  // ("strong reads ask every backup in sync"), and what to set instead. ok() if
+  // the other replicas serve them.
   virtual Mistake WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
     return {};
   }
-  // Reports what is wrong with an order of an operator, a fault of the kinds
-  // `config` or `membership`, at `path` of the file.
+  // Reports errors in an operator's order (a fault of the kind `config` or
+  // `membership`) at `path` of the file.
   virtual void CheckOrder(const Scenario& s, const FaultSpec& order,
                           const std::string& path,
                           DiagnosticsByPath* diagnostics) const;
@@ -136,17 +136,17 @@ class Design {
   // ---- what a run must satisfy --------------------------------------------
 
   virtual OraclePromises Promises(const Scenario& s) const = 0;
-  // For models without a log: what they promise about the copies of a key.
+  // For models without a log: their guarantees about the copies of a key.
   virtual CopyPromises PromisesOfCopies(const Scenario& s) const;
-  // How many copies of a write the level `quorum` means. 0: they need not be
-  // counted, because the commit of the log entry proves them.
+  // How many copies a write of the level `quorum` needs. 0: copies need not be
+  // counted, because the commit of the log entry proves that they exist.
   virtual std::size_t CopiesOfQuorumWrites(const Scenario& /*s*/) const {
     return 0;
   }
-  // The rows that apply to the scenario; at least one.
+  // The expectations that apply to the scenario; at least one.
   virtual Expectations ExpectationsOf(const Scenario& s) const = 0;
-  // Reads may return a write before it has the copies that acknowledge it, so
-  // that the write may be undone after it was seen.
+  // True if reads may return a write before it has enough copies to be
+  // acknowledged. Such a write may be undone after a client has seen it.
   virtual bool ShowsUnacknowledgedWrites(const Scenario& /*s*/) const {
     return false;
   }
@@ -156,8 +156,8 @@ class Design {
   // How long a healed cluster may do nothing visible before the model's own
   // timers start the next step: elections, failovers, hints, anti-entropy.
   virtual Nanos RepairTime(const Scenario& s) const = 0;
-  // The cluster serves even if all nodes for which `state` says IsLost fail for
-  // good.
+  // True if the cluster still serves when all nodes with state.IsLost() fail
+  // permanently.
   virtual bool CanSpareLost(const Scenario& s,
                             const ClusterState& state) const = 0;
   // A node that only sends, or only receives, does not stop the others.
@@ -181,21 +181,22 @@ class Design {
   // Draws the model's own options. Called for every model, also for those that
   // the run does not use, so that the other draws stay the same.
   virtual void DrawOptions(Chooser* /*draw*/, ReplicationSpec*) const {}
-  // Leaves out options with which the model does not keep its promises yet.
+  // Turns off the options with which the model does not meet its guarantees
+  // yet.
   virtual void LeaveOutGaps(ReplicationSpec*) const {}
   // Makes leases allow for clocks whose rates differ by up to `bound`.
   virtual void AllowForDrift(Ppm /*bound*/, ReplicationSpec*) const {}
-  // Makes cluster, options and load fit the model, without a draw.
+  // Adapts cluster, options and load to the model. Draws no random values.
   virtual void Fit(Scenario* s) const = 0;
-  // The order of an operator makes sense here, and the design survives it.
+  // True if the operator's order is valid here and the design survives it.
   virtual bool MayOrder(const Scenario& /*s*/, const FaultSpec&) const {
     return false;
   }
   // Makes options fit the orders that are planned. `beyond`: the swarm may plan
   // more than the design promises to survive.
   virtual void FitOrders(bool /*beyond*/, Scenario*) const {}
-  // An acknowledged write may be on one disk alone when other faults happen
-  // too (`others`), so that this disk must not be damaged.
+  // True if an acknowledged write may exist on only one disk, so the swarm must
+  // not damage disks. `others`: other faults happen in the run, too.
   virtual bool MayRestOnOneDisk(const Scenario& /*s*/, bool /*others*/) const {
     return false;
   }
@@ -209,8 +210,8 @@ inline const Design& DesignOf(const Scenario& scenario) {
 // Every model of this build, in the order of its enumerators.
 std::vector<ReplicationModel> AllModels();
 
-// The cluster can continue when nodes fail for good: only then is there a core
-// that is smaller than the cluster.
+// True if the cluster can continue when nodes fail permanently. Only then can
+// the core be smaller than the cluster.
 inline bool CanLoseNodes(const Scenario& s) {
   return DesignOf(s).NeedsEveryNode(s).ok();
 }

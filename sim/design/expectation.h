@@ -1,10 +1,10 @@
 // What a design promises under each class of faults, as data.
 //
-// Each file of sim/design has the rows of its model. A cell says which
-// properties MAY be violated under faults of that class. It decides what a run
-// must satisfy when its scenario does not say so, and the report prints it. An
-// empty cell is a promise, and every sweep holds the design to it; for each
-// other cell a stored scenario shows the violation.
+// Each file of sim/design has one or more rows for its model, with one cell per
+// fault class. A cell lists the properties that MAY be violated under faults of
+// that class. It decides what a run must satisfy if its scenario does not say
+// so, and the report prints it. An empty cell is a guarantee that every sweep
+// checks. For every other cell, a stored scenario shows the violation.
 #ifndef WR_SIM_DESIGN_EXPECTATION_H_
 #define WR_SIM_DESIGN_EXPECTATION_H_
 
@@ -27,21 +27,22 @@ enum Hazard : std::uint8_t {
   kLin = 1,       // linearizability of reads that claim it
   kDur = 2,       // acknowledged writes
   kSessions = 4,  // the session guarantees of weak reads
-  kConv = 8,      // convergence: replicas may stay apart
+  kConv = 8,      // convergence: replicas may stay different
 };
 // An acknowledged write may be lost, which breaks all three.
 inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 
-// The design may also violate these if a disk has lost the end of a log that it
-// had reported as synced. No checksum shows that loss, because it looks like a
-// write that a crash interrupted. So the node forgets what it had promised.
+// The design may also violate these properties if a disk loses the synced end
+// of a log. No checksum detects this loss, because it looks like a write that a
+// crash interrupted. So the node loses state that it has acknowledged.
 inline constexpr std::uint8_t kSilentLoss = kLose | kConv;
 
 struct Expectation {
   const char* design;                              // "raft, lease reads"
   std::array<std::uint8_t, kFaultClassCount> may;  // bits of Hazard
-  // True for a kind of the class kClocks that is no hazard to this design after
-  // all. Null: all of them are.
+  // Returns true for a fault kind of the class kClocks that this design
+  // tolerates despite the cell. Null: the cell applies to all kinds of the
+  // class.
   bool (*withstands)(const Scenario&, FaultKind) = nullptr;
 };
 

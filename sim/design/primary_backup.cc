@@ -283,8 +283,8 @@ std::string WhyNobodyAppoints(const ClusterState& state) {
                       state.HowLost());
 }
 
-// Only a replica that is in sync may be appointed, and it must have everything
-// that was acknowledged.
+// Why no replica can be appointed; empty if one can. It must be in sync and
+// have all acknowledged writes.
 std::string WhyNobodyInSync(const PrimaryBackupOptions& pb,
                             const ClusterState& state) {
   const replication::ClusterView& view = *state.ConfigView();
@@ -504,7 +504,7 @@ class PrimaryBackup final : public Design {
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override;
 
-  // The design does not promise this.
+  // The design does not guarantee progress with one-way links.
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
 
   std::string WhyNoService(const Scenario& s,
@@ -624,7 +624,8 @@ OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
   const bool synced = SyncsBeforeAck(s.wal);
   // An operator's promotion does not fence the former primary; a grant does.
   const bool unfenced = IsUnfenced(s) || HasOrder(s, ConfigAction::kPromote);
-  // An operator may appoint a replica that is none of the k that acknowledged.
+  // An operator may appoint a replica that is not among the k that
+  // acknowledged.
   const bool ordered = pb.ack == AckRule::kSemiSync && HasOrder(s);
   const bool is_final = synced && !unfenced && !ordered &&
                         pb.ack != AckRule::kAsync &&
@@ -641,8 +642,8 @@ OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
           .shared_leases = replication::IsChain(pb.ship)};
 }
 
-// There must be a replica left to appoint that has everything that was
-// acknowledged, and the backups that it needs.
+// A replica with all acknowledged writes must be left to become primary,
+// together with as many backups as its writes need.
 bool PrimaryBackup::CanSpareLost(const Scenario& s,
                                  const ClusterState& state) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);

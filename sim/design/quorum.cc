@@ -28,8 +28,8 @@ constexpr DesignFacts kQuorumFacts = {
     .real_processes = true,
 };
 
-// Pauses and slow disks do not change a clock, so the node knows the time when
-// it continues.
+// Pauses and slow disks do not change a clock, so the node reads the correct
+// time when it continues.
 bool ClockStaysTrue(const Scenario&, FaultKind kind) {
   return kind == FaultKind::kPause || kind == FaultKind::kSlowDisk;
 }
@@ -54,7 +54,7 @@ constexpr Expectation kQuorumAbdUnsynced = {"quorum, ABD, unsynced WAL",
                             {{kNothing,      kNothing,      kLose|kConv,   kNothing,      kNothing,      kNothing,      kNothing}}};
 // clang-format on
 
-// The copies that a write waits for, as its level says.
+// The number of copies that a write waits for, according to its level.
 std::uint32_t CopiesOfAWrite(const Scenario& s) {
   using Kind = WriteLevelSpec::Kind;
   const WriteLevelSpec& level = s.workload.levels.write;
@@ -71,7 +71,7 @@ std::uint32_t CopiesOfAWrite(const Scenario& s) {
   }
 }
 
-// A read may ask none of the nodes that have the last write.
+// True if a read may ask only nodes that do not have the last write.
 bool QuorumsMayMiss(const Scenario& s) {
   const QuorumOptions& q = s.replication.quorum;
   if (q.scope == QuorumScope::kRegion) return true;
@@ -80,7 +80,7 @@ bool QuorumsMayMiss(const Scenario& s) {
   return asked + CopiesOfAWrite(s) <= q.n;
 }
 
-// Every wall clock shows the true time, until a fault touches it.
+// True if every wall clock shows the true time unless a fault changes it.
 bool ClocksAreTrue(const Scenario& s) {
   const auto zero = [](const auto& range) {
     return range.low == 0 && range.high == 0;
@@ -93,12 +93,12 @@ const Expectation& ExpectationOf(const Scenario& s) {
   const bool synced = SyncsBeforeAck(s.wal);
   const bool weak =
       q.scope == QuorumScope::kRegion || q.r + CopiesOfAWrite(s) <= q.n;
-  // The node that numbers a version may not have seen the one before it. If its
-  // clock is behind, the later write loses. This can happen without a fault.
+  // The node that assigns a version may not have seen the previous version. If
+  // its clock is behind, the later write loses. This can happen without a
+  // fault.
   const bool lww = q.versions != VersionScheme::kAbd;
-  // ABD reads write back what they saw, to w owners, whatever level the writes
-  // asked for. Reads of the level quorum do so only if repair comes before the
-  // answer.
+  // ABD reads write the value that they read back to w owners, whatever the
+  // write level is. Reads of the level quorum do so only with blocking repair.
   const bool repairs =
       s.workload.levels.read.kind == ReadLevelSpec::Kind::kStrong ||
       q.repair == RepairRule::kBlocking;
@@ -114,7 +114,7 @@ const Expectation& ExpectationOf(const Scenario& s) {
   return q.sloppy ? kQuorumSloppy : kQuorumAbdLateRepair;
 }
 
-// The smallest region: more copies than it has nodes cannot be counted there.
+// The number of nodes in the smallest region, which is the limit for w and r.
 std::size_t SmallestRegion(const Scenario& s) {
   std::size_t nodes = s.cluster.zones.empty() ? 1 : s.cluster.nodes;
   for (const Zone& zone : s.cluster.zones) {
@@ -174,7 +174,7 @@ Mistake CheckStrongReads(const QuorumOptions& q) {
           absl::StrCat("use w + r > ", q.n, ", or read = \"quorum\"")};
 }
 
-// `x` of n owners as a share of `fewer` owners: a majority stays one.
+// Scales `x` of n owners to `fewer` owners. A majority remains a majority.
 std::uint32_t Scaled(std::uint32_t x, std::uint32_t n, std::uint32_t fewer) {
   if (x == n / 2 + 1) return fewer / 2 + 1;
   return std::max(1u, x * fewer / n);
@@ -202,8 +202,8 @@ class Quorum final : public Design {
 
   // ---- scenario files ----
 
-  // Strong reads are impossible if the last writer wins, but both are defaults.
-  // If the file sets one of them, the other follows.
+  // The defaults, strong reads and last writer wins, contradict each other. So
+  // the option that the file does not set is adapted to the other one.
   void SetDefaults(const DocValue& document, Scenario* s) const override {
     VersionScheme& versions = s->replication.quorum.versions;
     ReadLevelSpec& read = s->workload.levels.read;
@@ -325,8 +325,8 @@ class Quorum final : public Design {
     return std::max(hints, rounds * q.anti_entropy);
   }
 
-  // Every key keeps all its quorums, wherever its owners are, and one copy of
-  // each acknowledged write.
+  // Every key must keep enough owners for all its quorums, whichever nodes own
+  // it, and at least one copy of each acknowledged write.
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override {
     const QuorumOptions& q = s.replication.quorum;
@@ -367,7 +367,7 @@ class Quorum final : public Design {
       q.n = s->cluster.nodes;
       q.w = q.r = 1;
     }
-    // Half as many changes of counters and sets as there are writes.
+    // Merges (changes of counters and sets) are half as frequent as puts.
     const bool regions = q.scope == QuorumScope::kRegion;
     s->workload.mix.merge = regions ? s->workload.mix.put / 2 : 0;
     s->workload.mix.cas = 0;

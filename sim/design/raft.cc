@@ -1,5 +1,6 @@
-// "raft": an elected leader, and entries that a majority of the voters holds.
-// The cluster serves as long as a majority is left that remembers its votes.
+// "raft": an elected leader commits entries when a majority of the voters has
+// them. The cluster serves as long as a majority is left that has not lost its
+// record of votes.
 #include <algorithm>
 #include <set>
 #include <string>
@@ -61,7 +62,7 @@ class RaftElection {
         forgetful.push_back(node);
         continue;
       }
-      if (node == witness_) continue;  // it votes, and never leads
+      if (node == witness_) continue;  // a witness votes, but never leads
       if (WhyNotElected(node).empty()) return "";
       if (!longest || state_.StatusOf(*longest)->last < status->last) {
         longest = node;
@@ -86,9 +87,9 @@ class RaftElection {
   }
 
   // A candidate needs the votes of a majority, in both halves of a joint change
-  // of members. A voter refuses if its log, together with what damage took from
-  // it, is ahead of the candidate's (Raft, section 5.4.1). Each node uses the
-  // latest list of voters in its own log.
+  // of members. A voter refuses if its log, including the entries that it lost
+  // to damage, is ahead of the candidate's (Raft, section 5.4.1). Each node
+  // uses the latest list of voters in its own log.
   std::string WhyNotElected(NodeId candidate) const {
     const replication::Status& own = *state_.StatusOf(candidate);
     for (const auto* voters : {&own.voters, &own.voters_next}) {
@@ -301,9 +302,9 @@ class Raft final : public Design {
     return s.replication.raft.pre_vote && s.replication.raft.check_quorum;
   }
 
-  // According to the leader with the highest term. Without a leader, according
-  // to the replica that knows most committed entries: a node that has left may
-  // not know it.
+  // Uses the voters of the leader with the highest term. Without a leader, uses
+  // those of the replica with the highest commit index, because a removed node
+  // may not know that it was removed.
   bool IsMember(NodeId node, const ClusterState& state) const override {
     const auto rank = [](const replication::Status& status) {
       const bool leads = status.role == replication::Role::kLeader;
@@ -346,7 +347,7 @@ class Raft final : public Design {
     s->replication.raft.witness &= MayHaveWitness(*s);
   }
 
-  // After the removal of one node, three must be left.
+  // At least three voters must be left after one is removed.
   bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
     if (order.kind != FaultKind::kMembership) return false;
     const std::uint32_t voters = VotersOf(s);
@@ -373,14 +374,14 @@ class Raft final : public Design {
       }
     }
     // A node that has left the voters gets no heartbeats and becomes a
-    // candidate; without both options it deposes every leader (Ongaro's
-    // dissertation, section 4.2.3).
+    // candidate. Without pre_vote and check_quorum it deposes every leader
+    // (Ongaro's dissertation, section 4.2.3).
     if (leaves && !beyond) raft.pre_vote = raft.check_quorum = true;
     raft.witness &= !leaves;
   }
 
-  // Nodes that leave are added again, but that order may come while there is no
-  // leader. If all of them stay away, one voter may be left.
+  // Removed nodes are added again, but that order may fail because there is no
+  // leader. If none of them is added again, only one voter may be left.
   bool MayRestOnOneDisk(const Scenario& s, bool /*others*/) const override {
     std::size_t voters = s.cluster.nodes;
     std::set<NodeId> leaving;

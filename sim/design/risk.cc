@@ -71,7 +71,8 @@ void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
   }
 }
 
-// A long partition outlasts tombstones, and hints that are the only copy.
+// True if a long partition can lose writes: tombstones expire, and so do hints
+// that are the only copy of a write.
 bool ForgetsInAPartition(const Scenario& s) {
   const Design& design = DesignOf(s);
   if (design.facts().has_log || !design.PromisesOfCopies(s).clock_versions) {

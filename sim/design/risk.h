@@ -1,6 +1,6 @@
-// What a design may lose under ANY fault, also under those that a scenario does
-// not contain. Advice needs this: a comparison without a power loss says
-// nothing about power losses, but the design is known.
+// What a design may lose under ANY fault, including faults that the scenario
+// does not contain. Advice needs this: runs without a power loss show nothing
+// about power losses, but the design's guarantees are known.
 #ifndef WR_SIM_DESIGN_RISK_H_
 #define WR_SIM_DESIGN_RISK_H_
 
@@ -16,7 +16,7 @@ struct Risk {
   // Bits of fault classes, 1 << FaultClass, under which the design may lose
   // acknowledged writes. kNone: also without a fault.
   std::uint32_t loses = 0;
-  // Under which its reads may return old values.
+  // The fault classes under which reads may return old values.
   std::uint32_t stale = 0;
   // Set in both if a read may ask only nodes that do not have the last write:
   // R + W <= N.

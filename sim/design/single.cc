@@ -1,5 +1,6 @@
-// "single": one node, which executes what it has logged. There are no copies,
-// so a damaged disk is lost data, and a failed node is a stopped cluster.
+// "single": one node, which executes the entries of its log. There are no
+// copies, so a damaged disk loses data, and a failure of the node stops the
+// cluster.
 #include <string>
 
 #include "absl/strings/str_cat.h"

@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-// All replicas are in sync, and the first `lost` ones fail for good.
+// All replicas are in sync, and the first `lost` of them fail permanently.
 class InSync final : public ClusterState {
  public:
   InSync(std::uint32_t nodes, std::uint32_t lost) : lost_(lost) {

@@ -8,8 +8,8 @@
 
 namespace wringer::sim {
 
-// Asks the design (Design::CanSpareLost) about a cluster in which all replicas
-// are in sync. The first nodes are lost, so also the first leader.
+// Calls Design::CanSpareLost for a cluster in which all replicas are in sync.
+// The nodes with the lowest ids are lost, which includes the first leader.
 std::uint32_t NodesItCanLose(const Scenario& scenario);
 
 }  // namespace wringer::sim

@@ -56,8 +56,8 @@ void SimDisk::Complete(const InFlight& request) {
   Destage(request.issued);
 }
 
-// Marks what the caller of an ignored sync takes for durable. No caller
-// waits for the flusher's own commits.
+// Marks the units that the caller of an ignored sync believes to be durable.
+// Skips the flusher's own commits, because no caller waits for them.
 void SimDisk::NoteIgnored(const InFlight& request) {
   Inode* file = tree_.Find(request.inode);
   if (file == nullptr && request.directory == InodeId()) return;
@@ -74,8 +74,8 @@ void SimDisk::NoteIgnored(const InFlight& request) {
   }
 }
 
-// A sync without a journal makes durable the attributes of what is synced, and
-// the names of a directory.
+// Without a journal, a sync makes the attributes of the synced file or
+// directory durable, and also the names in a synced directory.
 void SimDisk::PersistNames(const InFlight& request) {
   tree_.MakeDurable([&](NameUnit& unit) {
     if (unit.seq > request.upto) return false;
@@ -141,7 +141,7 @@ void SimDisk::ForgetUnit(Inode& file, const FileUnit& unit) {
 }
 
 // Removes the units for which `covered` holds from the log, because they are on
-// the media now. In order, so that the size ends up as it was set last.
+// the media now. Goes through them in order, so that the last size change wins.
 void SimDisk::PersistIf(Inode& file,
                         absl::FunctionRef<bool(const FileUnit&)> covered) {
   std::size_t left = 0;
@@ -169,8 +169,8 @@ void SimDisk::PersistIf(Inode& file,
   });
 }
 
-// A truncation to `size` became durable, so what the first `n` units did beyond
-// `size` no longer matters. The caller removes writes that are empty now.
+// A truncation to `size` became durable, so the changes of the first `n` units
+// beyond `size` no longer matter. The caller removes writes that are empty now.
 void SimDisk::ClipEarlier(Inode& file, std::size_t n, std::uint64_t size) {
   for (std::size_t i = 0; i < n; ++i) {
     FileUnit& unit = file.units[i];

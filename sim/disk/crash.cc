@@ -171,9 +171,9 @@ void SimDisk::UndoAll(const Inode& file, PageTable* bytes) {
 
 namespace {
 
-// Undoes what one file lost. Sizes are applied forwards, bytes are undone
-// backwards. What a surviving truncation cut off stays cut off, whichever
-// earlier units survive.
+// Undoes the lost units of one file. Sizes are applied forwards, bytes are
+// undone backwards. Bytes that a surviving truncation removed are never
+// restored, even if earlier units survive.
 class FileCrash {
  public:
   using UndoFn = void (*)(const FileUnit&, std::uint64_t, std::uint64_t,
@@ -291,9 +291,9 @@ CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
   return report;
 }
 
-// Adds damage to what was kept, as the options say: garbage in sectors that
-// were being written and in their neighbours, and stale bytes at the end of
-// files whose size survived without its data.
+// Damages the surviving data, as the options say: garbage in sectors that were
+// being written and in their neighbours, and stale bytes at the end of files
+// whose size survived without its data.
 void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
                            CrashReport* report) {
   const bool knobs = options_.torn_garbage_ppm > 0 || options_.neighbour_damage;

@@ -44,7 +44,7 @@ bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
   return profile.journal && IsSize(a) && IsSize(b);
 }
 
-// What the forward pass remembers about one file.
+// The state of one file during the forward pass.
 struct FileState {
   // Units at or beyond this offset need a truncation that was dropped.
   std::uint64_t blocked_from = std::numeric_limits<std::uint64_t>::max();
@@ -165,8 +165,8 @@ class Closer {
   absl::flat_hash_map<UnitSeq, bool> broken_;
 };
 
-// The opposite of Closer: a backward pass that also keeps what the kept units
-// need. It may keep too much, so Close runs afterwards.
+// The opposite of Closer: a backward pass that also keeps the predecessors of
+// kept units. It may keep too much, so Close runs afterwards.
 class Grower {
  public:
   Grower(const DiskProfile& profile, std::vector<CrashUnit>* units)
@@ -237,7 +237,7 @@ class Grower {
 };
 
 // The writes that replace a file's contents survive or are lost together with
-// the truncation before them: give them the result of its draw.
+// the truncation before them, so they copy its `kept`.
 void AlignRewrites(std::vector<CrashUnit>* units) {
   absl::flat_hash_map<UnitSeq, bool> fate;
   for (CrashUnit& u : *units) {
@@ -252,8 +252,9 @@ std::uint32_t DrawKeepPpm(RandomDraw* draw) {
   return kChoices[draw->Below(5)];
 }
 
-// Probability of each unit to be the first that was never written back. Drawn
-// for each unit, so that later units do not change the result of earlier ones.
+// Draws the probability that write-back stopped at a given unit. Choose tests
+// it for each unit, so that later units do not change the result of earlier
+// ones.
 std::uint32_t DrawCutPpm(RandomDraw* draw) {
   constexpr std::uint32_t kChoices[] = {0,       0,       0,      0,
                                         300'000, 100'000, 30'000, 5'000};

@@ -113,7 +113,7 @@ Nanos DeviceModel::Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
   Drain(at);
   cache_dirty_ += bytes;
   if (cache_dirty_ > options_.cache_bytes) {
-    // Make room first: as much as this write exceeds the cache.
+    // First flush as many bytes as do not fit into the cache.
     const std::uint64_t over = cache_dirty_ - options_.cache_bytes;
     service += Position(address, bytes) +
                TransferTime(over, options_.flush_bytes_per_second);

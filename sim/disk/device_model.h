@@ -102,7 +102,7 @@ class QueueTime {
     room_ = std::max(kRoomLeast, 2 * open_.size());
   }
 
-  std::vector<Request> open_;  // and some that have ended
+  std::vector<Request> open_;  // may include requests that have ended
   std::size_t room_ = kRoomLeast;
   Nanos ended_ = 0;  // of the requests that are not in `open_`
 };
@@ -132,7 +132,7 @@ class DeviceModel {
 
   const DeviceOptions& options() const { return options_; }
   std::uint64_t requests() const { return requests_; }
-  // What SetSlow and StallUntil have cost so far.
+  // The delays that SetSlow and StallUntil have caused so far.
   std::uint64_t requests_slowed() const { return requests_slowed_; }
   Nanos delay_total() const { return delay_total_; }
   const QueueTime& queue_time() const { return queue_time_; }

@@ -236,8 +236,8 @@ std::uint64_t SimDisk::damaged_reads(IoFaultId fault) const {
 // -------------------------------------------------------- misdirected reads
 //
 // The device returns the bytes of another page, without an error. A transient
-// one changes nothing on the media: only the page cache holds the wrong bytes,
-// until the page is evicted. A sticky one is damage of the media.
+// fault changes nothing on the media: only the page cache holds the wrong
+// bytes, until the page is evicted. A sticky fault damages the media.
 
 namespace {
 
@@ -263,8 +263,8 @@ std::vector<SimDisk::PagePlace> SimDisk::DurablePagesExcept(
   return places;
 }
 
-// Half of the draws prefer a page of the same file: its bytes are the hardest
-// to tell from the right ones.
+// Half of the draws prefer a page of the same file, because its bytes are the
+// hardest to distinguish from the correct ones.
 std::string SimDisk::DrawOtherPage(const Inode& file, std::uint64_t page,
                                    RandomDraw* draw) const {
   std::vector<PagePlace> places = DurablePagesExcept(file, page);
@@ -335,7 +335,7 @@ absl::Status SimDisk::ReadWrong(Inode& file, std::uint64_t page,
     file.misreads.push_back({fault.id, page, std::move(wrong)});
     return absl::OkStatus();
   }
-  // The file system notices, and does not keep the page.
+  // The file system detects the wrong checksum and does not cache the page.
   if (!wanted) return absl::OkStatus();
   CountDamagedRead(fault.id);
   return absl::DataLossError(absl::StrCat("wrong checksum at ", low, " of ",

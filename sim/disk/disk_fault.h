@@ -1,10 +1,10 @@
-// Errors that a disk is told to return: rules that match operations, and counts
-// of what the rules did.
+// Injected disk errors: rules that match operations, and counts of how often
+// each rule matched and fired.
 //
 //   // The third sync of a WAL segment fails.
 //   IoFault f;  f.op = DiskOp::kSync;  f.path = "wal/";  f.skip = 2;
 //   IoFaultId id = disk.AddFault(f);
-//   ... disk.fault_count(id).fired ...   // how often it did
+//   ... disk.fault_count(id).fired ...   // how often it fired
 //
 // Every returned error names its fault, so that injected and genuine errors
 // can be told apart.

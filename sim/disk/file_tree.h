@@ -1,5 +1,6 @@
-// Names and inodes of one disk: the tree that the node sees, the durable tree,
-// and the name units that turn the second into the first.
+// Names and inodes of one disk: the visible tree that the node sees, the
+// durable tree, and the name units that turn the durable tree into the visible
+// one.
 //
 // Names are a redo log: the durable tree plus the surviving units, applied in
 // order, is the tree after a crash. Nothing here takes simulated time.

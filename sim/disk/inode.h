@@ -6,10 +6,10 @@
 // crash expands them), a size change one (Z), a name added, removed or renamed
 // one (E, R, and the atomic pair of both).
 //
-// File units are kept as an undo log: the page table holds the newest bytes
-// once, and a unit remembers only what it replaced. An append replaced
-// nothing, so the hot path of a WAL copies its bytes once and a sync just
-// clears the records.
+// File units are kept as an undo log: the page table holds the only copy of the
+// newest bytes, and a unit stores only the bytes that it replaced. An append
+// replaces nothing, so a WAL write copies its bytes once and a sync just clears
+// the records.
 #ifndef WR_SIM_DISK_INODE_H_
 #define WR_SIM_DISK_INODE_H_
 
@@ -53,8 +53,8 @@ struct FileUnit {
   bool atomic = false;     // write: survives a crash as a whole or not at all
   bool extends = false;    // write: some byte was beyond the size at that time
   bool journaled = false;  // kExtend: its data was written back
-  bool promised = false;   // a sync covered it that the device ignored
-  // What an undo puts back from `offset` on. Bytes beyond it become zeros.
+  bool promised = false;   // covered by a sync that the device ignored
+  // The old bytes from `offset` on, for an undo. Bytes after them become zeros.
   std::string before;
 
   bool is_write() const { return kind == Kind::kWrite; }
@@ -81,7 +81,7 @@ struct NameUnit {
   // Rename: earlier writes to `inode` are forced to the media first.
   bool forces_data = false;
   bool at_device = false;  // acknowledged by a device that lies about flushes
-  bool promised = false;   // a sync covered it that the device ignored
+  bool promised = false;   // covered by a sync that the device ignored
   // Rename across directories without a journal: which directories were synced.
   bool from_synced = false;
   bool to_synced = false;
@@ -90,7 +90,7 @@ struct NameUnit {
   std::string name;   // rename: the new name; attributes: the new ones
   InodeId from_directory;
   std::string from_name;
-  InodeId exchanged;  // kExchange: what gets the old name; otherwise 0
+  InodeId exchanged;  // kExchange: inode that gets `from_name`; else 0
 };
 
 // One page of one file in the page cache.
@@ -137,11 +137,11 @@ struct Inode {
   InodeId id;
   bool is_directory = false;
   std::string path;  // its last name, for faults and reports
-  // Owner, mode, times and the like, in a form that only the caller knows.
+  // Owner, mode, times and so on. The disk does not interpret this string.
   std::string attributes;
   std::string durable_attributes;
 
-  // ---- contents: newest bytes, and what would undo the unsynced ones ----
+  // ---- contents: newest bytes, and the undo log of unsynced changes ----
   PageTable bytes;
   std::uint64_t durable_size = 0;
   std::vector<FileUnit> units;   // in program order
@@ -160,7 +160,7 @@ struct Inode {
 
   // ---- write-back errors (errseq, Linux 4.13) ----
   std::uint64_t error_seq = 0;  // counts failures
-  bool error_seen = true;       // some caller was told of the last one
+  bool error_seen = true;       // the last failure was reported to a caller
   IoFaultId error_fault;        // cause of the last one
   bool sticky_error = false;
 

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t kMegabyte = 1'000'000;
 constexpr std::uint64_t kMebibyte = 1 << 20;
 
-// Rotation is arithmetic: 60 s / 7200. Seek and flush are typical figures.
+// One rotation takes 60 s / 7200. Seek and flush times are typical figures.
 DeviceOptions Hdd7200() {
   DeviceOptions d;
   d.name = "hdd-7200";

@@ -1,5 +1,5 @@
-// The ordering edges between persist units, which make the difference between
-// file systems.
+// A profile describes a file system by the ordering edges between persist
+// units.
 //
 // All profiles share one mechanism (README.md); a profile only says which units
 // must be durable before which others. Behaviour of real systems in the
@@ -38,8 +38,8 @@ struct DiskProfile {
   // Names and sizes form one journal: committed in order, all together, every
   // `flusher_wake` and at any sync that needs metadata.
   bool journal = false;
-  // A sync of a file or directory writes it and its own names to a log of its
-  // own; all other names wait for the next commit (btrfs' log tree).
+  // A sync writes the file or directory and its own names to a separate log
+  // (btrfs' log tree). All other names wait for the next commit.
   bool syncs_own_names = false;
   // A file's growth joins the journal only when its data has been written back
   // (delayed allocation), so syncing one file does not grow another.

@@ -160,7 +160,7 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   unit.journaled = size < old_size || !waits;
   if (size < old_size) {
     file.bytes.Read(size, old_size - size, &unit.before);
-    // An undo fills up with zeros, so those at the end need not be stored.
+    // An undo pads with zeros, so trailing zeros need not be stored.
     unit.before.resize(unit.before.find_last_not_of('\0') + 1);
     const std::uint64_t pages = PagesFor(size);
     for (std::uint64_t i = pages; i < file.pages.size(); ++i) {

@@ -8,7 +8,7 @@
 // Invariants:
 //   1. A unit that a completed, honest sync covers is no longer in the log, so
 //      no crash can lose it. Only media faults can damage it.
-//   2. The page tables hold the newest bytes once; units hold what they undo.
+//   2. The page tables hold the newest bytes; units hold the replaced bytes.
 //   3. Effects of device requests are applied in order of completion, before
 //      anything can observe them (Settle).
 #ifndef WR_SIM_DISK_SIM_DISK_H_
@@ -79,7 +79,8 @@ struct DiskOptions {
   Nanos cpu_per_page = 250;
 };
 
-// Options for two names, e.g. ("ext4-ordered", "nvme-datacenter"). kNotFound.
+// Options for a profile and a device, e.g. ("ext4-ordered", "nvme-datacenter").
+// kNotFound if a name is unknown.
 absl::StatusOr<DiskOptions> MakeDiskOptions(Slice profile, Slice device);
 
 // What a wipe and a crash destroyed: evidence for the fault ledger.
@@ -109,7 +110,7 @@ struct MediaReport {
   std::uint64_t bits = 0;
 };
 
-// What lost and misdirected writes of one fault did.
+// The effects of the lost and misdirected writes of one fault.
 struct WriteLosses {
   std::uint64_t lost = 0;  // pages that kept their old bytes
   std::uint64_t kept = 0;  // of them, those that no later write has repaired
@@ -122,7 +123,7 @@ struct SeenLoss {
   IoFaultId fault;
   std::string path;
   std::uint64_t offset = 0;
-  bool last = false;  // the file has no bytes behind it
+  bool last = false;  // the place is at the end of the file
 };
 
 struct DiskStats {
@@ -219,13 +220,13 @@ class SimDisk {
   void SetFull(std::uint64_t spare = 0);
   void SetNotFull() { foreign_bytes_ = 0; }
   // While true, the device acknowledges flushes without carrying them out. A
-  // later flush that it carries out also covers what these had covered.
+  // later real flush also makes the data of the ignored flushes durable.
   void SetIgnoresSyncs(bool lies) { options_.ignores_syncs = lies; }
   void SetSlow(std::uint32_t percent) { device_.SetSlow(percent); }
   // No request, and no change of a name, completes before `until`.
   void StallUntil(Nanos until) { device_.StallUntil(until); }
 
-  // ---- media; they stay until rewritten ----
+  // ---- media faults; they stay until the place is rewritten ----
   // The sector at `offset` cannot be read.
   MediaReport BreakSector(Slice path, std::uint64_t offset, IoFaultId fault);
   // The broken sectors whose latest read has failed.
@@ -242,9 +243,10 @@ class SimDisk {
   // Reads that returned wrong bytes or an error because of this fault.
   std::uint64_t damaged_reads(IoFaultId fault) const;
   WriteLosses write_losses(IoFaultId fault) const;
-  // Lost writes that reads can notice, in order. A loss is not listed while the
-  // page cache has the new bytes; HidesLosses: there is such a loss, or a power
-  // loss would undo something that an ignored sync had covered.
+  // seen_losses: the lost writes that reads can detect, in order. A loss is not
+  // listed while the page cache has the new bytes. HidesLosses: true if there
+  // is such a hidden loss, or if a power loss would undo a change that an
+  // ignored sync covered.
   const std::vector<SeenLoss>& seen_losses() const { return seen_losses_; }
   bool HidesLosses() const;
   // Calls `told` with the place of each misdirected read when it happens.
@@ -286,7 +288,7 @@ class SimDisk {
     IoFaultId lose_write;        // 0: none
     IoFaultId misdirect;         // 0: none
 
-    // It writes this unit from the page cache.
+    // True if this request writes `unit` from the page cache.
     bool Covers(const FileUnit& unit) const {
       return unit.seq <= upto && unit.is_write() &&
              unit.state == UnitState::kCached && unit.Overlaps(low, high);
@@ -320,8 +322,8 @@ class SimDisk {
   std::uint64_t TearBytes() const;
 
   // ---- write_back.cc: requests that make units durable ----
-  // `full`: fsync rather than fdatasync. Returns the completion time.
-  // Neither covers changes after number `upto`.
+  // StartSync and StartDirectorySync return the completion time, and cover no
+  // changes after number `upto`. `full`: fsync rather than fdatasync.
   Nanos StartSync(Inode& file, std::uint64_t low, std::uint64_t high, bool full,
                   UnitSeq upto);
   Nanos StartDirectorySync(Inode& directory, UnitSeq upto);
@@ -435,9 +437,10 @@ class SimDisk {
                       std::uint64_t wanted);
   absl::Status ReadWrong(Inode& file, std::uint64_t page, const IoFault& fault,
                          bool wanted, RandomDraw* draw);
-  // Puts wrong bytes into what was read at `offset`.
+  // Puts the wrong bytes of misread pages into `out`, which was read at
+  // `offset`.
   void ApplyMisreads(Inode& file, std::uint64_t offset, std::string* out);
-  // [low, high) is about to be overwritten.
+  // Call it before [low, high) is overwritten.
   void WriteMisreads(Inode& file, std::uint64_t low, std::uint64_t high);
   static void ClipMisreads(Inode& file, std::uint64_t size);
 

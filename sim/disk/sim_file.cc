@@ -14,8 +14,8 @@ SimFile::SimFile(std::shared_ptr<DiskView> view, Inode* inode,
     : view_(std::move(view)),
       inode_(inode),
       options_(options),
-      // If no caller was told of the last error yet, this description reports
-      // it.
+      // If the last error was not reported to any caller yet, this open file
+      // reports it.
       errors_heard_(inode->error_seen ? inode->error_seq
                                       : inode->error_seq - 1) {
   disk().tree_.Open(*inode_);

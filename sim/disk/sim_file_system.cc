@@ -334,9 +334,8 @@ absl::Status SimFileSystem::SyncDirectoryUpTo(Slice path, UnitSeq upto) {
   if (!inode->is_directory) {
     return absl::InvalidArgumentError(absl::StrCat("not a directory: ", path));
   }
-  // This call acts like a description that is opened and closed here: it
-  // returns this sync's failure, or an earlier one that no caller was told
-  // about.
+  // Like an fsync on a newly opened directory: returns the failure of this
+  // sync, or an earlier failure that was not reported to any caller.
   const std::uint64_t heard =
       inode->error_seen ? inode->error_seq : inode->error_seq - 1;
   ++inode->opens;
@@ -354,8 +353,8 @@ absl::Status SimFileSystem::SyncDirectoryUpTo(Slice path, UnitSeq upto) {
 
 std::uint64_t SimFileSystem::FreeBytes() const {
   SimDisk* const disk = view_->disk;
-  // A full disk also affects a node that checks the free space before it
-  // writes. So count that, too.
+  // A node that checks the free space before it writes gets no error, but the
+  // full disk still affects it. So count this call as an error, too.
   if (disk->foreign_bytes_ > 0) ++disk->stats_.no_space_errors;
   return disk->free_bytes();
 }

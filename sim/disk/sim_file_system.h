@@ -35,7 +35,7 @@ class DiskCaller {
   virtual void RecordDefect(Slice what) = 0;
 };
 
-// What a view and its open files have in common.
+// The state that a view shares with its open files.
 struct DiskView {
   SimDisk* disk = nullptr;
   std::unique_ptr<DiskCaller> caller;

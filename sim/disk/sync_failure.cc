@@ -1,4 +1,4 @@
-// What failed and lost write-backs leave behind: clean pages whose bytes never
+// The effects of failed and lost write-backs: clean pages whose bytes never
 // reach the media (Rebello et al., ATC 2020).
 #include <algorithm>
 #include <string>
@@ -90,7 +90,7 @@ void SimDisk::LoseUnits(Inode& file, const InFlight& request) {
   RecountDirty(file, request.upto);
 }
 
-// The cache returns to the durable contents, sizes included.
+// Reverts the cached contents and the size to their durable state.
 void SimDisk::RevertAll(Inode& file) {
   const std::uint64_t cut = std::min(file.bytes.size(), file.durable_size);
   UndoAll(file, &file.bytes);

@@ -1,7 +1,7 @@
 // Connects a disk to a world: it takes the time from the world and makes fibers
 // of a node wait.
 //
-//   std::unique_ptr<SimDisk> disk = MakeDisk(&world, options);   // once a node
+//   std::unique_ptr<SimDisk> disk = MakeDisk(&world, options);   // per node
 //   auto files = MakeFileSystem(disk.get(), &runtime);           // every boot
 //   runtime.Fence();  disk->PowerLoss();  runtime.UnwindFibers();  ...
 //

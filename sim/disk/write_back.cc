@@ -118,7 +118,7 @@ bool SimDisk::WriteBackInFlight(InodeId file) const {
       [file](const InFlight& r) { return r.inode == file && !r.flush; });
 }
 
-// When every request for this file that is under way will be complete.
+// The time when all running requests for this file will be complete.
 Nanos SimDisk::WriteBackDone(InodeId file, Nanos at) const {
   for (const InFlight& request : in_flight_) {
     if (request.inode == file) at = std::max(at, request.done);

@@ -34,7 +34,7 @@ bool KilledFromOutside(const JobResult& result) {
          (result.signal == SIGKILL || result.signal == SIGTERM);
 }
 
-// Finds the line that explains the death in what a worker wrote to stderr.
+// Returns the line of the worker's stderr that explains why it died.
 std::string CauseOfDeath(const JobResult& result) {
   for (const Slice line : absl::StrSplit(result.output, '\n')) {
     if (absl::StrContains(line, "check failed") ||
@@ -131,8 +131,8 @@ void Campaign::FindLost() {
 
 absl::Status Campaign::EndShard() const {
   WR_CHECK(results_ != nullptr && options_.shard);
-  // Write it under a temporary name, so that it exists only when it is
-  // complete, on any file system.
+  // Write the end file under a temporary name and rename it, so that it exists
+  // only when it is complete, on any file system.
   const std::string fresh = results_->RecordPath(-1) + ".new";
   std::error_code error;
   {
@@ -173,8 +173,8 @@ bool Campaign::InTime() const {
          (!options_.real_ns || HostNanos() - began_ns_ < *options_.real_ns);
 }
 
-// Runs were returned to the queue while the last ones ended, or the guide has
-// learned from the last ones.
+// True if runs were put back into the queue for a retry, or if the guide may
+// propose more seeds after the latest results.
 bool Campaign::Unfinished() const {
   if (!failure_.ok()) return false;
   const bool more = !options_.runs || next_job_ < *options_.runs;
@@ -237,7 +237,7 @@ std::string Campaign::Work(std::uint64_t job) {
   record.real_ns = HostNanos() - real;
   record.cpu_ns = ProcessNanos() - cpu;
   record.worker = worker_;
-  // Write the record first: a run that was reported is on disk.
+  // Write the record before answering, so that every reported run is on disk.
   if (writer_ != nullptr && !writer_->Append(record).ok()) ::_exit(kNoDisk);
   return EncodeRecord(record);
 }

@@ -10,11 +10,12 @@
 // killed, too, the run counts as lost.
 //
 // A campaign can be spread over several processes, on any machines that share
-// the results directory. Each of them makes one shard (CampaignOptions::shard)
-// and calls EndShard. One more process runs nothing and only collects: it calls
-// Resume once, then Collect while the shards run. A shard that was killed can
-// be started again, even if the first process is still alive: recorded runs are
-// not repeated, and a run with two records counts once.
+// the results directory. Each of them executes one shard
+// (CampaignOptions::shard) and calls EndShard. One more process runs nothing
+// and only collects: it calls Resume once, then Collect while the shards run. A
+// shard that was killed can be started again, even if its first process is
+// still alive: recorded runs are not repeated, and a run with two records
+// counts once.
 #ifndef WR_SIM_EXPLORE_CAMPAIGN_H_
 #define WR_SIM_EXPLORE_CAMPAIGN_H_
 
@@ -44,8 +45,8 @@ namespace wringer::sim {
 struct CampaignOptions {
   WorkerPoolOptions pool;
   std::optional<std::int64_t> real_ns;  // start no run after this time
-  std::optional<std::uint64_t> runs;    // make only the first ones of the plan
-  std::optional<Shard> shard;           // make only the runs of this shard
+  std::optional<std::uint64_t> runs;    // only the first runs of the plan
+  std::optional<Shard> shard;           // execute only this shard's runs
   // Chooses the seeds; null: all of them, in order. REQUIRES: see
   // SeedPlan::NumberOf.
   SeedGuide* guide = nullptr;
@@ -76,12 +77,12 @@ class Campaign {
   // kUnavailable if a record or the index could not be written.
   absl::Status Run(const OnRecord& on_record, const WorkerPool::Tick& tick);
 
-  // After Run: records in the results directory that the shard is complete.
-  // kUnavailable.
+  // Call after Run. Records in the results directory that the shard is
+  // complete. kUnavailable if that cannot be written.
   absl::Status EndShard() const;
 
-  // Takes over the records that other processes have written since the last
-  // call. Returns like Resume.
+  // Loads the records that other processes have written since the last call.
+  // Returns the same errors as Resume.
   absl::Status Collect(const OnRecord& on_record);
   // After all shards have ended: every run of a finite plan without a record
   // counts as lost.
@@ -96,7 +97,7 @@ class Campaign {
 
  private:
   std::optional<std::uint64_t> Next();
-  // Like Next. Nothing also if the guide has to wait for runs.
+  // Like Next, but also returns nullopt while the guide waits for results.
   std::optional<std::uint64_t> NextGuided();
   bool Unfinished() const;
   bool InTime() const;

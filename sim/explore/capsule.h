@@ -44,9 +44,9 @@ absl::Status CheckWhole(const Scenario& scenario);
 // parsed.
 absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule);
 
-// Where a run begins to differ from its capsule: equal up to event `after`,
-// different by event `last`. Nothing if it is the same run. With `partial` the
-// run was stopped early, and only the part it executed is compared.
+// Finds where a run begins to differ from its capsule: they are equal up to
+// event `after` and differ at event `last`. Returns nullopt if they are equal.
+// `partial`: the run was stopped early; compare only the part it executed.
 std::optional<EventWindow> FirstDifference(const DigestTrail& capsule,
                                            const RunResult& run, bool partial);
 

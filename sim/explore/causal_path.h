@@ -1,13 +1,13 @@
 // Explains the result of an operation by the messages and disk operations that
 // led to it. They are recorded while the run is repeated.
 //
-// For every log entry in question and every replica: when it received the
-// entry and from which node, when the entry became durable, was promised and
-// executed, and when it was lost again. For every call in question: the
-// messages between its client and the nodes, and, in a model without a log,
-// those of the node that executed it. Messages of one call that were lost for
-// one reason on one link are a single step. At most kStepsMost steps are kept;
-// further ones are only counted.
+// For every log entry in the PathQuestion and every replica, it records when
+// the replica received the entry and from which node, and when the entry became
+// durable, was promised, was executed and was lost again. For every call, it
+// records the messages between the client and the nodes and, in a model without
+// a log, the messages of the node that executed the call. Messages of one call
+// that were lost for one reason on one link are a single step. At most
+// kStepsMost steps are kept; further steps are only counted.
 #ifndef WR_SIM_EXPLORE_CAUSAL_PATH_H_
 #define WR_SIM_EXPLORE_CAUSAL_PATH_H_
 
@@ -43,7 +43,7 @@ struct PathStep {
   NodeId node;
   std::string what;   // "has entry 17"
   std::string cause;  // "from n2, sent at 7.108500000 s (m#812)"
-  // Further messages that were lost like this one, and when the last one was.
+  // Number of further messages lost in this way, and the time of the last loss.
   std::uint64_t more = 0;
   Nanos last = 0;
 };
@@ -98,7 +98,7 @@ class CausalPath final : public RunWitness {
   std::map<std::string, Message> sent_;  // by "m#812"
   std::string received_;  // the message received in the current event
   std::vector<PathStep> steps_;
-  std::map<LostLink, std::size_t> lost_;  // places in steps_
+  std::map<LostLink, std::size_t> lost_;  // indexes into steps_
   std::size_t cut_ = 0;
 };
 

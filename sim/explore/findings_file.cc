@@ -47,7 +47,7 @@ FailureKind ReadKind(const Json& object) {
   return kind;
 }
 
-// The kind as it was seen in these scenarios only.
+// Merges per-scenario entries of one kind into a single FailureKind.
 FailureKind In(std::vector<FailureKind> places) {
   FailureKind part =
       *std::min_element(places.begin(), places.end(),
@@ -161,7 +161,7 @@ absl::StatusOr<std::map<std::string, FailureKind>> ReadFindings(
     FailureKind kind = ReadKind(object);
     const auto [known, added] = kinds.try_emplace(kind.Name(), kind);
     if (added) continue;
-    // Its new and its ongoing part are listed separately.
+    // A kind is listed twice if it has a new and an ongoing part. Merge them.
     known->second.count += kind.count;
     std::vector<FailureKind>& places = known->second.places;
     places.insert(places.end(), kind.places.begin(), kind.places.end());

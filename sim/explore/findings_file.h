@@ -15,7 +15,7 @@
 namespace wringer::sim {
 
 enum class KindStatus : std::uint8_t {
-  kNew,      // not in the baseline, or not in these scenarios there
+  kNew,      // not in the baseline, or there only in other scenarios
   kOngoing,  // in the baseline and in this campaign
   kGone,     // only in the baseline
 };
@@ -27,7 +27,7 @@ struct ComparedKind {
   // The kind is ongoing in these scenarios, and new in others.
   bool new_elsewhere = false;
 
-  // Name of the kind, and different for its new and its ongoing part.
+  // The kind's name, with a suffix that tells its ongoing from its new part.
   std::string Id() const;
 };
 

@@ -18,7 +18,8 @@ std::string CrashRule(Slice last_words) {
   constexpr Slice kFailed = ": check failed: ";
   const std::size_t at = last_words.find(kFailed);
   if (at == Slice::npos) {
-    // The line of a sanitizer or a signal: use it without its numbers.
+    // The message comes from a sanitizer or a signal. Use it without its
+    // digits.
     std::string rule;
     for (const char c : last_words.substr(0, 80)) {
       const bool digit = std::isdigit(static_cast<unsigned char>(c)) != 0;

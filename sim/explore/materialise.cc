@@ -79,10 +79,13 @@ bool NeedsOldLeader(const FaultSpec& fault) {
          trigger.node == Target::Of(Role::kOldLeader);
 }
 
-// Whether a file may name the victims that the fault had. Not if it hit
-// nothing ("n2 is already down"). Not if nodes would still be drawn for one of
-// its roles, because they would be others. And only a raft config service has
-// members with names.
+// Whether the scenario file may name the actual victims of the fault. It may
+// not if:
+// - the fault hit nothing ("n2 is already down");
+// - a role of the fault is still drawn at random, because the draw would then
+//   pick other nodes;
+// - the fault hits a config service other than raft, which has no named
+//   members.
 bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
                  const LedgerEntry& entry) {
   const auto is_config = [](Role role) { return role == Role::kConfig; };

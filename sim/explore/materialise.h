@@ -1,6 +1,6 @@
-// Turns everything that a run drew at random into explicit rows of its
-// scenario: every fault with its victims, every operation with its client,
-// time, key and size.
+// Turns every random choice of a run into an explicit row of its scenario:
+// every fault with its victims, every operation with its client, time, key and
+// size.
 //
 // Under the same seed the new scenario has the same digest. Its rows do not
 // depend on each other, so the shrinker can remove some without changing the

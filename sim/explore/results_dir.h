@@ -47,9 +47,9 @@ struct Shard {
   std::uint64_t number = 1;  // from 1 to count
   std::uint64_t count = 1;
 
-  // Whether this shard makes the run. Depends on nothing but the run, so all
-  // processes of a campaign agree. Each shard gets an equal part of the seeds
-  // of each scenario.
+  // Whether the run belongs to this shard. Depends only on the arguments, so
+  // all processes of a campaign agree. Each shard gets an equal part of the
+  // seeds of each scenario.
   bool Has(Slice scenario, std::uint64_t seed) const;
   // For file names: "3-of-8".
   std::string Name() const;
@@ -64,12 +64,12 @@ class ResultsDir {
   // kUnavailable.
   static absl::StatusOr<ResultsDir> Create(const std::string& root,
                                            Slice label);
-  // Opens and locks an existing one, given by its own path or by "latest".
+  // Opens and locks an existing directory, given by its path or by "latest".
   // kNotFound; kFailedPrecondition if a campaign is running in it.
   static absl::StatusOr<ResultsDir> Open(const std::string& path);
-  // Opens an existing one to add the records of a shard. Another process may
-  // be the collector, and an earlier process of this shard may still be alive.
-  // kNotFound.
+  // Opens an existing directory to add the records of a shard. Another process
+  // may be the collector, and an earlier process of this shard may still be
+  // alive. kNotFound.
   static absl::StatusOr<ResultsDir> Join(const std::string& path,
                                          const Shard& shard);
   ~ResultsDir();
@@ -82,13 +82,14 @@ class ResultsDir {
   std::string File(Slice name) const;
   // `worker`: 0, 1, ...; -1 for the collector.
   std::string RecordPath(int worker) const;
-  // The paths of all existing files of records, sorted by name. After Join,
-  // without those that cannot have a run of this shard.
+  // The paths of all record files, sorted by name. After Join, files that
+  // cannot contain a run of this shard are left out.
   std::vector<std::string> RecordFiles() const;
   // The file that says that a shard is complete.
   std::string EndPath(const Shard& shard) const;
   // Makes a network file system show the files that other machines have just
-  // created: clients read a cached folder again after they have changed it.
+  // created. It creates and removes a file, which invalidates the cached
+  // listing of the folder.
   void Refresh() const;
 
  private:
@@ -98,7 +99,7 @@ class ResultsDir {
   std::string path_;
   int lock_fd_ = -1;
   std::optional<Shard> shard_;  // after Join
-  std::string prefix_;          // of the names of record files
+  std::string prefix_;          // prefix of the names of record files
 };
 
 // Removes the run records of old dated folders below `root` whose label begins

@@ -119,7 +119,7 @@ absl::Status RunIndex::Step(sqlite3_stmt* statement) {
 
 absl::Status RunIndex::Open(const std::string& path) {
   if (sqlite3_open(path.c_str(), &db_) != SQLITE_OK) return Failure("open");
-  // People read the index while a campaign runs.
+  // A reader may hold a lock on the index while the campaign runs, so wait.
   constexpr int kWaitMilliseconds = 60'000;
   sqlite3_busy_timeout(db_, kWaitMilliseconds);
   WR_RETURN_IF_ERROR(Execute(kSchema));

@@ -58,16 +58,16 @@ struct RunRecord {
   std::string phase;
   std::string summary;
 
-  // Why the run alone proves nothing although it did not fail, for example
-  // "none of 2 planned faults fired". Another run of the campaign may be
-  // enough.
+  // Why the run tested nothing although it did not fail, for example "none of 2
+  // planned faults fired". Other runs of the campaign may still test the
+  // scenario.
   std::string untested;
-  // Checks that the run promised to pass, by name. 1: there was something to
+  // The checks that the run had to pass, by name. 1: there was something to
   // check; 0: there was nothing.
   NamedCounts checks;
 
-  std::string model;     // of replication: "raft"
-  RunCoverage coverage;  // no answers: the scenario says what must hold
+  std::string model;     // replication model: "raft"
+  RunCoverage coverage;  // zero if the scenario says what must hold
 
   std::uint64_t digest = 0;
   std::uint64_t events = 0;

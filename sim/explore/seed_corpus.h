@@ -7,8 +7,8 @@
 // Words are quoted as in a shell.
 //
 // A change in the order of random draws may turn a seed into another run.
-// `wringer corpus prune` removes seeds that no longer show what they were kept
-// for. To keep a failing run for good, store it as a file in
+// `wringer corpus prune` removes seeds whose run no longer shows the recorded
+// violation or mark. To keep a failing run permanently, store it as a file in
 // scenarios/regressions.
 #ifndef WR_SIM_EXPLORE_SEED_CORPUS_H_
 #define WR_SIM_EXPLORE_SEED_CORPUS_H_
@@ -34,8 +34,8 @@ struct CorpusSeed {
   auto operator<=>(const CorpusSeed&) const = default;
 };
 
-// Splits a line into words like a shell: at blanks that are not in '...' or
-// after a backslash. Nothing if a quote is not closed.
+// Splits a line into words like a shell: at spaces that are neither in '...'
+// nor after a backslash. Returns nullopt if a quote is not closed.
 std::optional<std::vector<std::string>> ShellWords(Slice line);
 
 // Skips comments and empty lines. kInvalidArgument with the number of the

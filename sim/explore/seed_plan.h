@@ -45,8 +45,8 @@ class SeedPlan {
   const std::vector<PlannedScenario>& scenarios() const { return scenarios_; }
   // The run with number `n`, counted from 0; nothing after the last run.
   std::optional<PlannedRun> At(std::uint64_t n) const;
-  // The number of the run with this seed. REQUIRES: the plan has one scenario
-  // that is not pinned, and the seed is not before its first one.
+  // The number of the run with this seed. REQUIRES: exactly one scenario of the
+  // plan is not pinned, and `seed` is not below the plan's first seed.
   std::uint64_t NumberOf(std::uint64_t seed) const {
     return named_.size() + (seed - first_);
   }
@@ -61,7 +61,7 @@ class SeedPlan {
   std::uint64_t first_;
   std::optional<std::uint64_t> last_;
   std::vector<PlannedRun> named_;                // pinned, then extra
-  std::map<PlannedRun, std::uint64_t> numbers_;  // the first one of each named
+  std::map<PlannedRun, std::uint64_t> numbers_;  // run -> first index in named_
   std::vector<std::size_t> unpinned_;  // indexes of the other scenarios
 };
 

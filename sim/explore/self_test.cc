@@ -87,14 +87,14 @@ Scenario ScenarioForCheck(FaultKind kind) {
       break;
   }
   scenario.faults.timeline = {std::move(fault)};
-  if (kind == FaultKind::kMergeShard) {  // there must be a shard before it
+  if (kind == FaultKind::kMergeShard) {  // a merge needs two shards
     FaultSpec split = scenario.faults.timeline.front();
     split.id = "split";
     split.kind = FaultKind::kSplitShard;
     split.trigger.at /= 2;
     scenario.faults.timeline.push_back(std::move(split));
   }
-  if (kind == FaultKind::kMisdirectedRead) {  // a node reads when it starts
+  if (kind == FaultKind::kMisdirectedRead) {  // nodes read the disk at boot
     FaultSpec restart = scenario.faults.timeline.front();
     restart.id = "restart";
     restart.kind = FaultKind::kPowerLoss;

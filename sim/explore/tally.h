@@ -31,8 +31,8 @@ struct FailureKind {
   std::uint64_t events = 0;
   std::int64_t real_ns = 0;
   std::string summary;
-  // The same data for each scenario that shows the failure; their own `places`
-  // are empty.
+  // One entry for each scenario that shows the failure. The `places` of these
+  // entries are empty.
   std::vector<FailureKind> places;
 
   // A name for people and for files: "lost-ack-7f3a9c".
@@ -51,7 +51,7 @@ struct ScenarioTally {
   std::uint64_t runs = 0;
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
-  // Runs that did not fail and prove nothing alone, and one of the reasons.
+  // Runs that did not fail but tested nothing, and one of the reasons.
   std::uint64_t untested = 0;
   std::string untested_because;
   std::int64_t real_ns = 0;
@@ -71,7 +71,7 @@ struct CheckTally {
 
 // How much of the runs of one model was judged.
 struct JudgedTally {
-  std::uint64_t runs = 0;  // with answers
+  std::uint64_t runs = 0;  // runs that have answers
   // Sum over the runs of the share of judged answers, in parts per million.
   std::uint64_t shares = 0;
   // The probability, in parts per million, that a run fails if one of its
@@ -87,7 +87,7 @@ class Tally {
   std::uint64_t runs = 0;
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
-  std::uint64_t untested = 0;  // did not fail, and prove nothing alone
+  std::uint64_t untested = 0;  // runs that did not fail but tested nothing
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
   std::uint64_t operations_ok = 0;
@@ -108,9 +108,9 @@ class Tally {
   std::uint64_t passed() const {
     return runs - failed - inconclusive - untested;
   }
-  // Checks that had something to check in no run.
+  // Checks for which no run had anything to check.
   std::vector<std::string> NeverChecked() const;
-  // Scenarios that had runs, and all of them proved nothing.
+  // Scenarios that had runs, but none of the runs tested anything.
   std::vector<std::string> Untested() const;
   // "PATH: name" of planted bugs that no run of their scenario executed.
   std::vector<std::string> UnreachedMutants() const;

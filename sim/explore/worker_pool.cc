@@ -26,8 +26,8 @@ constexpr std::int64_t kStarvedShare = 20;
 // A worker that is blocked for half of the time counts as hanging after
 // kPatience times its limit.
 constexpr std::int64_t kPatience = 10;
-// If this process itself stood still for so long, the workers probably did,
-// too.
+// If this process did not run for this long, the workers probably did not
+// either.
 constexpr std::int64_t kStall = 500'000'000;
 
 // False if the reader is gone.
@@ -92,8 +92,8 @@ std::int64_t CpuNanos(pid_t pid) {
   return std::int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
 }
 
-// How long a process was ready to run while others had the processors; 0 if the
-// kernel does not count that.
+// How long a process was ready to run but waited for a CPU; 0 if the kernel
+// does not count this time.
 std::int64_t QueuedNanos(pid_t pid) {
   return ReadCounters(pid, "schedstat").second;
 }
@@ -228,7 +228,8 @@ bool WorkerPool::Hangs(const Worker& worker, std::int64_t real_ns) const {
   if (cpu_ns >= limit) return true;
   const std::int64_t ready_ns =
       cpu_ns + QueuedNanos(worker.pid) - worker.started_queued_ns;
-  // Others have the processors. If it spins, it will reach the limit, too.
+  // The worker mostly runs or waits for a CPU. If it is in an endless loop, its
+  // CPU time will reach the limit later.
   if (ready_ns > real_ns / 2) return false;
   return ready_ns <= real_ns / kStarvedShare || real_ns / kPatience > limit;
 }

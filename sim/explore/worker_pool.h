@@ -7,8 +7,8 @@
 // and replaced, and its job is reported with the reason. An idle worker that
 // dies is replaced without a report.
 //
-// This code runs on the host: it may use wall clocks and processes. Nothing of
-// that reaches the simulated world.
+// This code runs on the host and may use wall clocks and processes. They never
+// affect the simulation.
 #ifndef WR_SIM_EXPLORE_WORKER_POOL_H_
 #define WR_SIM_EXPLORE_WORKER_POOL_H_
 
@@ -42,9 +42,9 @@ struct JobResult {
 
 struct WorkerPoolOptions {
   int workers = 1;
-  // The time limit of a job. While the worker is ready to run, its processor
-  // time counts, so that slow runs on a busy machine are not reported;
-  // otherwise real time.
+  // The time limit of a job. A worker that is ready to run is measured by its
+  // CPU time, so that slow runs on a busy machine are not reported. A blocked
+  // worker is measured by real time.
   std::int64_t job_real_ns = 120'000'000'000;
   // Resident memory; 0: no limit.
   std::uint64_t worker_bytes = std::uint64_t{4} << 30;
@@ -97,7 +97,7 @@ class WorkerPool {
   bool Collect(Worker& worker, JobResult* result);
   bool TakeAnswer(Worker& worker, JobResult* result);
   bool Hangs(const Worker& worker, std::int64_t real_ns) const;
-  // Does not count time in which this process was stopped or got no CPU time.
+  // Extends the jobs' time limits by the time this process was not running.
   void ForgiveStall(std::int64_t stalled_ns);
   bool Overdue(Worker& worker, JobResult* result);
   void CollectExit(Worker& worker, JobResult* result);

@@ -1,6 +1,6 @@
-// config: grants an epoch, or promotes a node as an operator would. membership:
-// adds and removes nodes. split-shard, move-shard, merge-shard: give an order
-// to the directory of shards.
+// Injects operator commands. config: grants an epoch, or promotes a node.
+// membership: adds and removes nodes. split-shard, move-shard, merge-shard:
+// send a command to the directory of shards.
 #include "absl/strings/str_cat.h"
 #include "sim/fault/injector.h"
 
@@ -30,8 +30,8 @@ class ConfigInjector : public Injector {
 
   void End() override {}
   FaultEffect effect() const override {
-    // Refused orders are reported next to those that were done, but do not
-    // count.
+    // Refused commands appear in the text, but only executed commands count as
+    // an effect.
     if (done_ > 0) return {.count = done_, .text = told_, .masked = ""};
     return {.count = 0, .text = "", .masked = told_};
   }

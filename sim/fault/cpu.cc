@@ -1,5 +1,5 @@
-// The fault slow-cpu: a neighbour on the same machine, a hot processor, a small
-// quota. Its effect, for the ledger, is how much longer the node has computed.
+// The fault slow-cpu models a busy neighbour on the same machine, an overheated
+// CPU or a small quota. Its effect in the ledger is the extra computing time.
 #include <vector>
 
 #include "absl/strings/str_cat.h"

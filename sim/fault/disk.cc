@@ -146,7 +146,7 @@ class IgnoredSync : public DiskFault {
     const std::uint64_t ignored = ignored_.value();
     FaultEffect effect =
         EffectOf(ignored, absl::StrCat(Counted(ignored, "sync"), " ignored"));
-    effect.silent_losses = lost_.value();  // they come with a later crash
+    effect.silent_losses = lost_.value();  // counted at a later crash
     effect.masked = "nothing was synced";
     if (effect.silent_losses > 0) {
       absl::StrAppend(&effect.text, ", so a later crash lost ",
@@ -204,7 +204,7 @@ class FailingCalls : public DiskFault {
   }
 
  private:
-  // Until a restart mounts the file system again.
+  // The file system stays read-only until a restart mounts it again.
   bool TurnedReadOnly() const {
     return !hangs_ && turned_read_only_.value_or(disk_->read_only());
   }

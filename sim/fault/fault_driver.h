@@ -86,7 +86,7 @@ class FaultDriver {
   static void OnEndEvent(void* driver, std::uint64_t index);
 
   void Add(FaultSpec spec);
-  // A fault of these kinds is in force on the node.
+  // Whether a fault whose kind satisfies `of` is in force on the node.
   bool Suffers(NodeId node, bool (*of)(FaultKind)) const;
   static bool HitsOnly(const Fault& fault, const std::set<NodeId>& nodes);
   bool Matches(const FaultTrigger& trigger, NodeId node) const;

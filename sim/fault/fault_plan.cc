@@ -18,7 +18,7 @@ std::string IdOf(const std::string& id, std::uint32_t strike) {
   return strike == 1 ? id : absl::StrCat(id, ".", strike);
 }
 
-// How often a fault of the timeline strikes.
+// How many times a fault of the timeline fires.
 std::uint32_t StrikesOf(const FaultSpec& fault, Nanos run_length) {
   if (!fault.every) return 1;
   const Nanos most =
@@ -27,7 +27,8 @@ std::uint32_t StrikesOf(const FaultSpec& fault, Nanos run_length) {
       std::min<Nanos>(most, fault.times.value_or(kStrikesMost)));
 }
 
-// One fault for each strike. Healing a fault ends all its strikes.
+// Expands each repeating fault into one fault per repetition. A heal fault that
+// names it ends all its repetitions.
 std::vector<FaultSpec> WithStrikes(const std::vector<FaultSpec>& timeline,
                                    Nanos run_length) {
   std::vector<FaultSpec> plan;

@@ -14,11 +14,11 @@
 
 namespace wringer::sim {
 
-// A fault without `times` strikes at most so often.
+// A repeating fault without `times` fires at most this many times.
 inline constexpr std::uint32_t kStrikesMost = 10'000;
 
-// The faults of the timeline, each strike as a fault of its own, then those of
-// the nemesis. Pure: equal arguments give equal plans.
+// Returns the faults of the timeline, each repetition as a separate fault, then
+// the faults of the nemesis. Pure: equal arguments give equal plans.
 std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,
                                       const NemesisInput& input);
 

@@ -1,6 +1,6 @@
-// The cluster as faults need it: which nodes exist, which one leads, and what
-// can be done to a node. Implemented by sim/cluster and, for tests, by a small
-// fake.
+// The interface through which faults act on the cluster: which nodes exist,
+// which one leads, and what can be done to a node. Implemented by sim/cluster
+// and, for tests, by a small fake.
 //
 // These functions are called from the world's own events, never from inside a
 // node's handler or fiber, so a node is always between two of its steps.
@@ -26,8 +26,8 @@ class NodeDisk;
 // How a node dies.
 enum class Death : std::uint8_t {
   kProcess,    // memory lost, page cache survives
-  kPowerLoss,  // unsynced bytes are lost too, as the crash draws it
-  kOsCrash,    // like kPowerLoss, but what reached the device stays
+  kPowerLoss,  // also loses a random part of the unsynced bytes
+  kOsCrash,    // like kPowerLoss, but bytes on the device survive
   kWipe,       // the disk comes back empty
 };
 
@@ -50,12 +50,12 @@ struct DeathReport {
   std::uint64_t units_lost = 0;  // persist units of the disk
   std::uint64_t bytes_lost = 0;
   std::uint64_t sectors_torn = 0;
-  std::uint64_t crash_states = 0;  // that `state` could choose from
+  std::uint64_t crash_states = 0;  // number of choices for `state`
   std::uint64_t files = 0;         // on a disk before it was wiped
   std::uint64_t files_erased = 0;
 };
 
-// The result of an operator's order.
+// The result of an operator command.
 struct OrderResult {
   bool done = false;
   std::string text;  // what was changed, or why nothing was
@@ -77,7 +77,7 @@ class FaultTarget {
   virtual std::vector<NodeId> Leaders() const {
     return Leader() == kNoNode ? std::vector<NodeId>{} : std::vector{Leader()};
   }
-  // The leader before that one; kNoNode if there was none.
+  // The leader before Leader(); kNoNode if there was none.
   virtual NodeId FormerLeader() const = 0;
 
   // The member that leads a raft config service; kNoNode if there is none.
@@ -109,8 +109,9 @@ class FaultTarget {
   // ---- configuration ----
   virtual OrderResult ChangeConfig(ConfigAction action, NodeId node,
                                    const std::vector<NodeId>& in_sync) = 0;
-  // One change for all of `nodes`, in `group`; 0: in each group of which they
-  // keep a replica. REQUIRES: `nodes` is ascending, and not empty.
+  // Makes one change for all `nodes` in `group`. If `group` is 0, makes it in
+  // each group in which they have a replica. REQUIRES: `nodes` is ascending and
+  // not empty.
   virtual OrderResult ChangeMembership(MembershipAction action,
                                        const std::vector<NodeId>& nodes,
                                        GroupId group) = 0;

@@ -23,12 +23,12 @@ namespace wringer::sim {
 struct FaultEffect {
   std::uint64_t count = 0;  // messages, bytes, calls, ...; 0: no effect
   std::string text;         // "3 unsynced log entries lost"
-  // Writes, names and torn sectors that a disk lost at a power loss.
+  // Number of writes, name changes and torn sectors lost at a power loss.
   std::uint64_t lost_on_disk = 0;
   // Lost writes that look like writes which a crash interrupted. Nothing on the
   // disk shows that they had been synced.
   std::uint64_t silent_losses = 0;
-  // Requests that the fault had slowed went on for so long after its end.
+  // How long slowed disk requests kept running after the fault ended.
   Nanos lasted_longer = 0;
   // Only for a power loss whose fault chooses the state of the disk by its
   // number: how many states there were.

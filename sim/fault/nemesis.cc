@@ -39,7 +39,8 @@ std::uint64_t DrawIn(const CountRange& range, RandomStream* random) {
   return range.low + random->Below(range.high - range.low + 1);
 }
 
-// A bound of the range. A fault that changes a clock by 0 changes nothing.
+// Returns a nonzero bound of the range, because a clock change of 0 has no
+// effect.
 template <typename T>
 T OtherThan0(const Range<T>& range) {
   return range.high != 0 ? range.high : range.low;
@@ -287,7 +288,8 @@ class Nemesis {
                : IsConfigNode(target.node);
   }
 
-  // Replicas and the config group have separate limits.
+  // Counts the drawn faults with a `same` kind that are in force when `fault`
+  // fires. Replicas and the config group are counted separately.
   std::uint32_t InForce(const FaultSpec& fault, bool (*same)(FaultKind)) const {
     std::uint32_t count = 0;
     for (const FaultSpec& other : result_) {
@@ -316,8 +318,8 @@ class Nemesis {
         InForce(fault, is_partition) >= limits.partitions) {
       return false;
     }
-    // A node with an old disk lacks what it had promised, like one with an
-    // empty disk.
+    // An old disk counts as a wipe, because the node also loses data that it
+    // has acknowledged.
     const auto forgets = [](FaultKind k) {
       return k == FaultKind::kWipe || k == FaultKind::kOldDisk;
     };

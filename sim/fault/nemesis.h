@@ -26,7 +26,7 @@ struct NemesisInput {
   std::vector<NodeId> replicas;  // ascending
   bool has_leader = true;        // the model elects or appoints one
   Nanos run_length = 0;
-  // Of a raft config service; empty if there is none. Ascending.
+  // Members of a raft config service, ascending; empty if there is none.
   std::vector<NodeId> config_nodes{};
 };
 

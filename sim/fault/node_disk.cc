@@ -12,18 +12,18 @@
 namespace wringer::sim {
 namespace {
 
-// Whether recovery takes the loss for a write that a crash interrupted. It ends
-// a log at the first record that it cannot read, unless something written later
-// says that the record had been durable. `files`: all on the disk, sorted.
+// Whether recovery mistakes the loss for a write that a crash interrupted.
+// Recovery ends a log at the first unreadable record, unless later data proves
+// that the record was durable. `files`: all files on the disk, sorted.
 bool IsSilent(const SeenLoss& loss, const std::vector<std::string>& files) {
   const auto file = std::lower_bound(files.begin(), files.end(), loss.path);
   if (file == files.end() || *file != loss.path) return false;
-  // The log of SQLite says so only from time to time (log_seal.h).
+  // SQLite's log gets such a proof only from time to time (log_seal.h).
   if (absl::EndsWith(loss.path, "-wal")) return true;
   constexpr Slice kSegment = "/wal-";
   const std::size_t name = Slice(loss.path).rfind(kSegment);
   if (!loss.last || name == Slice::npos) return false;
-  // The header of the next segment says so, too.
+  // The header of the next segment also proves that the record was durable.
   const auto next = std::next(file);
   const Slice segments = Slice(loss.path).substr(0, name + kSegment.size());
   return next == files.end() || !absl::StartsWith(*next, segments);
@@ -119,8 +119,8 @@ std::uint64_t NodeDisk::TakeDamagedEnds() {
 DiskLosses NodeDisk::TakeLosses() {
   DiskLosses taken;
   if (unsynced_ > unsynced_told_) {
-    // Each lost piece may hold a record, and the later record that says that
-    // this one was durable.
+    // Each lost piece counts twice: it may hold a record and also the later
+    // record that proves the first one durable.
     taken.silent = unsynced_ - std::exchange(unsynced_told_, unsynced_);
     taken.places = 2 * taken.silent;
   }
@@ -140,10 +140,10 @@ DiskLosses NodeDisk::TakeLosses() {
 
 DiskLosses NodeDisk::NoteMisread(const SeenLoss& place) {
   damaged_ = true;
-  // Recovery and engines read a damaged place again.
+  // Recovery and engines retry a bad read, and the retry is correct here.
   if (single_.contains(place.fault)) return {.places = 1};
-  // One page may hold a record, and the later record that says that this one
-  // was durable.
+  // The page counts twice: it may hold a record and also the later record that
+  // proves the first one durable.
   DiskLosses losses{.places = 2};
   if (IsSilent(place, disk_->VisibleImage().Files())) {
     losses.silent = 1;

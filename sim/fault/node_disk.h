@@ -18,12 +18,12 @@ namespace wringer::sim {
 // Lost or wrong bytes that a boot may notice.
 struct DiskLosses {
   std::uint64_t places = 0;
-  // Of them, those that look like writes which a crash interrupted: nothing on
+  // Number of losses that look like writes interrupted by a crash: nothing on
   // the disk shows that they had been synced.
   std::uint64_t silent = 0;
 };
 
-// Several may hold at the same time; the worst of each counts.
+// Several conditions may apply at once; the worst value of each field is used.
 struct DiskCondition {
   std::uint32_t factor = 1;            // times longer than usual
   std::optional<std::uint64_t> spare;  // bytes that are left on a full disk
@@ -38,28 +38,28 @@ class NodeDisk {
   NodeDisk& operator=(const NodeDisk&) = delete;
 
   SimDisk& disk() { return *disk_; }
-  // Whoever must know of damage, such as oracles, sets these.
+  // Callbacks for components that must know about damage, such as oracles.
   std::function<void(const DiskLosses&)> on_losses = [](const DiskLosses&) {};
   std::function<void()> on_errors = [] {};  // calls will fail
-  // Whether recovery takes flipped bits at this place of a log for an
+  // Whether recovery mistakes flipped bits at this place of a log for an
   // interrupted write.
   std::function<bool(const DurableImage&, const SeenLoss&)> ends_log =
       [](const DurableImage&, const SeenLoss&) { return false; };
-  // Puts into an image of this disk what tells the node that its files were
-  // copied back from a backup. Empty if the node cannot notice that.
+  // Marks an image of this disk so that the node detects that its files were
+  // restored from a backup. Empty if the node cannot detect that.
   std::function<void(DurableImage*)> mark_copy;
 
   // The condition holds until Lift.
   void Impose(const DiskCondition* condition);
   void Lift(const DiskCondition* condition);
 
-  // The process died; the page cache is left.
+  // The process died; the page cache survives.
   void NoteKill() { power_lost_ = false; }
-  // The power failed, or the operating system crashed. Counts what this lost of
-  // the data that ignored syncs had covered.
+  // The power failed, or the operating system crashed. Counts the data that was
+  // lost because its sync was ignored.
   void NoteCrash(const CrashReport& crash);
-  // So many synced files have older contents again. `noticed`: the node knows
-  // it.
+  // `files` synced files were replaced by older versions. `noticed`: the node
+  // can detect this.
   void NoteRolledBack(std::uint64_t files, bool noticed);
   // Stored bits have changed at `place`, or its sector cannot be read.
   void NoteFlippedBits(const SeenLoss& place);
@@ -70,7 +70,7 @@ class NodeDisk {
   // Passes the losses since the last call to `on_losses`. Call it when the node
   // is down.
   void TellLosses() { on_losses(TakeLosses()); }
-  // The durable image lacks synced bytes that TellLosses did not pass on.
+  // Whether the disk has lost synced bytes that TellLosses has not reported.
   bool HidesLosses() const {
     return told_ < disk_->seen_losses().size() || disk_->HidesLosses();
   }
@@ -85,7 +85,8 @@ class NodeDisk {
   void Apply();  // configures the disk for all conditions
   DiskLosses TakeLosses();
   void NoteDamage();
-  // Damage since the last call that recovery takes for the end of a log.
+  // Counts the places damaged since the last call that recovery mistakes for
+  // the end of a log.
   std::uint64_t TakeDamagedEnds();
   DiskLosses NoteMisread(const SeenLoss& place);
 
@@ -95,12 +96,12 @@ class NodeDisk {
   // Damaged since the last TakeDamagedEnds.
   std::vector<SeenLoss> flipped_;
   std::vector<SeenLoss> broken_;
-  bool power_lost_ = false;     // when the process died last
+  bool power_lost_ = false;     // last death: power loss or OS crash
   std::set<IoFaultId> single_;  // rules whose second read is right
-  std::size_t told_ = 0;        // of the disk's seen losses
+  std::size_t told_ = 0;        // seen_losses() already reported
   std::uint64_t unsynced_ = 0;
   std::uint64_t unsynced_told_ = 0;
-  bool copied_ = false;  // the node will notice a copy that was not passed on
+  bool copied_ = false;  // a detectable restore is not reported yet
   std::map<IoFaultId, std::uint64_t> silent_;  // by rule
 };
 

@@ -1,7 +1,7 @@
 // old-disk: an operator restores a backup. The copy is made when the fault
 // begins. When it ends, the node gets this disk, and starts again.
-// foreign-disk: the operator confuses two disks, and corrects it when the fault
-// ends.
+// foreign-disk: the operator starts a node with the disk of another node, and
+// gives it its own disk back when the fault ends.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -14,7 +14,7 @@
 namespace wringer::sim {
 namespace {
 
-// Files that only one of the images has count, too.
+// A file that exists in only one of the images also counts as different.
 std::uint64_t FilesThatDiffer(const DurableImage& a, const DurableImage& b) {
   std::uint64_t count = 0;
   for (const std::string& path : a.Files()) {

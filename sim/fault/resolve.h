@@ -22,7 +22,7 @@ struct ResolvedFault {
   // no node has are dropped. (A group in `link.between` keeps its name, because
   // the format has no list there.)
   FaultSpec pinned;
-  std::vector<NodeId> nodes;    // all that it names, ascending, unique
+  std::vector<NodeId> nodes;    // all nodes it names, ascending, unique
   std::vector<LinkEnds> links;  // of partition and link, ascending, unique
   std::string target;           // "n1", "n1 | n2 n3", "n1 n2 -> n3"
 };

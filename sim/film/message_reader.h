@@ -1,4 +1,4 @@
-// What a message of the simulated network says, for people who watch a run.
+// Decodes messages of the simulated network for the film of a run.
 #ifndef WR_SIM_FILM_MESSAGE_READER_H_
 #define WR_SIM_FILM_MESSAGE_READER_H_
 
@@ -18,8 +18,8 @@ class MessageReader {
   // `model` is the name of a replication model, as in scenarios.
   explicit MessageReader(Slice model);
 
-  // Sets kind, first and count. A damaged message is kOther, and so is one
-  // between the replicas of another group than `group`.
+  // Sets kind, first and count. The kind is kOther for a damaged message, and
+  // for a replication message of a group other than `group`.
   void Read(Slice frame, GroupId group, reports::SceneMessage* message);
 
  private:

@@ -78,7 +78,7 @@ GroupId SceneRecorder::GroupOf(NodeId node) const {
 }
 
 void SceneRecorder::OnOwnership(const replica::OwnershipChanged& change) {
-  // The first replica that executes a change speaks for its group.
+  // Record a change only once, when the first replica of the group executes it.
   LogIndex& last = moved_[change.group];
   if (change.position.index <= last) return;
   last = change.position.index;
@@ -147,8 +147,8 @@ void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
   }
 }
 
-// Says what the nodes had before the film: first their entries, because an
-// entry that is written is not on disk yet.
+// Adds events for the state of the nodes before the film. Log entries come
+// first, because an append event shows the entry as not yet on disk.
 void SceneRecorder::Begin() {
   const std::map<NodeId, Before> all = std::exchange(before_, {});
   for (const auto& [node, before] : all) {
@@ -175,7 +175,8 @@ void SceneRecorder::Begin() {
 void SceneRecorder::OnSent(const MessageSent& sent) {
   const Nanos now = world_->now();
   reports::SceneMessage message{.sent_ns = now};
-  // Also reads what is not kept: a later reply may belong to it.
+  // Also read messages that are not recorded: a recorded reply may refer to
+  // one.
   reader_.Read(sent.bytes, GroupOf(sent.from), &message);
   if (now < options_.from || now > options_.to) return;
   Begin();
@@ -211,7 +212,7 @@ void SceneRecorder::Append(GroupId group,
   }
   Log& log = logs_[appended.node];
   log.end = appended.entries->back().index.value();
-  // Writing an entry truncates the log behind it.
+  // Writing an entry removes all later entries from the log.
   const std::uint64_t before = appended.entries->front().index.value() - 1;
   if (log.durable > before) log.durable = before;
 }
@@ -307,8 +308,8 @@ void SceneRecorder::OnBoot(NodeId node, Incarnation) {
 }
 
 void SceneRecorder::OnDeath(const DeathNotice& death) {
-  // The log may have lost entries at the next start. With unknown values here,
-  // its state is recorded then in any case.
+  // The log may have lost entries when the node restarts. These impossible
+  // values force AfterEvent to record the log's state then.
   constexpr std::uint64_t kUnknown = ~std::uint64_t{0};
   logs_[death.node] = {kUnknown, kUnknown, kUnknown};
   Add(death.node, SceneEvent::kDown,

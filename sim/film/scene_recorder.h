@@ -1,11 +1,10 @@
 // Records the film of a run: messages, the log of each node, and what moves
 // between groups. Give it to RunOptions::witnesses.
 //
-// A node with replicas of several groups is shown with the one that it has
-// first.
+// A node with replicas of several groups is shown with its first group only.
 //
-// A film that begins later than the run starts with events that say what each
-// log held then.
+// If the film begins after the start of the run, its first events describe the
+// content of each log at that time.
 #ifndef WR_SIM_FILM_SCENE_RECORDER_H_
 #define WR_SIM_FILM_SCENE_RECORDER_H_
 
@@ -35,7 +34,7 @@ class SceneRecorder final : public RunWitness,
                             public GroupWitness {
  public:
   struct Options {
-    // The time of the film: simulated time since the boot.
+    // The recorded time span, in simulated time since the boot.
     Nanos from = std::numeric_limits<Nanos>::min();
     Nanos to = std::numeric_limits<Nanos>::max();
     std::size_t most_messages = 20'000;
@@ -67,7 +66,7 @@ class SceneRecorder final : public RunWitness,
   void OnDeath(const DeathNotice& death) override;
 
  private:
-  // The log of a node as the events say it.
+  // The log of a node according to the recorded events.
   struct Log {
     std::uint64_t begin = 0;
     std::uint64_t end = 0;
@@ -83,20 +82,20 @@ class SceneRecorder final : public RunWitness,
     std::map<std::string, File> by_path;
   };
 
-  // A node at the beginning of the film.
+  // The state of a node at the beginning of the film.
   struct Before {
     std::vector<reports::SceneEvent> last;        // the last one of each kind
     std::map<std::uint64_t, std::uint64_t> log;   // the last entries
     std::map<std::uint64_t, std::uint64_t> held;  // kHold: write by key
   };
 
-  // Passes on what another group than the first one reports.
+  // Forwards the events of a group other than the first one to the recorder.
   class OtherGroup;
 
   reports::SceneShards::Range RangeOf(const std::string& begin,
                                       const std::string& end,
                                       shard::Holding holding) const;
-  // The group whose replica is the node's part of the film.
+  // The group whose replica the film shows for this node.
   GroupId GroupOf(NodeId node) const;
   void Append(GroupId group, const replica::EntriesAppended& appended);
   void ChangeRole(GroupId group, const replica::RoleChanged& change);

@@ -87,9 +87,9 @@ void SimNetwork::Hold(Message* message) {
   }
 }
 
-// True with the probability of the link's model plus that of the faults. One
-// draw decides, so that a fault only adds losses to those that happen anyway: a
-// value below the model's probability counts for the model, one above it for
+// Returns true with the probability of the link's model plus that of the
+// faults. A single draw decides, so a fault only adds to the losses that happen
+// anyway. A value below `base_ppm` is attributed to the model, a higher one to
 // the faults.
 bool SimNetwork::ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
                                   std::uint32_t base_ppm,

@@ -63,13 +63,13 @@ struct LinkFaultEffect {
   std::uint64_t stopped = 0;     // refused at a cut
   std::uint64_t reset = 0;       // in flight when the cut came
   std::uint64_t held = 0;        // kept back
-  std::uint64_t released = 0;    // of those, let go when the fault ended
+  std::uint64_t released = 0;    // held, then sent when the fault ended
   std::uint64_t lost = 0;        // by added loss
   std::uint64_t duplicated = 0;  // by added duplication
   std::uint64_t reordered = 0;
   std::uint64_t corrupted = 0;
   std::uint64_t delayed = 0;    // messages given added latency
-  Nanos delay_total = 0;        // the sum of it
+  Nanos delay_total = 0;        // sum of the added latency
   std::uint64_t throttled = 0;  // messages that waited for bandwidth
 
   bool any() const {

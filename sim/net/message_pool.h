@@ -31,7 +31,7 @@ struct Message {
   Nanos line_until = 0;
   EventId event;                // 0 while held
   Message* previous = nullptr;  // on its link
-  Message* next = nullptr;      // on its link, or among the free
+  Message* next = nullptr;      // on its link, or in the free list
   std::uint32_t link = 0;
   SimNetwork* network = nullptr;
 };

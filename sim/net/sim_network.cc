@@ -177,8 +177,8 @@ void SimNetwork::Detach(SimBus* bus) {
     message->arrives = std::max(message->arrives, link.last_arrival);
     link.last_arrival = message->arrives;
   }
-  // The gate of a dead node would drop the event. An event of the world itself
-  // checks at arrival time whether the receiver is up.
+  // The world drops events for a dead node. If the receiver is down, schedule
+  // the event without a node; Arrive then checks whether it is up again.
   const bool up = parties_[link.to_party].bus != nullptr;
   message->event = world_->Schedule({.at = message->arrives,
                                      .kind = EventKind::kDelivery,
@@ -237,7 +237,7 @@ void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes) {
   if (twice) LaunchCopy(link, *sent, ordinal, departs);
 }
 
-// The copy travels independently. It draws at ordinals that no message has.
+// The copy travels independently. Its draws use ~ordinal, which no message has.
 void SimNetwork::LaunchCopy(Link& link, const Message& original,
                             std::uint64_t ordinal, Nanos departs) {
   ++stats_.duplicated;
@@ -341,7 +341,7 @@ void SimNetwork::OnArrival(void* object, std::uint64_t) {
   message->network->Arrive(message);
 }
 
-// The message waited at the gate of a node that died.
+// Called if the receiver died while the arrived message waited to be handled.
 void SimNetwork::OnGateDropped(void* object, std::uint64_t) {
   auto* const message = static_cast<Message*>(object);
   message->network->Lose(message, "receiver died");

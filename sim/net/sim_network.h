@@ -2,11 +2,11 @@
 // clients, as opaque bytes. One event per delivery, no fiber, no allocation
 // beyond the pooled message.
 //
-// Every directed pair of parties is a link with a state of its own in a dense
-// table (clients do not talk to each other and have no link). A message leaves
-// when the sender's CPU has finished its earlier work and its network port has
-// sent the messages before, waits for the link's bandwidth, travels, and is
-// delivered to the incarnation of the receiver that is alive then.
+// Every directed pair of parties is a link with its own state in a dense table
+// (clients do not talk to each other and have no link). A message leaves when
+// the sender's CPU has finished its earlier work and its network port has sent
+// all earlier messages. It then waits for the link's bandwidth, travels, and is
+// delivered to the receiver's current incarnation.
 //
 // Order `fifo`, one TCP connection per directed pair:
 //   * messages that arrive do so in the order in which they were sent;
@@ -17,9 +17,9 @@
 //     the wire still arrive;
 //   * loss and duplication, if a scenario asks for them, hit single messages.
 //     This is harsher than TCP, which sends a lost segment again.
-// Order `any`, datagrams: nothing is reset. A message is lost iff a draw says
-// so, or the link is cut when the message leaves or would arrive, or its
-// receiver is down then. It may arrive after both ends have restarted.
+// Order `any`, datagrams: nothing is reset. A message is lost only by a random
+// draw, if the link is cut when it leaves or would arrive, or if its receiver
+// is down when it would arrive. It may arrive after both ends have restarted.
 //
 // A fault that changes a link's bandwidth also affects messages that already
 // wait for this bandwidth, both when it begins and when it ends.
@@ -60,8 +60,8 @@ struct NetworkOptions {
   std::vector<NodeId> servers{};
   // c1 .. cN.
   std::uint32_t clients = 0;
-  // What a replica or config-service member can send in a second, to all
-  // others together; 0: unlimited.
+  // The total bytes per second that a replica or config-service member can
+  // send; 0: unlimited.
   std::uint64_t port_bytes_per_second = 0;
   // A message from a node to itself takes this long and is never lost.
   Nanos loopback = 1 * kMicrosecond;
@@ -99,8 +99,8 @@ class SimNetwork {
   void AddWatcher(MessageWatcher* watcher) { watchers_.push_back(watcher); }
 
   // ---- faults ----
-  // Adds `fault` to each of `links` (duplicates and unknown ones ignored) and
-  // acts at once on what is in flight there.
+  // Adds `fault` to each of `links` (duplicates and unknown ones ignored). It
+  // applies at once to the messages in flight on them.
   LinkFaultId AddFault(const LinkFault& fault,
                        const std::vector<LinkEnds>& links);
   // Ends the fault: connections may be opened again, held messages continue.
@@ -111,7 +111,8 @@ class SimNetwork {
   // ---- introspection ----
   const NetworkStats& stats() const { return stats_; }
   std::uint64_t in_flight() const { return pool_.live(); }
-  // Messages that reached the gate of `party` and wait there (paused, busy).
+  // Messages that have arrived at `party` but wait because it is paused or
+  // busy.
   std::uint64_t WaitingFor(NodeId party) const;
   bool Connected(NodeId from, NodeId to) const;  // no cut in force
 
@@ -152,7 +153,7 @@ class SimNetwork {
     NodeId id;
     SimBus* bus = nullptr;  // null while down
     env::Trace* trace = nullptr;
-    Nanos port_free = 0;  // when its network port has sent all before
+    Nanos port_free = 0;  // when its port has sent all queued messages
   };
 
   struct ActiveFault {
@@ -204,12 +205,12 @@ class SimNetwork {
     link.line_free = std::max(departs, link.line_free) + transmission;
     return link.line_free - departs;
   }
-  // Bytes a second; 0: unlimited. Counts the message if a fault slows it.
+  // Bytes per second; 0: unlimited. Counts the message if a fault slows it.
   std::uint64_t RateUnderFaults(const Link& link);
   // The rate, and the index of the fault that sets it (kNoIndex: the model).
   std::pair<std::uint64_t, std::uint32_t> RateOf(const Link& link) const;
-  // Call it when the rate of the link was `old_rate` until now: messages that
-  // still wait for bandwidth are sent at the new rate. Returns their number.
+  // Call it after the rate of the link changed from `old_rate`. Reschedules the
+  // messages that still wait for bandwidth, and returns their number.
   std::uint64_t Retime(Link& link, std::uint64_t old_rate);
   Nanos FaultDelay(Link& link, std::uint64_t ordinal);
   Nanos Detour(Link& link, std::uint64_t ordinal);

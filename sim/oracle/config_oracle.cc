@@ -20,9 +20,9 @@ bool Includes(const Nodes& all, const Nodes& part) {
 
 }  // namespace
 
-// Each majority takes as few common nodes as possible: first all nodes that
-// only its own set has, then the rest from the common part. The two majorities
-// always meet iff the common part is too small for both rests.
+// Each majority first takes the nodes that only its own set has, and then needs
+// the rest from the common nodes. The majorities always overlap if together
+// they need more common nodes than exist.
 bool MajoritiesMeet(const Nodes& a, const Nodes& b) {
   std::size_t common = 0;
   for (const NodeId node : a) common += Has(b, node) ? 1U : 0U;

@@ -1,4 +1,4 @@
-// Configurations that follow each other overlap, so that no two of them can
+// Checks that consecutive configurations overlap, so that no two of them can
 // decide independently.
 //
 //   view    all nodes that install an epoch install the same view; epochs

@@ -1,12 +1,12 @@
-// A replica finds damage in its data if and only if a fault has damaged a disk.
+// Checks that a replica finds damaged data if and only if a fault caused it.
 //
 //   damage    when a replica sets its data aside, a fault explains the damage
 //   snapshot  a fault explains a replica snapshot that arrives damaged
 //   scrub     a scrub reports the damage that it reads
 //
-// The replica gets its data back from the others, or asks for the snapshot
-// again, so no client notices a node that damages its own data. This oracle
-// reports it.
+// The replica restores its data from the others, or requests the snapshot
+// again. So clients do not notice a node that damages its own data; only this
+// oracle does.
 #ifndef WR_SIM_ORACLE_DAMAGE_ORACLE_H_
 #define WR_SIM_ORACLE_DAMAGE_ORACLE_H_
 
@@ -24,10 +24,10 @@ namespace wringer::sim {
 
 class DamageOracle final : public Oracle {
  public:
-  // `nodes`: those that may have a replica of the group.
-  // `safe`: a power loss damages nothing that the node had stored.
-  // `hides_losses`: whether the disk of a node has lost writes and the page
-  // cache still shows them. A scrub sees such a loss.
+  // `nodes`: the nodes that may have a replica of the group.
+  // `safe`: a power loss does not damage stored data.
+  // `hides_losses`: whether the disk of a node has lost writes that are still
+  // in the page cache. A scrub sees such a loss.
   DamageOracle(std::vector<NodeId> nodes, bool safe,
                std::function<bool(NodeId)> hides_losses, FindingLog* log)
       : nodes_(std::move(nodes)),
@@ -38,7 +38,8 @@ class DamageOracle final : public Oracle {
   void OnDiskDamaged(NodeId node) override { NoteDamage(node); }
   void OnDiskErrors(NodeId node) override { NoteDamage(node); }
   void OnDeath(const DeathNotice& death) override {
-    // A node that dies while it sets its data aside may find the damage again.
+    // If the node dies while it discards damaged data, it may find the damage
+    // again.
     const bool erased = death.disk_wiped && !aside_.contains(death.node);
     if (erased) damaged_.erase(death.node);
     aside_.erase(death.node);
@@ -53,7 +54,7 @@ class DamageOracle final : public Oracle {
                            "damaged: ",
                            damage.message()));
   }
-  // The sender is not known, so every damaged disk is an excuse.
+  // The sender is unknown, so damage to any disk may explain the bad snapshot.
   void OnSnapshotDamaged(NodeId node, const absl::Status& why) override {
     if (ever_damaged_ ||
         std::any_of(nodes_.begin(), nodes_.end(), hides_losses_)) {
@@ -76,7 +77,8 @@ class DamageOracle final : public Oracle {
   }
 
  private:
-  // A scrub may report nothing if the place is out of use when it has read it.
+  // A scrub may ignore damage in a place that is no longer in use, so allow a
+  // few misses.
   static constexpr int kMissedMost = 3;
   struct Scrub {
     bool now = false;  // the current step has read damaged bytes
@@ -94,7 +96,7 @@ class DamageOracle final : public Oracle {
   FindingLog* const log_;
   std::set<NodeId> damaged_;  // nodes with a disk that a fault has damaged
   bool ever_damaged_ = false;
-  std::set<NodeId> aside_;  // nodes that set their data aside in this life
+  std::set<NodeId> aside_;  // found damaged data since their last boot
   std::map<NodeId, Scrub> scrubbed_;
 };
 

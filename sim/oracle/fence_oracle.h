@@ -24,8 +24,8 @@ class FenceOracle final : public Oracle {
 
   void OnPromise(const replica::PromisingMessageSent& promise) override;
   void OnRole(const replica::RoleChanged& role) override;
-  // After a wipe, incarnation numbers start again, so only the boot itself
-  // marks a new life.
+  // Reset at every boot. Incarnation numbers cannot identify a boot, because
+  // they start again after a wipe.
   void OnBoot(NodeId node, Incarnation) override { acting_.erase(node); }
   void OnView(const replica::ViewInstalled& installed) override;
 

@@ -12,19 +12,19 @@
 
 namespace wringer::sim {
 
-// A group before the first event.
+// The initial state of a group.
 struct FirstGroup {
   GroupId group;
   std::vector<NodeId> nodes;
-  std::vector<shard::KeyRange> keys;  // that it owns
+  std::vector<shard::KeyRange> keys;  // the keys that the group owns
 };
 
 class GroupWitness {
  public:
   virtual ~GroupWitness() = default;
-  // Called before the first event, once for each data group, with the first one
-  // first. Returns who gets the reports of the group while the run lasts; null
-  // for the first one.
+  // Called before the first event, once for each data group, in order. Returns
+  // the oracle that gets the group's reports during the run; null for the first
+  // group.
   virtual Oracle* AttachGroup(const FirstGroup& group) = 0;
 };
 

@@ -26,7 +26,8 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
   }
   replica.term = role.term;
   replica.meta = role.meta;
-  // A term that a replica took by itself counts only from its first promise.
+  // Without `one_leader` a replica picks its own term, which counts only from
+  // its first promise.
   if (promises_.one_leader) {
     replica.greatest = std::max(replica.greatest, role.term);
   }

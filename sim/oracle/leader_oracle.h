@@ -1,5 +1,5 @@
-// A term or epoch has one leader, and a replica never leads in an older one
-// than before, even after a restart.
+// Checks that a term or epoch has one leader, and that a replica never leads in
+// an older term than before, even after a restart.
 #ifndef WR_SIM_ORACLE_LEADER_ORACLE_H_
 #define WR_SIM_ORACLE_LEADER_ORACLE_H_
 
@@ -24,9 +24,9 @@ class LeaderOracle final : public Oracle {
 
  private:
   struct Replica {
-    Term greatest;     // the greatest in which it acted as leader
-    Term promised;     // the greatest in which it made a promise as leader
-    Term term;         // in which it leads now; valid while `leads`
+    Term greatest;     // highest term in which it acted as leader
+    Term promised;     // highest term with a promise made as leader
+    Term term;         // its current term; valid while `leads`
     MetaVersion meta;  // the version that made it leader
     bool leads = false;
   };

@@ -2,9 +2,9 @@
 //
 // A replica holds a lease if it considers itself leader and the lease has not
 // expired by its own clock. Clocks run at different rates, so the oracle does
-// not compare intervals: at one instant it asks the clocks of both holders. A
+// not compare intervals: it reads the clocks of both holders at one instant. A
 // primary that moves to a new epoch keeps its lease. No replica may be
-// appointed primary while the lease of another one runs, even if that one
+// appointed primary while another one has a valid lease, even if that holder
 // cannot be reached.
 //
 // Valid as long as the drift of every clock is within the bound that leases
@@ -26,7 +26,7 @@ class LeaseOracle final : public Oracle, public WorldObserver {
   // holds none.
   using Look = std::function<Nanos(NodeId)>;
 
-  // `shared`: every member in sync may hold a lease, and none that has one may
+  // `shared`: every in-sync member may hold a lease, and a holder must not
   // leave the in-sync set.
   LeaseOracle(bool shared, Look look, FindingLog* log)
       : shared_(shared), look_(std::move(look)), log_(log) {}
@@ -42,7 +42,7 @@ class LeaseOracle final : public Oracle, public WorldObserver {
   FindingLog* const log_;
   // The newest epoch appointed; members report old ones again after a boot.
   Epoch newest_;
-  // At their last event; the lease may have expired since.
+  // Nodes that held a lease at their last event; it may have expired since.
   std::set<NodeId> holders_;
   std::uint64_t checked_ = 0;
 };

@@ -41,7 +41,7 @@ class FindingLog {
                          LogIndex entry = {}) {
     AddAt(world_->scenario_now(), node, rule, std::move(text), entry);
   }
-  // For what is found out later than it happened.
+  // Like Add, for a violation that happened at the earlier time `at`.
   [[gnu::cold]] void AddAt(Nanos at, NodeId node, Slice rule, std::string text,
                            LogIndex entry = {});
   const std::vector<Finding>& findings() const { return findings_; }
@@ -59,7 +59,7 @@ struct KeysServed {
   NodeId node;
   GroupId group;
   shard::KeyRange keys;
-  ShardEpoch routed;  // of the table by which the client chose the group
+  ShardEpoch routed;  // epoch of the client's routing table
   LogIndex at;
 };
 
@@ -75,9 +75,9 @@ struct DeathNotice {
 
 class Oracle : public replica::ReplicaObserver {
  public:
-  // The reports that come with every log entry. Most oracles need only some of
-  // them. One that is not overridden says so when it is first called, and need
-  // not be called again. So an override must not call the function here.
+  // The callbacks that run for every log entry. Most oracles need only some of
+  // them. The default implementations set `ignored_`, so that the caller can
+  // skip them from then on. So an override must not call the base function.
   enum Frequent : std::uint8_t { kPromise, kAppended, kApplied, kAnswered };
   bool Ignores(Frequent report) const { return ignored_[report]; }
   void OnPromise(const replica::PromisingMessageSent&) override {
@@ -97,8 +97,8 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnDeath(const DeathNotice&) {}
   // A fault damaged stored bytes of the node.
   virtual void OnDiskDamaged(NodeId) {}
-  // While it was down, the node lost something that it had synced, and nothing
-  // on its disk shows that. Follows a call of OnDiskDamaged.
+  // While it was down, the node lost synced data, and its disk shows no sign of
+  // the loss. Follows a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
   // The scrub of the replica has read bytes that a fault had damaged.
   virtual void OnDamageScrubbed(NodeId) {}

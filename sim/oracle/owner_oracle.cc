@@ -50,7 +50,7 @@ void OwnerOracle::OnOwnership(const replica::OwnershipChanged& change) {
   } else if (kind == shard::Change::Kind::kGrant) {
     CheckContents(change);
   } else {
-    return;  // what is owned stays the same
+    return;  // ownership does not change
   }
   group.history.emplace(group.at, group.owned);
   CheckAgainst(change.node, change.group, group);
@@ -105,8 +105,8 @@ void OwnerOracle::CheckAgainst(NodeId node, GroupId id, const Group& changed) {
   }
 }
 
-// Rows that are not new may be about to change: while a range moves, its old
-// owner has frozen it, and the table still names that group.
+// Checks only new rows. An old row may be out of date: during a move, the table
+// still names the old owner, which has already frozen the range.
 void OwnerOracle::OnTable(const shard::Table& table) {
   for (const shard::Row& row : table.rows()) {
     const shard::Row& before = table_.Find(row.keys.begin);

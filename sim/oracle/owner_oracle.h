@@ -1,5 +1,5 @@
-// Every key belongs to one group, by the ownership changes in the logs of the
-// groups.
+// Checks that every key belongs to one group, according to the ownership
+// changes in the logs of the groups.
 //
 //   one-owner   no key is owned by two groups at a time
 //   table       the directory names a group only after the range was granted
@@ -31,9 +31,9 @@ class OwnerOracle final : public Oracle {
   OwnerOracle(const shard::Table& table, FindingLog* log);
 
   void OnOwnership(const replica::OwnershipChanged& change) override;
-  // The directory now has this table.
+  // Called when the directory's table has changed.
   void OnTable(const shard::Table& table);
-  // No shard is moving any more.
+  // Called when no shard is moving any more.
   void OnRest();
 
   void OnServed(const KeysServed& served) override;
@@ -42,9 +42,9 @@ class OwnerOracle final : public Oracle {
 
  private:
   struct Group {
-    LogIndex at;  // of the newest change
+    LogIndex at;  // index of the newest change
     shard::Ownership owned;
-    // What it owned after each freeze and grant, by index.
+    // The group's ownership after each freeze and grant, by log index.
     absl::btree_map<LogIndex, shard::Ownership> history;
   };
   void CheckContents(const replica::OwnershipChanged& change);

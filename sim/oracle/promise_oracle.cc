@@ -219,9 +219,9 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
                            " and came back with ", PositionText(found)),
               ledger.log.index);
   }
-  // A damaged disk may lose entries, but the node must report that. Entries
-  // look like a torn tail if no later record says that they were durable, and
-  // so does everything if nothing is synced.
+  // A damaged disk may lose entries, but the node must report that. It cannot
+  // if the loss looks like a torn tail: if no later record proves that the
+  // entries were durable, or if the design does not sync.
   const bool reports_loss =
       view.replication != nullptr && view.replication->forgot;
   const LogPosition owed = std::min(ledger.log, ledger.proven);
@@ -244,7 +244,7 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
               absl::StrCat("promised hard state ", ledger.meta.value(),
                            " and came back with ", view.durable.meta.value()));
   }
-  // Damaged entries count as found, but may still be cut off.
+  // `found` includes damaged entries, which the node may still truncate.
   const LogPosition left = ledger.damaged ? LogPosition{} : found;
   ledger.log = std::min(ledger.log, left);
   ledger.written = std::min(ledger.written, left);

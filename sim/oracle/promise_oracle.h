@@ -1,6 +1,5 @@
-// What a node has promised (by a vote, an acknowledgement or a reply) must be
-// durable when the promise is sent, and must still be there after every later
-// crash.
+// Checks that data which a node has promised (by a vote, an acknowledgement or
+// a reply) is durable when the promise is sent, and survives every later crash.
 //
 // There are four checks:
 //   1. At the end of the event in which a promise was sent, the log store of
@@ -18,12 +17,13 @@
 //
 // A promise is lowered if a new leader makes the node truncate its log, or
 // replaces the log by a snapshot, which may be shorter or of an older term. The
-// node may die before it reports that the snapshot is installed. A wiped
-// disk cancels it. So does a damaged disk, if the node reports that it has lost
-// something, refuses to serve, or could not notice the loss, because no later
-// record proves that the lost entries existed (LogStore::proven). A damaged
-// entry may stay in the log if the node's recovery has reported it, and the
-// state already has its effects.
+// node may die before it reports that the snapshot is installed.
+//
+// A wiped disk cancels all promises. A damaged disk cancels them if the node
+// reports a loss, refuses to serve, or cannot detect the loss because no later
+// record proves that the entries existed (LogStore::proven). A damaged entry
+// may stay in the log if recovery has reported it and the state already
+// contains its effects.
 //
 // Other checks seldom find such bugs: a replica that forgets an acknowledgement
 // is usually repaired before the replicas visibly differ
@@ -46,9 +46,10 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   // Returns the state of a node between events; nothing if it is down.
   using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
-  // Recovers a copy of what the node's disk would hold after a power loss now.
-  // Returns which of the two promises it does not find; empty if it finds
-  // both. `known` lists damaged entries that it need not find intact.
+  // Runs recovery on a copy of the node's disk as a power loss would leave it
+  // now. Returns a text that names the promised log position or meta version if
+  // it is missing; empty if both are found. `known` lists entries that may be
+  // damaged.
   using Shadow = std::function<std::string(NodeId, LogPosition, MetaVersion,
                                            const std::vector<LogIndex>& known)>;
 
@@ -104,28 +105,29 @@ class PromiseOracle final : public Oracle, public WorldObserver {
     Term installing_term;
     std::uint64_t promises = 0;  // so far
     std::uint64_t next_shadow = kFirstShadow;
-    std::uint32_t suspect = 0;  // so many further promises get check 2
+    std::uint32_t suspect = 0;  // promises that still get check 2
     bool fresh = false;         // promised in the event that runs now
     bool damaged = false;       // a fault may have destroyed promised data
     bool ever_damaged = false;
-    // The fault came during the present boot, maybe after recovery had read the
-    // data that it destroyed.
+    // The disk was damaged during the current boot, maybe after recovery had
+    // read the damaged data.
     bool damaged_in_boot = false;
     bool power_lost = false;
     LogIndex end;             // of its log, as appended last
     LogIndex base;            // of its log, as last seen
-    std::uint32_t drops = 0;  // times that its log lost its beginning
+    std::uint32_t drops = 0;  // times its log was cut at the front
     // Damaged entries that the node's own recovery has reported, and whose
     // effects its state holds. Ascending.
     std::vector<LogIndex> known_damage;
-    // Its log was cut: to be checked once it is durable this far. 0: no check.
+    // The log was truncated; run check 3 once it is durable up to here. 0: no
+    // check.
     LogIndex check_at;
   };
 
   void CheckFresh();
   void NoticeReplaced(NodeId node);
   static void ReleaseReplaced(const replica::ReplicaView& view, Ledger* ledger);
-  // Call when the node has come back.
+  // Call after the node has restarted.
   static void ReleaseInstalled(const replica::ReplicaView& view,
                                Ledger* ledger);
   void CheckInstant(NodeId node, const Ledger& ledger,
@@ -145,7 +147,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
 
   std::vector<Ledger> ledgers_;  // by node number
   std::vector<NodeId> fresh_;    // nodes that promised in this event
-  // In the event that runs now, a snapshot began or ended to replace a log.
+  // In the current event, the installation of a snapshot began or ended.
   bool snapshot_replaces_ = false;
   std::uint64_t checked_ = 0;
   std::uint64_t shadows_ = 0;

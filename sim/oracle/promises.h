@@ -1,5 +1,5 @@
-// What the design under test promises, as plain data, so that an oracle does
-// not accuse it of breaking what it never promised. sim/design fills it in.
+// The guarantees of the design under test, as plain data, so that oracles check
+// only these. sim/design fills it in.
 #ifndef WR_SIM_ORACLE_PROMISES_H_
 #define WR_SIM_ORACLE_PROMISES_H_
 
@@ -16,7 +16,7 @@ struct OraclePromises {
   bool applied_is_final = true;
   // Each backup that counts as in sync holds every acknowledged write.
   bool in_sync_holds_all = false;
-  // No other replica has a copy of what a bad sector destroys. A node cannot
+  // There is only one replica, so data in a bad sector is lost. The node cannot
   // detect that the end of its log is missing (LogStore::proven), and writes
   // other entries there.
   bool only_copy = false;
@@ -24,14 +24,14 @@ struct OraclePromises {
   bool state_advances = true;
   // At most one leader in a term or epoch.
   bool one_leader = true;
-  // A term is on a replica's disk before it leads in it. Otherwise it is there
-  // only with the first promise that the replica makes as leader.
+  // A replica stores a term on disk before it leads in it. If false, the term
+  // is durable only from the replica's first promise as leader.
   bool stores_term_first = true;
-  // Leases are used, and every clock keeps within the bound they trust.
+  // Leases are used, and every clock stays within the drift bound they assume.
   bool leases = false;
   // Each replica in sync holds a lease, not only the leader.
   bool shared_leases = false;
-  // Votes and keeps the terms of the log, but no data; 0: no node does.
+  // The node that votes and stores the terms of the log, but no data; 0: none.
   NodeId witness{};
 };
 
@@ -47,7 +47,7 @@ struct CopyPromises {
   bool clock_versions = false;
   // Each region accepts writes alone, so that they may conflict.
   bool leaders_by_region = false;
-  // Of two writes that did not know each other, none is dropped.
+  // If two writes are concurrent, both values are kept.
   bool keeps_concurrent = false;
 };
 

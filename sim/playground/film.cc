@@ -91,7 +91,8 @@ void WriteFaults(const sim::RunResult& result, JsonWriter* json) {
   json->End();
 }
 
-// Confirmed writes that no log has in the end, and those that a check found.
+// Acknowledged writes that no log has at the end, or that a check reports as
+// lost.
 std::set<Tag> LostWrites(const cli::PrintedRun& run) {
   const reports::History& history = run.result.history;
   std::set<Tag> lost;

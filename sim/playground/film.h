@@ -29,7 +29,7 @@
 
 namespace wringer::playground {
 
-// Only what the verdict says: one line of JSON, from `digest` to `checks`.
+// Returns only the verdict: one line of JSON with `digest` to `checks`.
 std::string VerdictOf(const cli::PrintedRun& run);
 std::string FilmOf(const cli::PrintedRun& run, const reports::Scene& scene);
 

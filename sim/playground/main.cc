@@ -1,10 +1,10 @@
-// The simulator as a WebAssembly program: a scenario on stdin, what `wringer
-// run` says about it on stdout.
+// The simulator as a WebAssembly program: reads a scenario from stdin and
+// writes the output of `wringer run` to stdout.
 //
 //   playground_program FORMAT NAME SEED [--no-expect] [KEY=VALUE]...
 //
-// In WebAssembly it is a library: its function `answer` does this again and
-// again, with the arguments and streams of each call.
+// In WebAssembly it is a library. Its function `answer` can be called many
+// times, each time with new arguments and streams.
 //
 // FORMAT is digest, text, json, film (film.h) or page: a line with the verdict
 // (film.h), then the report as HTML. NAME stands for the path of the file in
@@ -45,7 +45,7 @@ struct Request {
 };
 
 std::string ReadInput() {
-  std::clearerr(stdin);  // the last answer has read up to the end
+  std::clearerr(stdin);  // clear the EOF flag of the previous call
   std::string text;
   std::array<char, 1 << 14> block{};
   while (const std::size_t n =
@@ -99,8 +99,8 @@ std::string Answer(const Request& request, const PrintedRun& run) {
   return reports::DigestText(run.result.digest) + "\n";
 }
 
-// A design may lose writes and still keep its promises. The page must show such
-// losses, but not as a failure. So they become what the scenario expects.
+// Some designs are allowed to lose writes. The page must show such losses, but
+// not as a failure, so add them to the scenario's expectations.
 sim::Verdict JudgeForPage(const sim::RunResult& result,
                           sim::Scenario* scenario) {
   sim::Verdict promised = sim::Judge(*scenario, result);

@@ -1,6 +1,6 @@
-// Answers the questions of ClusterState about one group of a running cluster,
-// except which nodes are lost, and how. Derived classes answer these. Without
-// shards there is one group, on all nodes.
+// Implements ClusterState for one group of a running cluster. Derived classes
+// add the methods that tell which nodes are lost, and how. Without shards there
+// is one group, on all nodes.
 #ifndef WR_SIM_RUN_CLUSTER_LOOK_H_
 #define WR_SIM_RUN_CLUSTER_LOOK_H_
 

@@ -21,7 +21,7 @@ bool GetsTheLog(const replication::Status& leader, NodeId node) {
          has(leader.learners) || has(leader.demoted);
 }
 
-// Since the node started; nothing while it is down.
+// The work since the node started; zero while it is down.
 NodeWork WorkOf(const SimNode& node) {
   NodeWork work;
   if (!node.up()) return work;
@@ -48,7 +48,7 @@ std::uint64_t LogBytesOf(const SimNode& node) {
   return bytes;
 }
 
-// What was added since `before`. A node that started again counts from 0.
+// The work done since `before`. Counters begin at 0 again after a restart.
 NodeWork Added(const NodeWork& before, const NodeWork& now) {
   const auto added = [](auto was, auto is) {
     return is >= was ? is - was : is;
@@ -191,8 +191,8 @@ void CurveRecorder::Record(Nanos now) {
   next_look_ = now + width_ / kLooksInBucket;
 }
 
-// Visits every link for each node, and every message in flight, so it does so
-// more seldom if there are many.
+// Counting visits every link for each node, and every message in flight. So it
+// is done less often if there are many nodes or messages.
 void CurveRecorder::CountWaiting(Nanos now) {
   constexpr std::uint64_t kFew = 1000;
   if (now < next_count_) return;

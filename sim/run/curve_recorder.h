@@ -2,7 +2,7 @@
 //
 // The run calls Look between events, so recording schedules nothing and does
 // not change the digest. A run of any length has at most kBucketsMost buckets:
-// when they are full, each two neighbours become one.
+// when all are used, neighbours are merged in pairs.
 #ifndef WR_SIM_RUN_CURVE_RECORDER_H_
 #define WR_SIM_RUN_CURVE_RECORDER_H_
 
@@ -34,7 +34,7 @@ class CurveRecorder {
   NodeCurves Curves() const;
 
  private:
-  // A replica. While its node is down or boots, it is as it was before.
+  // A replica. Keeps its last values while its node is down or boots.
   struct Copy {
     std::size_t node = 0;  // index in nodes_
     LogPosition executed;
@@ -43,8 +43,8 @@ class CurveRecorder {
   struct Group {
     GroupId id;
     std::vector<Copy> copies;
-    LogPosition newest;  // that one of them has executed
-    // The leader whose list of members Copy::member is from.
+    LogPosition newest;  // the newest entry that any copy has executed
+    // The leader whose member list was used to set Copy::member.
     NodeId leader;
     std::uint64_t voters_version = 0;
   };

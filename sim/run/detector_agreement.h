@@ -1,12 +1,12 @@
 // Checks that failure detectors stop suspecting healthy nodes after all faults
 // have ended.
 //
-// A detector may be wrong at any single moment, and on a slow network it
-// changes its mind often. So the check does not demand that all detectors are
+// A detector may be wrong at any single moment, and on a slow network its
+// result changes often. So the check does not demand that all detectors are
 // right at the same time. But each node must consider each other node alive at
-// least once while it is checked. For SWIM this is the convergence of
-// membership (DSN 2002, section 4.2). For example, the rule is broken if an old
-// message about a death overrides all newer ones.
+// least once during the check. For SWIM this is the convergence of membership
+// (DSN 2002, section 4.2). For example, the rule is broken if an old message
+// that a node is dead overrides all newer messages.
 #ifndef WR_SIM_RUN_DETECTOR_AGREEMENT_H_
 #define WR_SIM_RUN_DETECTOR_AGREEMENT_H_
 
@@ -27,7 +27,7 @@ class DetectorAgreement {
   DetectorAgreement(const Scenario& scenario,
                     const std::vector<const SimNode*>& core);
 
-  // How long the detectors may take. SWIM needs a whole round of its periods.
+  // How long the detectors may take. SWIM needs time to probe every node once.
   Nanos patience() const { return patience_; }
   // Checks all detectors. Returns true if by now each node has considered each
   // other node alive in at least one call.

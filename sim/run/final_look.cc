@@ -48,13 +48,14 @@ void FinalLook::StartDumps() {
   }
 }
 
-// A group may still store keys of a range that it gave away. They are left out,
-// because no client can read them. So are the keys of transactions, which the
-// checks of single operations do not know.
+// A group may still store keys of a range that has moved to another group. The
+// dump omits them, because no client can read them. It also omits the keys of
+// transactions, which the checkers of single operations do not handle.
 void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
   ++state_->dumps_open;
-  // An engine that finds damage reports it and does not serve the data. That is
-  // correct, so it is no finding, but the data is then unknown.
+  // An engine that detects damage reports an error instead of returning the
+  // data. That is correct behaviour and not a finding, but the data is then
+  // unknown.
   const bool damaged = node->node_disk().damaged();
   node->Dump(
       group, [state = state_, cluster = cluster_, group, place, damaged](

@@ -42,15 +42,15 @@ class FinalLook {
 
   void StartReads();
   bool reads_done() const { return state_->reads_done; }
-  // Reads all data of those replicas in the core that serve. May be called
-  // again once the dumps are done, and replaces them.
+  // Reads all data of the serving replicas in the core. May be called again
+  // once the dumps are done; the new dumps replace the old ones.
   void StartDumps();
   bool dumps_done() const { return state_->dumps_open == 0; }
 
   // Reports replicas whose data does not match their own digest.
   void Audit(RunOracles* oracles) const;
   // Writes the final state into the history. `speaker` is the replica whose
-  // data is what the cluster holds; kNoNode in leaderless models.
+  // data counts as the data of the cluster; kNoNode in leaderless models.
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
   // The version of each key of transactions, which the final state leaves out.
@@ -66,12 +66,12 @@ class FinalLook {
     NodeId node;
     std::uint64_t applied = 0;
     std::size_t open = 0;     // replicas of the node that are still read
-    bool unreadable = false;  // at least one of them
+    bool unreadable = false;  // at least one replica cannot be read
     bool complete = false;
     std::vector<SimNode::StoredItem> items;
     absl::Status audit;
   };
-  // Outlives this object in the callbacks that fill it.
+  // Shared with the callbacks that fill it, which may outlive FinalLook.
   struct State {
     bool reads_done = false;
     std::size_t dumps_open = 0;

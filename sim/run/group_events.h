@@ -1,9 +1,9 @@
-// Passes each event on to those oracles that it can concern.
+// Forwards each event only to the oracles for which it is relevant.
 //
 // An event changes only the node on which it runs. So the oracles of a group
-// need only the events of the nodes that have a replica of it: of 100 groups on
-// 100 nodes, each event concerns three or four. Events without a node, such as
-// faults, may change any node, so every oracle gets them.
+// need only the events of the nodes that have a replica of that group. With 100
+// groups on 100 nodes, each event goes to three or four groups. Events without
+// a node, such as faults, may change any node, so every oracle gets them.
 #ifndef WR_SIM_RUN_GROUP_EVENTS_H_
 #define WR_SIM_RUN_GROUP_EVENTS_H_
 

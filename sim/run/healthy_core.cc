@@ -13,7 +13,7 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-// The state of a group as if the nodes in `lost` had failed for good.
+// The state of a group as if the nodes in `lost` had failed permanently.
 class ClusterWithout final : public ClusterLook {
  public:
   ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
@@ -28,7 +28,7 @@ class ClusterWithout final : public ClusterLook {
   const std::set<NodeId>& lost_;
 };
 
-// The cluster serves without the nodes in `lost`.
+// True if the cluster can serve without the nodes in `lost`.
 bool CanSpare(const Scenario& scenario, const Cluster& cluster,
               const std::set<NodeId>& lost) {
   const Nodes& configs = cluster.ConfigNodes();
@@ -40,7 +40,7 @@ bool CanSpare(const Scenario& scenario, const Cluster& cluster,
   });
 }
 
-// What happens to a node that fails for good.
+// How a node fails permanently.
 enum class Fate : std::uint8_t { kDown, kCutOff, kPaused, kDeaf, kMute, kAsIs };
 
 Fate DrawFate(const Scenario& scenario, NodeId node, std::uint64_t seed,
@@ -135,9 +135,9 @@ void FailForGood(const Scenario& scenario, const Cluster& cluster,
   driver->HealAllBut(lost);
   for (const NodeId node : lost) {
     Fate fate = DrawFate(scenario, node, seed, driver->KeptDown(node));
-    // As long as it is asked, a leader whose clock stands still remains leader,
-    // but no timer makes it go on with the moves of shards, or appoint another
-    // primary.
+    // A leader whose clock is stopped remains leader as long as it gets
+    // requests. But its timers never fire, so it neither continues shard moves
+    // nor appoints a new primary. So such a node is cut off.
     const bool idle =
         (cluster.sharded() || IsConfigNode(node)) && driver->ClockStands(node);
     if (fate == Fate::kAsIs && idle) fate = Fate::kCutOff;

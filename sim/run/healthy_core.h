@@ -1,6 +1,6 @@
-// Liveness when not everything heals: after the load a core stays healthy, as
-// small as the model's contract allows, and every other node fails for good.
-// The core must agree and serve without them.
+// Tests liveness when only a part of the cluster is healed. After the load, the
+// smallest core that the replication model allows stays healthy, and all other
+// nodes fail permanently. The core must agree and serve without them.
 //
 // A cluster that recovers only once every node is healthy again is less
 // available than its design promises. TigerBeetle's simulator judges in the
@@ -19,17 +19,17 @@
 
 namespace wringer::sim {
 
-// Draws replicas and members of a raft config service that the cluster can lose
-// all at once: as many as the design allows beside the nodes in `damaged`,
-// whose disks may have lost what was promised. Empty if the cluster needs every
-// node.
+// Draws a random set of replicas and raft config nodes that the cluster can
+// lose all at once. The set is as large as the design allows if the nodes in
+// `damaged` also fail; their disks may have lost acknowledged data. Empty if
+// the cluster needs every node.
 std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
                           const std::set<NodeId>& damaged, std::uint64_t seed);
 
-// Makes the nodes in `lost` fail for good. Faults that their processes, clocks
-// and disks have remain, and most of the nodes get another one: they crash, are
-// cut off or paused, or, where the design withstands that, can only send or
-// only receive. All other faults end.
+// Makes the nodes in `lost` fail permanently. The current faults of their
+// processes, clocks and disks stay active. Most of these nodes get one more
+// fault: they crash, are cut off or paused, or (if the design tolerates that)
+// can only send or only receive. All other faults end.
 void FailForGood(const Scenario& scenario, const Cluster& cluster,
                  const std::set<NodeId>& lost, std::uint64_t seed,
                  FaultDriver* driver);

@@ -1,5 +1,5 @@
-// How far behind each replica was, and how much work waited for it, over the
-// whole run. For reports.
+// Curves for reports: how far each replica lagged behind, and how much work was
+// queued for it, over the whole run.
 #ifndef WR_SIM_RUN_NODE_CURVES_H_
 #define WR_SIM_RUN_NODE_CURVES_H_
 
@@ -37,9 +37,9 @@ struct LagSpell {
 
 struct NodeCurve {
   NodeId node;
-  // With a log: how many entries the node still had to execute that another
-  // replica of the group had executed; the sum over its groups. Without: keys
-  // of which another owner held a newer version. The greatest number of each
+  // With a log: the number of entries that another replica has executed and
+  // this node has not, summed over its groups. Without a log: the number of
+  // keys of which another owner has a newer version. The maximum in each
   // bucket.
   std::vector<std::uint64_t> lag;
   // Not in buckets, because a wide bucket would join separate spells.
@@ -55,13 +55,13 @@ struct NodeCurve {
   std::vector<std::uint64_t> waiting;
   // Bytes of its files. The greatest number of each bucket.
   std::vector<std::uint64_t> disk_used;
-  // Of them, those of the replicated logs.
+  // The part of disk_used that the replicated logs take.
   std::vector<std::uint64_t> log;
   std::vector<NodeWork> work;
 };
 
 struct NodeCurves {
-  Nanos bucket = 0;  // its width; the first one begins with the load
+  Nanos bucket = 0;  // width of a bucket; the first begins with the load
   std::vector<NodeCurve> nodes;
 };
 

@@ -114,9 +114,9 @@ bool Recoverability::GroupAgrees(const Group& group) const {
          DesignOf(*scenario_).WhyNoService(*scenario_, group).empty();
 }
 
-// Models without a log: the owners of each key that are in the core agree. Only
-// asked if nodes failed for good: while a node merely refuses its disk, every
-// owner is needed.
+// For models without a log: true if, for each key, its owners in the core
+// agree. Always false unless nodes failed permanently: if a node only refuses
+// to use its damaged disk, all owners must agree.
 bool Recoverability::StoresAgree(
     const std::vector<const SimNode*>& core) const {
   if (lost_.empty() || core.empty()) return false;

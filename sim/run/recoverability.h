@@ -2,12 +2,12 @@
 // it must and does not, that is a liveness bug. If it need not, the faults
 // exceeded what the design promises to survive.
 //
-// A node whose disk a fault has damaged may refuse its log for good. This is
-// correct, because the log may lack what the node had promised. Such nodes are
-// excused, and so are nodes that failed for good (healthy_core.h). The others,
-// the core, must agree and serve, unless the core lacks what the replication
-// model needs: each file of sim/design says what that is (WhyNoService,
-// WhyExcused).
+// A node whose disk was damaged by a fault may refuse to open its log
+// permanently. This is correct, because the log may lack data that the node has
+// acknowledged. Such nodes are excused, and so are nodes that failed
+// permanently (healthy_core.h). The other nodes are the core. They must agree
+// and serve, unless the core is too weak for the replication model. Each file
+// of sim/design defines when that is the case (WhyNoService, WhyExcused).
 #ifndef WR_SIM_RUN_RECOVERABILITY_H_
 #define WR_SIM_RUN_RECOVERABILITY_H_
 
@@ -32,19 +32,19 @@ class Recoverability {
   // REQUIRES: both outlive this.
   Recoverability(const Scenario* scenario, const Cluster* cluster);
 
-  // Takes over which disks the faults of the run have damaged. To be called
-  // again after further faults.
+  // Records which disks the faults in `ledger` have damaged. Call it again
+  // after further faults.
   void NoteFaults(const Ledger& ledger);
-  // These nodes fail for good.
+  // Records that the nodes in `lost` have failed permanently.
   void GiveUp(std::set<NodeId> lost) { lost_ = std::move(lost); }
-  // Nodes whose disks may have lost something promised, or will when a fault
-  // ends.
+  // Nodes whose disks may have lost acknowledged data, or may lose it when an
+  // active fault ends.
   const std::set<NodeId>& damaged() const { return damaged_; }
 
-  // The node failed for good; or it stopped for good and a fault on its own
-  // disk explains that; or it left all its groups.
+  // True if the node failed permanently, or halted because a fault damaged its
+  // disk, or left all its groups.
   bool Excused(const SimNode& node) const;
-  // Nodes that stopped for good because a fault damaged their disks.
+  // Nodes that halted permanently because a fault damaged their disks.
   std::vector<NodeId> Refusing() const;
   // The replicas that are not excused.
   std::vector<const SimNode*> Core() const;
@@ -57,8 +57,8 @@ class Recoverability {
   // leader may be a node outside the core that can still work in part.
   bool HasLeader() const;
   bool CoreConverged() const { return CoreAgrees() && HasLeader(); }
-  // Transactions have locked keys in the core. A node that has left a group
-  // keeps its old locks. They block no client, because it gets no requests.
+  // True if transactions hold locks in the core. Ignores the old locks of a
+  // node that has left a group: it gets no requests, so they block no client.
   bool HasLocks() const;
   // Log entries that the core has executed, all nodes added up. Grows while the
   // core makes progress.
@@ -71,11 +71,11 @@ class Recoverability {
   std::uint64_t SnapshotProgress() const;
   // Why the core need not recover; empty if it must.
   std::string WhyNot() const;
-  // The same for one group.
+  // Like WhyNot(), for one group.
   std::string WhyNot(GroupId group) const;
 
  private:
-  // One group, as the design looks at it.
+  // One group, as the ClusterState that is passed to the Design.
   class Group final : public ClusterLook {
    public:
     Group(const Recoverability* owner, const client::GroupNodes* group)
@@ -94,7 +94,7 @@ class Recoverability {
 
   // The replica has stopped because a fault damaged the disk of its node.
   bool Refuses(NodeId node, GroupId group) const;
-  // The fault may have destroyed something that `node` had promised.
+  // True if the fault may have destroyed data that `node` had acknowledged.
   bool Damages(const FaultSpec& fault, NodeId node) const;
   bool GroupAgrees(const Group& group) const;
   bool StoresAgree(const std::vector<const SimNode*>& core) const;

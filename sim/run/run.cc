@@ -29,18 +29,19 @@
 namespace wringer::sim {
 namespace {
 
-// How often a phase checks whether it is over. A check is no event, so it does
-// not change the digest.
+// How often a phase checks whether it is over. Such a check is called a look.
+// It is not an event, so it does not change the digest.
 constexpr Nanos kLookEvery = 10 * kMillisecond;
 constexpr Nanos kBootLookEvery = 1 * kMillisecond;
-// How often the run checks the real time, which takes as long as many events: a
-// busy phase runs many events between two looks, and a quiet one hardly any.
+// How often the run reads the real clock, which costs as much as many events.
+// There are two limits, because a busy phase runs many events between two
+// looks, and a quiet phase almost none.
 constexpr std::uint64_t kEventsBetweenTimeChecks = 4096;
 constexpr int kLooksBetweenTimeChecks = 16;
 constexpr Nanos kBootLimit = 1 * kSecond;
 constexpr Nanos kPreloadLimit = 60 * kSecond;
-// How often the run waits for another period of settling, if the cluster still
-// makes progress.
+// The maximum number of settling periods for a cluster that still makes
+// progress.
 constexpr int kSettlesMost = 10;
 // How long disk calls may still fail after the faults ended.
 constexpr Nanos kLastFailures = 2 * kSecond;
@@ -104,9 +105,9 @@ class Runner {
   void StartCore();
   std::vector<NodeId> HealedNodes() const;
   Nanos LastFailures() const;
-  // Every shard takes a write.
+  // True if every shard accepts a write.
   bool CoreWrites() { return GroupsWithoutWrites(/*all=*/false).empty(); }
-  // The groups with a shard that takes no write; only the first if not `all`.
+  // The groups with a shard that accepts no write; only the first if not `all`.
   std::set<GroupId> GroupsWithoutWrites(bool all);
   bool CoreWrites(std::uint64_t key);
   std::optional<std::uint64_t> KeyOf(const shard::KeyRange& keys) const;
@@ -161,8 +162,8 @@ class Runner {
   std::unique_ptr<FaultDriver> driver_;
   std::unique_ptr<Recoverability> core_;
   std::optional<CurveRecorder> curves_;
-  std::uint32_t probes_ = 0;  // clients that tried to write when all is over
-  // When to check the real time: at this event, or after so many looks.
+  std::uint32_t probes_ = 0;  // clients that sent test writes after the load
+  // The real time is checked at this event number, or after this many looks.
   std::uint64_t next_time_check_ = 0;
   int looks_to_time_check_ = 0;
 };
@@ -267,8 +268,8 @@ void Runner::Boot() {
   if (scenario_.workload.preload) Preload();
 }
 
-// Writes every key before the clock of the scenario starts. The clock starts at
-// a whole second. A slow cluster gets no more keys after kPreloadLimit.
+// Writes every key before the clock of the scenario starts, which happens at a
+// whole second. If the cluster is slow, preloading stops at kPreloadLimit.
 void Runner::Preload() {
   AwaitReady(world_.now() + kBootLimit);
   OpSource& source = cluster_->source();
@@ -276,7 +277,7 @@ void Runner::Preload() {
   for (std::uint64_t key = 0; key < source.key_count(); ++key) {
     puts.push_back(source.MakePut(key, ScriptOpId(kPreloadIds, key)));
   }
-  // The client shares it, because it may still write after the limit.
+  // Shared with the callback, which may still run after this function returns.
   const auto done = std::make_shared<bool>(false);
   SimClient& client = cluster_->NewScriptClient();
   client.StartScript(std::move(puts), 16, [done] { *done = true; });
@@ -355,7 +356,7 @@ void Runner::HealCore() {
   core_->GiveUp(std::move(lost));
 }
 
-// All nodes except those that failed for good.
+// All nodes except those that failed permanently.
 std::vector<NodeId> Runner::HealedNodes() const {
   std::vector<NodeId> all = cluster_->Replicas();
   const std::vector<NodeId>& configs = cluster_->ConfigNodes();
@@ -364,8 +365,9 @@ std::vector<NodeId> Runner::HealedNodes() const {
   return all;
 }
 
-// Disk calls that began before the faults ended may still fail, and then their
-// nodes halt. Returns until when. A disk that was slow needs longer.
+// Disk calls that began before the faults ended may still fail and halt their
+// nodes. Returns the time until which that can happen; it is later for a slow
+// disk.
 Nanos Runner::LastFailures() const {
   Nanos until = world_.now() + kLastFailures;
   for (const NodeId node : HealedNodes()) {
@@ -376,9 +378,9 @@ Nanos Runner::LastFailures() const {
   return until;
 }
 
-// Starts all nodes except those that failed for good. This includes nodes that
-// halted after a disk error: the disk works again, and an operator would
-// restart them. A node whose data is damaged halts again.
+// Starts all nodes except those that failed permanently. Nodes that halted
+// after a disk error are started too: the disk works again, and an operator
+// would restart them. A node whose data is damaged halts again.
 void Runner::StartCore() {
   for (const NodeId node : HealedNodes()) {
     if (cluster_->Paused(node)) cluster_->Resume(node);
@@ -453,8 +455,8 @@ void Runner::FindWhyStuck() {
   for (const GroupId group : GroupsWithoutWrites(/*all=*/true)) {
     result_.dead.push_back({group, core_->WhyNot(group)});
   }
-  // Replicas of a model without a log are compared later, so the write gets the
-  // time to reach all of them.
+  // Without a log, the replicas are compared later. So wait until the test
+  // write can have reached all of them.
   if (!cluster_->capabilities().has_log) {
     RunTo(NotBeyondUntil(world_.now() + RepairTimeOf(scenario_)));
   }
@@ -477,7 +479,7 @@ void Runner::AwaitDetectors() {
 // retries.
 std::set<GroupId> Runner::GroupsWithoutWrites(bool all) {
   std::set<GroupId> groups;
-  const shard::Table table = cluster_->table();  // it may change meanwhile
+  const shard::Table table = cluster_->table();  // a copy; it may change
   for (const shard::Row& row : table.rows()) {
     if (groups.contains(row.group)) continue;
     const std::optional<std::uint64_t> key = KeyOf(row.keys);
@@ -501,8 +503,9 @@ std::optional<std::uint64_t> Runner::KeyOf(const shard::KeyRange& keys) const {
 
 bool Runner::CoreWrites(std::uint64_t key) {
   const auto rounds = 2 * static_cast<Nanos>(cluster_->nodes().size() + 1);
-  // A leader outside the core may execute nothing, which shows only once it has
-  // something to execute. So the first write may have to wait for a new leader.
+  // A leader outside the core may be unable to execute entries. This is
+  // detected only when a write arrives, so the first write may have to wait for
+  // a new leader.
   const Nanos deadline = NotBeyondUntil(
       world_.now() + std::max(scenario_.run.settle, rounds * kProbeAttempt) +
       RepairTimeOf(scenario_));
@@ -519,10 +522,10 @@ bool Runner::CoreWrites(std::uint64_t key) {
   return false;
 }
 
-// The replica whose data counts as that of the cluster: the leader, or a
-// replica of the core if the leader failed for good.
+// The replica whose data counts as the data of the cluster: the leader, or a
+// replica of the core if the leader failed permanently.
 NodeId Runner::ReferenceReplica(const std::vector<const SimNode*>& core) const {
-  if (cluster_->sharded()) return kNoNode;  // one for each key
+  if (cluster_->sharded()) return kNoNode;  // it depends on the key
   const NodeId leader = cluster_->Leader();
   const std::vector<NodeId>& lost = result_.lost;
   const bool is_lost = absl::c_linear_search(lost, leader);
@@ -571,10 +574,10 @@ void Runner::LastLook() {
   }
 }
 
-// A write without an answer may still be on its way and be executed now. If
-// replicas are read before and after it, their data differs. So they are read
-// again until nothing was executed meanwhile. Without a log, the write may have
-// reached one replica only, and the repair has to bring it to the others first.
+// An unanswered write may still be in flight and be executed during the dumps,
+// so that the dumps differ. So the dumps are repeated until nothing was
+// executed during them. Without a log, the write may have reached only one
+// replica, and repair must first copy it to the others.
 void Runner::ReadReplicas(FinalLook* look) {
   const Nanos deadline =
       world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));

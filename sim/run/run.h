@@ -1,5 +1,5 @@
-// One run of (build, scenario, seed), from an empty world to a result that
-// everything else (checks, reports, shrinking, comparison) works on.
+// Executes one run of (build, scenario, seed), starting from an empty world.
+// Checks, reports, shrinking and comparison all work on its result.
 //
 //   boot      every replica and config node starts; keys are preloaded if asked
 //   load      faults are active for run.length, clients as soon as the cluster
@@ -64,12 +64,13 @@ struct RunOptions {
   // A query for the cluster after it has settled. The run then ends without
   // the last look.
   std::optional<wringer::query::Query> query;
-  // Self-test: faults of this kind have no effect, and the ledger must notice.
+  // For self-tests: faults of this kind do nothing, and the ledger must show
+  // that.
   std::optional<FaultKind> inert;
   // Printed with a failed check, beside the seed.
   std::string replay_line;
-  // Stacks that several runs, one after the other, can share. Null: the run
-  // allocates its own.
+  // Fiber stacks that consecutive runs can reuse. Null: the run allocates its
+  // own.
   fiber::StackReserve* stacks = nullptr;
   // Called on a failed check, after it was printed and before the abort.
   void (*on_check_failed)(void* object, const std::string& what) = nullptr;
@@ -111,7 +112,7 @@ struct LoadWork {
 
 struct RunMetrics {
   LoadWork load;
-  // By the files of all replicas when the load ended.
+  // The size of the files of all replicas when the load ended.
   std::uint64_t disk_bytes_used = 0;
   WorkloadCounts operations;
   NetworkStats network;
@@ -121,22 +122,22 @@ struct RunMetrics {
   std::uint64_t entries_checked = 0;
 };
 
-// Entries that replicas had executed and that are in no log in the end.
+// Entries that replicas had executed but that no log contains at the end.
 struct LogForks {
   struct Dropped {
     OpId op;
-    // The log went on with a leader that did not have the entry when its term
-    // began, or with no leader. False: the leader had it.
+    // True if the log was continued by a leader that did not have the entry
+    // when its term began, or by no leader. False if the leader had the entry.
     bool by_failover = false;
-    // Another entry of the remaining log has the operation, and this one had no
-    // effect.
+    // The remaining log has another entry with this operation, and the dropped
+    // entry had no effect.
     bool repeated = false;
-    // The operation took effect in the log that went on without this entry.
+    // The operation took effect in the remaining log, without this entry.
     bool takes_effect = false;
   };
   std::vector<Dropped> dropped;
-  // Terms of which an entry is left. The others were abandoned, and what their
-  // leaders answered may be wrong.
+  // Terms that still have an entry in the log. The other terms were abandoned,
+  // and the answers of their leaders may be wrong.
   std::vector<Term> kept;
 };
 
@@ -164,12 +165,13 @@ struct RunResult {
   // How long after load_ended the replicas were equal and the clients idle.
   // Unset: this never happened.
   std::optional<Nanos> converged_after;
-  // Nodes that failed for good when the load ended; empty if all was healed.
+  // Nodes that failed permanently when the load ended; empty if all were
+  // healed.
   std::vector<NodeId> lost;
-  // Nodes that stopped for good because a fault damaged their disks. The
+  // Nodes that halted permanently because a fault damaged their disks. The
   // cluster need not wait for them.
   std::vector<NodeId> refusing;
-  // Nodes whose damaged disks lost the end of a log without a trace.
+  // Nodes whose damaged disks lost the end of a log in an undetectable way.
   std::vector<NodeId> silent_losers;
   // RunEnd::kStuck: what did not happen, and how long the run waited for it.
   std::string stuck_on;
@@ -189,21 +191,21 @@ struct RunResult {
   // it must.
   std::string stuck_because;
 
-  // Acknowledged writes that no replica has in the end: neither their log
-  // entries nor, in leaderless models, their versions or newer ones. Unset if
-  // that is not known: in runs that did not settle.
+  // Acknowledged writes that no replica has at the end: no replica has their
+  // log entry or, in leaderless models, their version or a newer one. Unset if
+  // the run did not settle, because then the losses are unknown.
   std::optional<std::vector<reports::OpIndex>> lost_by_logs;
-  // Unset if it is not known, as above.
+  // Unset if unknown, for example because the run did not settle.
   std::optional<LogForks> forks;
   // The version that each key of transactions has in the end, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
   // Leaderless models.
   std::optional<CopyCoverage> copies;
-  // If several leaders accept writes: what conflicts have cost.
+  // Statistics of write conflicts, if several leaders accept writes.
   std::optional<WriteConflicts> conflicts;
 
-  // The answer to RunOptions::query, and how long it took. Unset: there was
-  // none.
+  // The answer to RunOptions::query, and how long it took. Unset if there was
+  // no answer.
   std::optional<absl::StatusOr<query::Answer>> answer;
   Nanos answer_took = 0;
 

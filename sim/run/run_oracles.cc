@@ -19,8 +19,8 @@ namespace {
 constexpr OraclePromises kGroupPromises = {.synced = true,
                                            .applied_is_final = true};
 
-// What elections rely on. If the replicas do not vote, only the config group
-// has elections, and it always syncs.
+// The promises that the election oracles check. If the replicas do not vote,
+// only the config group has elections, and it always syncs.
 OraclePromises ElectionPromisesOf(const Scenario& scenario) {
   const bool replicas_vote = DesignOf(scenario).facts().votes;
   const bool synced = !replicas_vote || OraclePromisesOf(scenario).synced;
@@ -29,8 +29,9 @@ OraclePromises ElectionPromisesOf(const Scenario& scenario) {
           .witness = OraclePromisesOf(scenario).witness};
 }
 
-// A clock may be set back between the decision to remove a tombstone and the
-// removal. Then nothing can be said about its age.
+// How long tombstones are guaranteed to be kept. 0 if clocks may be stepped: a
+// clock may be set back between the decision to remove a tombstone and the
+// removal, so the age of the tombstone is unknown.
 Nanos KeepsTombstones(const Scenario& s) {
   const auto& timeline = s.faults.timeline;
   const bool clocks_are_set =
@@ -366,7 +367,7 @@ std::string RunOracles::MissingAfterPowerLoss(
     NodeId id, LogPosition log, MetaVersion meta,
     const std::vector<LogIndex>& known) const {
   SimNode* node = cluster_->FindProcess(id);
-  // A fault explains what is missing, and the node cannot know it yet.
+  // A fault has lost data that the node cannot detect yet; that is not a bug.
   if (node->node_disk().HidesLosses()) return "";
   log_store::LogStoreOptions options = ReplicaOn(id)->options().log;
   options.bootstrap = false;

@@ -49,9 +49,9 @@ namespace wringer::sim {
 
 class RunOracles final : private WorldObserver {
  public:
-  // REQUIRES: all arguments outlive this, except the nodes of the cluster,
-  // which report to it while they are destroyed. The oracles get
-  // their events from `events`.
+  // The oracles get their events from `events`. REQUIRES: all arguments outlive
+  // this, except that the nodes of the cluster are destroyed first, because
+  // their destructors still report to the oracles.
   RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
              GroupEvents* events, const client::GroupNodes& group);
   RunOracles(const RunOracles&) = delete;
@@ -66,11 +66,11 @@ class RunOracles final : private WorldObserver {
   // do this; for the others it does nothing.
   void CheckShards();
 
-  // Leaderless models: checks every answer against the copies that there were.
-  // Nothing for other models.
+  // Leaderless models: checks every answer against the copies that existed at
+  // that time. Returns nullopt for other models.
   std::optional<CopyCoverage> CheckCopies(const reports::History& history);
 
-  // What replicas had executed and none of `survivors` has.
+  // The entries that replicas had executed and that none of `survivors` has.
   std::optional<LogForks> ForksFrom(
       const LineageOracle::Survivors& survivors) const;
 
@@ -78,11 +78,12 @@ class RunOracles final : private WorldObserver {
   const FindingLog& findings() const { return findings_; }
   const PromiseOracle& promises() const { return promises_; }
   const StateOracle& states() const { return states_; }
-  // What conflicts cost; nothing unless several leaders accept writes.
+  // Statistics of write conflicts; nullopt unless several leaders accept
+  // writes.
   std::optional<WriteConflicts> CountConflicts(
       const reports::History& history) const;
   const LineageOracle& lineage() const { return lineage_; }
-  // Nodes whose damaged disks lost the end of the log without a trace.
+  // Nodes whose damaged disks lost the end of the log in an undetectable way.
   std::vector<NodeId> SilentLosers() const {
     return elections_.losses ? elections_.losses->Nodes()
                              : std::vector<NodeId>();
@@ -100,8 +101,8 @@ class RunOracles final : private WorldObserver {
 
   // Looks up the status of the event's node once, for all its watchers.
   void AfterEvent(const EventRecord& event) override;
-  // Tells the oracles of elections how far the log reaches. False if they can
-  // find nothing new, because the replica is as they last saw it.
+  // Passes the durable end of the log to the election oracles. Returns false if
+  // they need not run, because the replica has not changed since the last call.
   bool ShowToElections(NodeId node, const replica::Replica* replica);
 
   void WatchReplicas();
@@ -170,8 +171,8 @@ class RunOracles final : private WorldObserver {
   std::vector<StatusWatcher*> group_watchers_;   // of the config group
   Elections elections_;                          // raft
   Elections group_elections_;                    // of the config group
-  // By node: the replica that the oracles of elections last saw, and
-  // Replica::changes then.
+  // By node: the replica that the election oracles last saw, and its
+  // Replica::changes at that time.
   std::vector<std::pair<const replica::Replica*, std::uint64_t>> shown_;
 };
 

@@ -121,7 +121,7 @@ bool DisksWereBusy(const Backlog& before, const Backlog& now) {
 }
 
 bool MadeProgress(const Backlog& before, const Backlog& now) {
-  // The sum gets smaller when a node deletes its replica of a group.
+  // Uses !=, because `executed` shrinks when a node deletes a replica.
   return now.executed != before.executed || now.repaired > before.repaired ||
          DisksWereBusy(before, now) || IsBusy(before, now);
 }

@@ -18,7 +18,7 @@ namespace wringer::sim {
 // attempt of a client.
 Nanos RepairTimeOf(const Scenario& scenario);
 
-// The work that is done and that is left, at one moment.
+// Counts of finished and pending work at one moment.
 struct Backlog {
   std::uint64_t executed = 0;  // log entries, by all replicas together
   std::uint64_t logged = 0;    // log entries that they hold together
@@ -28,7 +28,7 @@ struct Backlog {
   std::uint64_t waiting = 0;   // messages that wait for a busy node
   std::uint64_t open = 0;      // operations without an answer
   Nanos at = 0;
-  Nanos disk_time = 0;  // that requests spent in the queues of all disks
+  Nanos disk_time = 0;  // time that requests spent in all disk queues
 };
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
 
@@ -36,11 +36,11 @@ Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
 // moments.
 bool DisksWereBusy(const Backlog& before, const Backlog& now);
 // True if the cluster made progress between the two moments. Elections and
-// heartbeats alone are no progress. Disks that were busy all the time are: a
-// node may have to read all its data before it can repair others.
+// heartbeats alone do not count. Disks that were busy all the time do count,
+// because a node may have to read all its data before it can repair others.
 bool MadeProgress(const Backlog& before, const Backlog& now);
-// True if it made so much progress that it is busy and not stuck. With disks
-// that were busy all the time, a little progress is enough.
+// True if the cluster made so much progress that it is busy and not stuck. If
+// the disks were busy all the time, a little progress is enough.
 bool IsBusy(const Backlog& before, const Backlog& now);
 
 // "replicas differ: n1 executed 154 entries, n3 120; 2 operations wait for an

@@ -15,9 +15,9 @@
 namespace wringer::sim {
 
 // Opens the log store of `node` in a copy of what is durable on `original`.
-// Sectors that the node failed to read are broken in the copy, too: the node
-// may have written a new log in place of the one in these sectors. Returns the
-// result or the error of recovery. `stacks` may be null.
+// Sectors that the node failed to read are broken in the copy, too, because the
+// node may have written a new log to replace the log in these sectors. Returns
+// the result or the error of recovery. `stacks` may be null.
 absl::StatusOr<log_store::Recovery> RecoverShadow(
     NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
     fiber::StackReserve* stacks);

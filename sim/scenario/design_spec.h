@@ -61,18 +61,18 @@ struct ClusterSpec {
   // has a replica of all data.
   std::uint32_t groups = 1;
   std::uint32_t copies = 3;  // with several groups: replicas of each
-  // With which the cluster begins, dealt out to the groups in turn. 0: one for
-  // each group.
+  // The initial number of shards, assigned to the groups round-robin. 0: one
+  // for each group.
   std::uint32_t shards = 0;
   shard::Placement placement = shard::Placement::kRange;  // of keys on shards
   shard::BalancerOptions balancer;
   ConfigServiceKind config_service = ConfigServiceKind::kScripted;
   std::uint32_t config_nodes = 3;   // members m1 .. mN of a raft config service
-  std::uint32_t sessions = 10'000;  // of clients, that a replica remembers
+  std::uint32_t sessions = 10'000;  // client sessions that a replica keeps
   // How long after a node halted a supervisor starts it again; 0: never.
   Nanos restart_halted = 1 * kSecond;
-  // All nodes begin with the former version of the program, and each runs the
-  // new one from its next start on.
+  // All nodes begin with the previous version of the program. Each node runs
+  // the new version after its next restart.
   bool upgrade = false;
   bool operator==(const ClusterSpec&) const = default;
 };

@@ -1,4 +1,4 @@
-// What a run must satisfy. Unset: what the chosen design itself promises.
+// What a run must satisfy. Unset fields default to the promises of the design.
 #ifndef WR_SIM_SCENARIO_EXPECT_SPEC_H_
 #define WR_SIM_SCENARIO_EXPECT_SPEC_H_
 
@@ -18,7 +18,7 @@ namespace wringer::sim {
 enum class Consistency : std::uint8_t {
   kLinearizable,
   kRegular,   // a read sees the last completed or a concurrent write
-  kEventual,  // only what was written, and convergence
+  kEventual,  // reads return written values, and replicas converge
   kNone,
 };
 
@@ -31,7 +31,7 @@ struct SessionGuarantees {
   bool operator==(const SessionGuarantees&) const = default;
 };
 
-// Share of operations answered, in every window.
+// The share of operations that must be answered in every time window.
 struct AvailabilitySpec {
   std::optional<Ppm> min;  // unset: not judged
   Nanos window = 1 * kSecond;
@@ -47,7 +47,7 @@ struct LatencySpec {
   bool operator==(const LatencySpec&) const = default;
 };
 
-// Operations answered ok a second, in every window.
+// Successful operations per second, required in every time window.
 struct ThroughputSpec {
   std::optional<std::uint64_t> min;  // unset: not judged
   Nanos window = 1 * kSecond;
@@ -59,7 +59,7 @@ struct ThroughputSpec {
 struct LagSpec {
   // Log entries; keys in models without a log. Unset: not judged.
   std::optional<std::uint64_t> max;
-  Nanos catch_up = 0;  // how long a replica may be further behind, at a time
+  Nanos catch_up = 0;  // how long the lag may exceed `max` without a break
   bool outside_faults = true;
   bool operator==(const LagSpec&) const = default;
 };
@@ -68,14 +68,14 @@ struct ExpectSpec {
   std::optional<Consistency> consistency;
   std::optional<std::uint64_t> lost_acks;  // greatest number tolerated
   SessionGuarantees sessions;              // beyond `consistency`
-  // How transactions must look; unset: as workload.levels.isolation says.
+  // The required isolation level; unset: workload.levels.isolation.
   std::optional<txn::Isolation> isolation;
   std::optional<Nanos> staleness;  // greatest age of a value read
   // "class/name", e.g. "safety/lost-ack": this run must show it.
   std::optional<std::string> violation;
-  // Other violations that may come with it; any further one fails the run.
+  // Violations that are tolerated besides `violation`; any other fails the run.
   std::vector<std::string> also;
-  std::optional<Nanos> converges;  // after settling began
+  std::optional<Nanos> converges;  // time limit from the start of settling
   // The cluster must serve again once the faults are over. False: it may stay
   // unavailable if the faults exceeded what its design withstands.
   bool survives = true;
@@ -96,13 +96,13 @@ struct RegressionSpec {
   bool operator==(const RegressionSpec&) const = default;
 };
 
-// For a file that keeps one failing run: a record of this run, so that a replay
-// can tell whether it is the same run again. It does not change the run.
+// For a file that stores one failing run: a record of that run, so that a
+// replay can check that it is identical. It does not change the run.
 struct CapsuleSpec {
   std::uint32_t format = 1;
   std::string build;  // "0.1.0 (1a2b3c4 gcc 12.2.0)"
-  // How many rows the timeline and the script had: a file that was cut short
-  // has fewer.
+  // The number of rows in the timeline and in the script, to detect a truncated
+  // file.
   std::optional<std::uint64_t> faults;
   std::optional<std::uint64_t> operations;
   std::string digest;  // of the whole run, 16 hex digits
@@ -110,7 +110,7 @@ struct CapsuleSpec {
   std::string violation;    // "safety/lost-ack"
   std::string fingerprint;  // "7f3a9c"
   std::string summary;
-  // When it was seen, on the clock of the scenario; 0: at the end.
+  // When the violation was seen, in scenario time; 0: at the end of the run.
   Nanos at = 0;
   // The digest chain: "event-number.simulated-ns.digest".
   std::vector<std::string> checkpoints;

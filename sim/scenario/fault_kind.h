@@ -1,5 +1,5 @@
-// What all code needs to know about a kind of fault. fault_kinds.def has one
-// row for each kind.
+// The properties of each kind of fault. fault_kinds.def has one row for each
+// kind.
 //
 //   InfoOf(FaultKind::kPowerLoss).name    == "power-loss"
 //   InfoOf(FaultKind::kPowerLoss).causes  == NodeState::kNoPower
@@ -20,10 +20,10 @@ enum class FaultKind : std::uint8_t {
 #undef WR_FAULT_KIND
 };
 
-// What a design needs in order to survive the fault. sim/design says, for each
-// class, which promises a design keeps.
+// Classes of faults that a design survives in the same way. sim/design says,
+// for each class, which promises a design keeps.
 enum class FaultClass : std::uint8_t {
-  kNone,       // the network's everyday losses and delays
+  kNone,       // the normal losses and delays of the network
   kCrash,      // process crashes, and the failovers they cause
   kPowerLoss,  // also OS crashes; of one node or of all
   kPartition,  // cut, held and slowed links
@@ -32,14 +32,14 @@ enum class FaultClass : std::uint8_t {
   kConfig,     // an operator promotes or changes members
 };
 
-// What is left of a node, from everything to nothing.
+// The state of a node, ordered from healthy to everything lost.
 enum class NodeState : std::uint8_t {
   kRunning,
   kMayHang,  // runs until it makes a file call that never returns
   kPaused,
   kCrashed,  // memory is lost
-  kNoPower,  // the page cache, too
-  kWiped,    // the disk, too
+  kNoPower,  // the page cache is lost, too
+  kWiped,    // the disk is lost, too
 };
 
 enum class FaultTargets : std::uint8_t {
@@ -50,7 +50,7 @@ enum class FaultTargets : std::uint8_t {
 };
 
 // How reports describe a fault. $0 is replaced by the nodes, $1 by the target
-// as the ledger has it.
+// text of the ledger.
 struct FaultPhrases {
   const char* now;                 // a title: "disk of n2 is full"
   const char* past = "";           // in a sentence: "the disk of n2 was full"
@@ -62,14 +62,15 @@ struct FaultKindInfo {
   Slice name;   // in scenario files
   Slice about;  // a few words for the reference page
   FaultTargets hits = FaultTargets::kNodes;
-  bool instant = false;  // over at once, so it takes no `for`
-  bool at_end = false;   // it breaks nothing before it ends
+  bool instant = false;  // has no duration, so it takes no `for`
+  bool at_end = false;   // does its damage only when it ends
   FaultClass breaks;
-  // The state of its nodes while the fault is in force.
+  // The state of the target nodes while the fault is active.
   NodeState causes = NodeState::kRunning;
-  // It has no effect on nodes of which less is left.
+  // The fault has no effect on nodes in a worse state than this one.
   NodeState reaches = NodeState::kWiped;
-  // The shrinker tries this kind instead. It must take the same nodes.
+  // A milder kind that the shrinker tries instead. It must accept the same
+  // target nodes.
   std::optional<FaultKind> milder = {};
   FaultPhrases words;
 };
@@ -108,7 +109,7 @@ constexpr bool DamagesDisk(FaultKind kind) {
   return InfoOf(kind).breaks == FaultClass::kDamage &&
          kind != FaultKind::kDiskFull;
 }
-// True if its nodes do not run while the fault is in force.
+// True if the target nodes do not run while the fault is active.
 constexpr bool StopsNodes(FaultKind kind) {
   return InfoOf(kind).causes >= NodeState::kPaused;
 }

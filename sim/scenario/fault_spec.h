@@ -26,15 +26,14 @@ enum class FaultEvent : std::uint8_t {
   kLeaderChanged,  // a replica became leader or primary
   kDiskWrite,      // a file write returned on `node`
   kDiskSync,       // a file or directory sync returned ok on `node`
-  kDiskChange,     // one of these, or a file got a new name or size
+  kDiskChange,     // a write or sync, or a file's name or size changed
   kNodeUp,         // `node` was down, and serves again
   kNodeDown,       // `node` went down
   kShardFrozen,    // `node` stopped serving a range that moves away
-  kShardGranted,   // `node` executed that its group now owns a range
+  kShardGranted,   // `node` learned from its log that its group owns a range
 };
 
-// What makes a fault fire: the `count`-th matching occurrence, and then
-// `after`.
+// The fault fires at the `count`-th matching occurrence, delayed by `after`.
 struct FaultTrigger {
   enum class Kind : std::uint8_t {
     kAt,     // at simulated time `at`
@@ -67,14 +66,14 @@ struct PartitionParams {
   PartitionShape shape = PartitionShape::kSides;
   std::vector<std::vector<Target>> sides;  // kSides; kBridge: two or none
   std::vector<Target> isolate;
-  std::vector<Target> except;  // kIsolate: nodes that they still reach
+  std::vector<Target> except;  // kIsolate: nodes that stay reachable
   std::vector<Target> from;
   std::vector<Target> to;
   std::optional<Target> bridge;
   bool operator==(const PartitionParams&) const = default;
 };
 
-// Added to the values that the links have. Targets as in LinkSpec.
+// These values are added to those of the links. Targets as in LinkSpec.
 struct LinkParams {
   std::vector<Target> between;
   std::vector<Target> from;
@@ -93,8 +92,8 @@ struct IoCalls {
   bool read = false;
   bool write = false;
   bool sync = false;
-  bool names = false;    // changes of names, and syncs of directories
-  bool journal = false;  // commits of the file system: it turns read-only
+  bool names = false;    // changes of file names, and syncs of directories
+  bool journal = false;  // journal commits; the file system turns read-only
   bool operator==(const IoCalls&) const = default;
 };
 
@@ -121,15 +120,15 @@ struct FaultSpec {
   std::vector<Target> nodes;  // targets; empty for partition, link, heal
   // Unset: until a `heal`, or the start of settling.
   std::optional<NanosRange> duration;
-  // It strikes again after this time, at fixed times; `times` in all, or until
+  // The fault repeats at the interval `every`: `times` times in total, or until
   // the load ends.
   std::optional<Nanos> every;
   std::optional<std::uint32_t> times;
 
   PartitionParams partition;
   LinkParams link;
-  Ppm keep = 500'000;  // power-loss, os-crash: chance of each unsynced unit
-  std::uint64_t state = 0;   // power-loss: not 0: replaces `keep`
+  Ppm keep = 500'000;  // power-loss, os-crash: chance an unsynced unit stays
+  std::uint64_t state = 0;   // power-loss: if not 0, replaces `keep`
   Nanos by = 0;              // clock-step
   std::int64_t rate = 0;     // clock-drift, parts per million
   std::uint64_t spare = 0;   // disk-full: bytes that may still be written
@@ -140,8 +139,9 @@ struct FaultSpec {
   std::uint64_t reads = 1;   // misdirected-read: how many; 0: all until the end
   // misdirected-read: later reads of these places return the wrong bytes, too.
   bool sticky = false;
-  // old-disk: the disk as a whole goes back, like that of a virtual machine.
-  // Otherwise files are copied back from a backup, and a node can notice that.
+  // old-disk: the whole disk is rolled back, like a snapshot of a virtual
+  // machine. Otherwise files are restored from a backup, which a node can
+  // detect.
   bool snapshot = false;
   // io-error, io-hang, bit-rot, bad-sector, lost-write, misdirected-read
   FileClass files = FileClass::kAny;
@@ -152,8 +152,8 @@ struct FaultSpec {
   std::vector<NodeId> in_sync;  // grant: empty = config service decides
   MembershipAction membership = MembershipAction::kAdd;
   std::string key;  // split-shard, move-shard, merge-shard
-  // move-shard: from 2 on. membership: 0 = all groups of which the nodes keep a
-  // replica.
+  // move-shard: the destination group, 2 or higher. membership: 0 means all
+  // groups of which the nodes have a replica.
   std::uint32_t group = 0;
   std::vector<std::string> faults;  // heal: ids; empty = all
 
@@ -236,8 +236,7 @@ struct NodeLimit {
   bool operator==(const NodeLimit&) const = default;
 };
 
-// Limits of what is wrong at the same time. Drawn faults beyond them are
-// dropped.
+// Limits on simultaneous faults. Drawn faults that exceed them are dropped.
 struct FaultLimits {
   NodeLimit down;  // crashed, without power, paused, wiped or hanging
   std::uint32_t partitions = 1;

@@ -161,7 +161,7 @@ const FlagNames<SessionGuarantees>& FlagsOf<SessionGuarantees>() {
 namespace wringer::sim {
 namespace {
 
-// `names`, and what is found in transactions (reports/transactions).
+// Returns `names` plus the transaction anomalies of reports/transactions.
 std::vector<Slice> WithTransactions(std::vector<Slice> names) {
   names.insert(
       names.end(),
@@ -184,20 +184,20 @@ const std::vector<Slice>& KnownViolations() {
        "safety/phantom",           // a value that no client wrote
        "safety/split-brain",       // two nodes answered as leaders at once
        "safety/lost-update",       // a compare-and-set overwrote a newer value
-       "safety/wrong-refusal",     // a compare-and-set refused what it expected
+       "safety/wrong-refusal",     // a valid compare-and-set was refused
        "safety/non-linearizable",  // no order explains the history
        "safety/duplicate-apply",   // one request took effect twice
        "safety/read-your-writes",  // a session does not see its own writes
        "safety/non-monotonic-read",  // a session goes back to an older value
        "safety/reordered-writes",    // writes seen in another order than made
        "safety/torn-scan",           // a scan shows several points in time
-       "safety/stale-scan",    // a scan lacks what was acknowledged before
+       "safety/stale-scan",    // a scan misses an earlier acknowledged write
        "safety/changed-sum",   // transfers made or lost money
        "safety/stale-holder",  // a former holder of a lock had an effect
-       "safety/conflict",  // regions dropped a write that they promise to keep
-       "safety/divergence",        // replicas differ at the end
+       "safety/conflict",      // regions dropped a write that they must keep
+       "safety/divergence",    // replicas differ at the end
        "safety/late-convergence",  // they converged later than allowed
-       "safety/promise",           // a promise its sender's disk cannot keep
+       "safety/promise",           // a node promised data that is not durable
        "safety/state",             // nodes executed different commands
        "safety/decision",          // one group committed what another aborted
        "safety/log",               // committed entries differ
@@ -211,24 +211,24 @@ const std::vector<Slice>& KnownViolations() {
        "safety/fence",         // a deposed leader still acknowledges
        "safety/grant",         // a leader in an epoch of another node
        "safety/lease",         // two leases at the same time
-       "safety/view",          // an epoch that must not follow the last one
+       "safety/view",          // an invalid change from one epoch to the next
        "safety/quorum",        // two majorities without a common node
        "safety/hint",          // acknowledged with fewer copies than reported
        "safety/claim",         // as hint, for models with a replicated log
        "safety/damage",        // a replica damaged its own data
        "safety/snapshot",      // a replica sent a snapshot that is damaged
        "safety/scrub",         // a scrub did not report damage that it read
-       "safety/overlap",       // a read missed a copy that it must have met
+       "safety/overlap",       // a read missed a copy in its quorum
        "safety/store",         // a replica has data that it never stored
-       "safety/one-owner",     // two groups own a key, or the directory errs
-       "safety/shard-move",    // a moved range changed on the way
+       "safety/one-owner",     // two groups own a key, or wrong directory
+       "safety/shard-move",    // a range's data changed during its move
        "safety/served",        // a group answered for a key that it did not own
        "safety/rebuild",       // answered before its lost disk was rebuilt
        "safety/voters",        // uses voters that its log does not name
        "safety/departure",     // a member of a group deleted its replica
        "safety/once",          // one request changed the data twice
        "safety/admission",     // in sync without an acknowledged write
-       "safety/recovery",      // a log that was cut cannot be read back
+       "safety/recovery",      // a truncated log cannot be read back
        "engine/defect",        // a call by a node after its death
        "engine/crash",         // an assertion of the engine
        "engine/hang",          // a run that does not end
@@ -236,7 +236,7 @@ const std::vector<Slice>& KnownViolations() {
        "liveness/no-answer",   // no operation was ever answered
        "liveness/stuck",       // replicas never converged
        "liveness/dead",        // no longer serves: faults exceeded the design
-       "liveness/metastable",  // an overload outlived the fault that began it
+       "liveness/metastable",  // an overload continued after its fault ended
        "liveness/unserved",    // nothing was answered long after the last fault
        "liveness/slow-convergence",  // replicas converged later than allowed
        "liveness/detector",          // healthy nodes stay suspected

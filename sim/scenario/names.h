@@ -1,5 +1,5 @@
-// The names that scenario files have for violations and targets. Those of
-// enumerations are found by the functions of engine/settings/names.h.
+// The names of violations and targets in scenario files. For the names of enum
+// values, see engine/settings/names.h.
 #ifndef WR_SIM_SCENARIO_NAMES_H_
 #define WR_SIM_SCENARIO_NAMES_H_
 
@@ -13,7 +13,7 @@
 
 namespace wringer::sim {
 
-// All that `violation` may name: "safety/lost-ack" and others.
+// All valid values of `violation`: "safety/lost-ack" and others.
 const std::vector<Slice>& KnownViolations();
 
 // "n3", "zone:east", "leader": as scenario files write a target.

@@ -3,10 +3,10 @@
 //   [network]
 //   regions = "three-continents"
 //
-// Nodes, members of the config service and clients are dealt out in turn: n1,
-// n4, m1, c1, c4 live in region1, n2 and c2 in region2, n3 and c3 in region3.
-// Within a region the links have the qualities of [network]. A topology is
-// short for the zones and links that `wringer scenario dump` prints.
+// Nodes, members of the config service and clients are assigned round-robin:
+// n1, n4, m1, c1, c4 are in region1, n2 and c2 in region2, n3 and c3 in
+// region3. Links within a region use the settings of [network]. A topology is a
+// shorthand for the zones and links that `wringer scenario dump` prints.
 #ifndef WR_SIM_SCENARIO_REGIONS_H_
 #define WR_SIM_SCENARIO_REGIONS_H_
 
@@ -32,7 +32,7 @@ const std::vector<Topology>& Topologies();
 const Topology* FindTopology(Slice name);
 
 // Adds zones, unless the scenario has some, and links between the regions.
-// Links that the scenario has already win.
+// Links that the scenario already has take precedence.
 void SetRegions(const Topology& topology, Scenario* scenario);
 
 // The topology whose links the scenario has; null if it has none.
@@ -43,8 +43,7 @@ inline std::size_t RegionOf(std::uint32_t number) {
   return (number - 1) % kRegions;
 }
 
-// The node next to a client: one of n1, n2 .. in its region. 0 if there is
-// none.
+// A node in the same region as `client`; kNoNode if that region has no nodes.
 inline NodeId NodeNextTo(std::uint32_t client, std::uint32_t nodes) {
   const auto region = static_cast<std::uint32_t>(RegionOf(client));
   if (region >= nodes) return kNoNode;

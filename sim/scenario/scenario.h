@@ -38,7 +38,7 @@ struct RunLimits {
 // Which nodes are healed when the load has ended.
 enum class CoreRule : std::uint8_t {
   kAll,       // every node
-  kSmallest,  // as few as the model needs; the others fail for good
+  kSmallest,  // as few as the model needs; the others fail permanently
 };
 
 struct RunSpec {

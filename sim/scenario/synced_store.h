@@ -1,4 +1,4 @@
-// What the storage engine of a scenario does against failures of the disk.
+// How well the storage engine of a scenario is protected against disk failures.
 #ifndef WR_SIM_SCENARIO_SYNCED_STORE_H_
 #define WR_SIM_SCENARIO_SYNCED_STORE_H_
 
@@ -6,13 +6,13 @@
 
 namespace wringer::sim {
 
-// If it does not sync its files, a power loss may damage them, and the node
-// then refuses to start.
+// If false, a power loss may damage the files of the engine, and the node then
+// refuses to start.
 bool SyncsItsStore(const StorageSpec& storage);
-// If not, a power loss may take writes that were acknowledged. `beside_log`:
-// the model has a replicated log.
+// If false, a power loss may lose acknowledged writes. `beside_log`: the model
+// has a replicated log.
 bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log);
-// If not, it may serve old data after the disk has lost newer writes.
+// If false, the engine may serve old data after the disk has lost newer writes.
 bool NoticesLostWrites(const StorageSpec& storage);
 
 }  // namespace wringer::sim

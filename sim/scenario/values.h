@@ -1,9 +1,9 @@
 // The small value types of scenarios: ranges, delays, parts per million.
 //
 // Integers only. Times are Nanos, sizes bytes, probabilities and shares parts
-// per million. A range is drawn from anew at every use; equal ends mean a
-// constant. Defaults in these structs are the defaults of the file format: the
-// schema table reads them from a default-constructed object.
+// per million. Every use of a range draws a new value from it; equal ends mean
+// a constant. Defaults in these structs are the defaults of the file format:
+// the schema table reads them from a default-constructed object.
 #ifndef WR_SIM_SCENARIO_VALUES_H_
 #define WR_SIM_SCENARIO_VALUES_H_
 

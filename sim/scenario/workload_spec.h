@@ -62,20 +62,20 @@ struct LoadChange {
   Nanos at = 0;                          // since the load began
   Ppm load = 1'000'000;                  // 3'000'000: three times as many
   std::optional<Nanos> duration{};       // written `for`; unset: until the end
-  std::optional<Nanos> every{};          // it begins again after this time
-  std::optional<std::uint32_t> times{};  // that it happens; unset: no limit
+  std::optional<Nanos> every{};          // interval at which it repeats
+  std::optional<std::uint32_t> times{};  // total count; unset: no limit
   bool operator==(const LoadChange&) const = default;
 };
 
 // A daily curve: the full load at noon, less at night.
 struct DaySpec {
   Nanos length = 0;   // of a day in the run; 0: the load does not follow days
-  Ppm low = 200'000;  // at midnight, when the run begins
+  Ppm low = 200'000;  // load at midnight, when the run begins
   bool operator==(const DaySpec&) const = default;
 };
 
-// What a write must have reached when it is acknowledged. kDefault: as the
-// model is configured.
+// How durable a write must be before it is acknowledged. kDefault: as the model
+// is configured.
 struct WriteLevelSpec {
   enum class Kind : std::uint8_t {
     kDefault,
@@ -128,7 +128,7 @@ struct LevelsSpec {
 
 // Where a client sends an operation first. Later attempts follow redirects.
 enum class ClientRoute : std::uint8_t {
-  kLeader,  // the leader it was last told of
+  kLeader,  // the last leader that the client learned of
   kSticky,  // one node per client, another after a timeout
   kRandom,  // a node drawn per operation
 };
@@ -159,15 +159,15 @@ inline bool IsTransaction(ScriptKind kind) {
 // each at its time, or as soon as the previous one has returned if that is
 // later (closed pace). So removing one does not change the times of the others.
 struct ScriptedOp {
-  std::uint64_t id = 1;  // unique in the script; the value says "v<id>:"
+  std::uint64_t id = 1;  // unique in the script; its value has prefix "v<id>:"
   std::uint32_t client = 1;
   Nanos at = 0;  // on the client's clock, from the start of the scenario
   ScriptKind kind = ScriptKind::kGet;
-  // Below keys.count; scan: the first. Transactions and merges choose keys by
-  // `id`.
+  // Less than keys.count. For a scan: the first key. Transactions and merges
+  // choose keys by `id`.
   std::uint64_t key = 0;
-  // put, cas: bytes; of a record: those of its text. A cas expects the newest
-  // version that any client has seen of the key.
+  // put, cas: the size of the value in bytes; for a record, the size of its
+  // text. A cas expects the newest version of the key that any client has seen.
   std::uint64_t value = 16;
   bool operator==(const ScriptedOp&) const = default;
 };
@@ -180,9 +180,9 @@ struct WorkloadSpec {
   // When a client creates an index of the records by their color. Afterwards
   // half of the scans ask for one color. 0: never.
   Nanos index_at = 0;
-  std::uint32_t accounts = 16;  // between which transfers move money
-  // Whether a resource refuses writes of a client whose lock another one has
-  // taken since.
+  std::uint32_t accounts = 16;  // number of accounts that transfers use
+  // If true, a resource refuses writes from a client whose lock has since been
+  // taken by another client.
   bool fencing = true;
   // Transactions write with an operation of the newest format
   // (engine/base/format.h), where that has the same result.
@@ -203,8 +203,8 @@ struct WorkloadSpec {
   // If not empty: exactly these operations; mix, values and think time are
   // ignored.
   std::vector<ScriptedOp> script;
-  // Not 0: the script lists the operations of a run with this number of
-  // clients, and its values have the letters that they had there.
+  // If not 0, the script lists the operations of a run that had this number of
+  // clients. The written values then get the same contents as in that run.
   std::uint32_t script_of = 0;
   bool operator==(const WorkloadSpec&) const = default;
 };

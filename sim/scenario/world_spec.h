@@ -1,6 +1,6 @@
 // The world in which the design runs: network, disks, clocks, processors.
 //
-// A profile sets every other value of its table; keys written beside it win.
+// A profile sets all other values of its table; explicit keys override it.
 #ifndef WR_SIM_SCENARIO_WORLD_SPEC_H_
 #define WR_SIM_SCENARIO_WORLD_SPEC_H_
 
@@ -26,13 +26,13 @@ enum class MessageOrder : std::uint8_t {
   kAny,   // datagrams
 };
 
-// What every directed link has unless `links` says otherwise.
+// The properties of every directed link, unless `links` overrides them.
 struct LinkQuality {
   Delay latency{80 * kMicrosecond, 160 * kMicrosecond, 20 * kMicrosecond};
   Ppm loss = 0;
   Ppm duplicate = 0;
-  Ppm reorder = 0;  // order = "any": share of messages that take a detour
-  Nanos reorder_by = 1 * kMillisecond;      // greatest detour
+  Ppm reorder = 0;  // order = "any": share of messages with an extra delay
+  Nanos reorder_by = 1 * kMillisecond;      // greatest extra delay
   std::uint64_t bandwidth = 1'250'000'000;  // bytes per second; 0: unlimited
   bool operator==(const LinkQuality&) const = default;
 };
@@ -94,15 +94,15 @@ enum class AfterFsyncError : std::uint8_t {
 
 struct DiskSpec {
   DiskDevice device = DiskDevice::kNvmeDatacenter;
-  std::optional<NanosRange> flush;  // time of a sync; unset: the device's
+  std::optional<NanosRange> flush;  // duration of a sync; unset: by device
   FileSystemProfile file_system = FileSystemProfile::kExt4Ordered;
   std::uint64_t capacity = 1 * kGiB;
   std::uint64_t sector = 512;       // logical sector
   std::uint64_t torn_writes = 512;  // unit a power loss can tear at; 0: none
   // Share of the sectors being written at a power loss that become garbage.
   Ppm torn_garbage = 0;
-  // A power loss during a write may damage the bytes beside it, in the same
-  // physical sector. The device tells the engines so.
+  // A power loss during a write may damage adjacent bytes in the same physical
+  // sector. The device reports this property to the engines.
   bool neighbour_damage = false;
   AfterFsyncError after_fsync_error = AfterFsyncError::kCleanButLost;
   std::uint64_t page_cache = 64 * kMiB;

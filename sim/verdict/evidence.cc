@@ -50,7 +50,8 @@ bool Tells(const CheckResult& check, reports::KeyId key) {
 
 void AddLost(const reports::History& history,
              const std::vector<reports::OpIndex>& lost, CheckResult* check) {
-  // The last lost write of each key: the others were overwritten, too.
+  // Reports only the last lost write of each key; it overwrote the earlier
+  // ones.
   for (auto write = lost.rbegin(); write != lost.rend(); ++write) {
     if (check->findings.size() >= CheckResult::kFindingsMost) break;
     if (!Tells(*check, history.op(*write).key)) {
@@ -115,7 +116,7 @@ bool IsStated(const ExpectSpec& expect, const std::string& id) {
          (id == "writes-follow-reads" && sessions.writes_follow_reads);
 }
 
-// The faults that damaged the disk of the node, as places in
+// The faults that damaged the disk of the node, as indexes into
 // History::faults(), which has all faults that fired.
 std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   std::vector<std::uint32_t> faults;
@@ -138,12 +139,12 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
 std::optional<FaultKind> Felt(const LedgerEntry& entry) {
   if (entry.verdict() != FaultVerdict::kEffective) return {};
   const FaultKind kind = entry.fault.kind;
-  // No design promises less because its clients are slow.
+  // Paused clients do not weaken the promises of any design.
   const bool clients = kind == FaultKind::kPause &&
                        std::all_of(entry.nodes.begin(), entry.nodes.end(),
                                    [](NodeId node) { return IsClient(node); });
   if (clients) return {};
-  // Before the next crash, the disk wrote everything after all.
+  // No data was lost: the disk wrote everything before the next crash.
   if (kind == FaultKind::kIgnoredSync && entry.effect.silent_losses == 0) {
     return {};
   }
@@ -152,7 +153,7 @@ std::optional<FaultKind> Felt(const LedgerEntry& entry) {
   return kept_all ? FaultKind::kCrash : kind;
 }
 
-// What the design may violate because of this fault.
+// The Hazard bits that the design may violate because of this fault.
 std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
                        const LedgerEntry& entry) {
   const std::optional<FaultKind> kind = Felt(entry);

@@ -1,6 +1,7 @@
-// What a verdict uses besides the checks: which operations clients made during
-// the load, which writes the logs of the replicas have lost, and which checks
-// had nothing to check. A check without evidence never holds.
+// The evidence that a verdict uses besides the checks: which operations clients
+// made during the load, which writes the logs of the replicas have lost, and
+// which checks had nothing to check. A check without evidence never counts as
+// passed.
 #ifndef WR_SIM_VERDICT_EVIDENCE_H_
 #define WR_SIM_VERDICT_EVIDENCE_H_
 
@@ -29,27 +30,28 @@ struct LoadCounts {
 };
 LoadCounts CountLoad(const RunResult& result);
 
-// What the design may violate under these faults: bits of Hazard.
+// The guarantees that the design may violate under the faults of the run, as
+// bits of Hazard.
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
 // Some faults allow violations that the design must not show without faults.
 // Returns the time of the first such fault, or nothing if there was none.
 std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result);
 
-// Acknowledged writes that are in no log in the end although a leader had them
+// Acknowledged writes that are in no log at the end, although a leader had them
 // when its term began. REQUIRES: result.forks.
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 
-// The check "lost-acks" knows only what clients saw. This adds `lost` to it:
-// the acknowledged writes that no log has. If there are none, the check holds
-// even if clients read nothing.
+// The check "lost-acks" uses only the answers that clients got. This adds
+// `lost` to it: the acknowledged writes that no log has. If there are none, the
+// check holds even if clients read nothing.
 void AddLostByLogs(const reports::History& history,
                    const std::vector<reports::OpIndex>& lost,
                    std::vector<reports::CheckResult>* checks);
 
-// Says in the check of convergence which replicas do not serve any more,
-// because a fault damaged their disks. If the scenario states how soon the
-// replicas must agree, these replicas violate it.
+// Adds to the convergence check which replicas no longer serve because a fault
+// damaged their disks. If the scenario sets a time limit for convergence, these
+// replicas violate it.
 void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
@@ -59,10 +61,10 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
 void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<reports::CheckResult>* checks);
 
-// Some groups still answer writes although others do not.
+// True if at least one group that owns a shard still answers writes.
 bool GroupsServe(const RunResult& result);
-// What does not answer any more, and why: "no write is answered any more: ...",
-// or "group 2 answers no write any more (<its key ranges>): ...".
+// Says which groups no longer answer, and why: "no write is answered any more:
+// ...", or "group 2 answers no write any more (<its key ranges>): ...".
 // REQUIRES: !result.dead.empty().
 std::string DeadText(const RunResult& result);
 

@@ -49,7 +49,7 @@ class Excuses {
   }
 
   bool Drops(const Operation& op) const { return dropped_.contains(op.op_id); }
-  // Whether the answer may name a place in the log that was dropped.
+  // True if the answer may refer to a log position that was dropped.
   bool Repeats(const Operation& op) const {
     return repeated_.contains(op.op_id);
   }
@@ -60,8 +60,8 @@ class Excuses {
     return op.WasRefused() && retried_.contains(op.op_id);
   }
 
-  // Whether the read may have seen something that is not in the log that is
-  // left, or may have missed something that is.
+  // True if the read may have seen a write that is not in the final log, or may
+  // have missed a write that is in it.
   bool Misled(const Operation& read) const {
     return dropped_.contains(read.observed_tag) || Outdated(read);
   }
@@ -120,7 +120,7 @@ History WithoutExcused(std::int64_t from_ns, const RunResult& result,
       if (op.kind == reports::OpKind::kGet) op.kind = reports::OpKind::kDelete;
       op.outcome = Outcome::kUnknown;
       op.return_seq = reports::kNeverSeq;
-      op.witness = {};  // the log that is left has another entry there
+      op.witness = {};  // the final log has another entry at that index
     } else if (op.Observes() && (excuses.Drops(op) || excuses.Misled(op))) {
       op.outcome = Outcome::kFail;
     } else {

@@ -1,8 +1,8 @@
-// What the faults of a run excuse, one answer at a time.
+// Decides for each answer whether the faults of the run excuse it.
 //
-// A design that may lose writes in a failover loses those that the next leader
-// does not have, and no others. The logs of the replicas show which these were.
-// So only these answers are excused:
+// A design that may lose writes in a failover may lose only the writes that the
+// next leader does not have. The logs of the replicas show which writes these
+// were. So only these answers are excused:
 //
 //   writes   whose entry the next leader did not have; also compare-and-sets
 //            and deletions that changed nothing, and that the next leader
@@ -10,9 +10,9 @@
 //   reads    that saw such a write, or were answered by a leader of whose term
 //            nothing is left, or after another node had become leader
 //
-// All others must look as if no fault had struck. Where the logs do not show
-// what was lost, everything after the first fault is excused that the design
-// may violate under it.
+// All other answers must be as correct as without faults. If the logs do not
+// show what was lost, then after the first fault every violation is excused
+// that the design allows under that fault.
 #ifndef WR_SIM_VERDICT_EXCUSES_H_
 #define WR_SIM_VERDICT_EXCUSES_H_
 
@@ -23,16 +23,16 @@
 
 namespace wringer::sim {
 
-// Answers that promise something: acknowledged writes, refused compare-and-sets
-// and reads that claim an order.
+// Counts the answers that give a guarantee: acknowledged writes, refused
+// compare-and-sets, and reads at a level that guarantees an order.
 struct Coverage {
   std::uint64_t answers = 0;
-  // If one of these had lost its write, or returned something wrong, the run
-  // would have failed.
+  // The answers that were checked: a lost write or a wrong result among them
+  // would have failed the run.
   std::uint64_t judged = 0;
 };
 
-// All answers of the run, judged if `judged`.
+// Counts all answers of the run. If `judged`, they all count as judged.
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // The history without what faults excuse: such writes become writes of unknown

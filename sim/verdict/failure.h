@@ -37,7 +37,7 @@ Failure FailureOf(const Verdict& verdict);
 // The failure of a worker process that died, hung or used too much memory.
 Failure FailureOf(const JobResult& death);
 
-// The finding the failure is about; null if it is not one of the history's.
+// The finding of the failure; null if it did not come from a history check.
 const reports::Finding* FindingOf(const Verdict& verdict,
                                   const Failure& failure);
 // When the failure was seen, on the clock of the scenario; -1 if only at the

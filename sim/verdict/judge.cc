@@ -58,7 +58,7 @@ std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
   return reports::TxnLevel::kReadCommitted;
 }
 
-// No clock of the run is ever more than `most` ppm fast or slow, or stands.
+// True if no clock of the run ever stops or drifts by more than `most` ppm.
 bool ClocksKeepTime(const Scenario& s, std::int64_t most) {
   const auto wrong = [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kClockDrift ||
@@ -72,8 +72,9 @@ bool ClocksKeepTime(const Scenario& s, std::int64_t most) {
                       random->clock_freeze.weight == 0));
 }
 
-// How old a read may be; nothing if nobody promises that. A bounded read keeps
-// its bound by the clock of the node that answers.
+// The maximum staleness of reads; nullopt if none is promised. A bounded read
+// is measured by the clock of the answering node, so the bound allows for
+// drift.
 std::optional<Nanos> StalenessBound(const Scenario& scenario,
                                     std::uint8_t may) {
   constexpr std::int64_t kRates = 1'000;  // ppm
@@ -210,8 +211,8 @@ class Judgement {
   }
 
  private:
-  // Checks everything that no fault explains against what the design promises
-  // without faults.
+  // Checks all answers that no fault excuses against the promises that the
+  // design makes without faults.
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
     if (expect.violation) return;
@@ -255,7 +256,7 @@ class Judgement {
     }
   }
 
-  // True if the run ended early. Then only what was broken until then is
+  // True if the run ended early. Then only violations up to that time are
   // judged, and the run is inconclusive unless it was told to stop.
   bool JudgeCutShort() {
     if (result_.end == RunEnd::kEventLimit) {
@@ -299,8 +300,8 @@ class Judgement {
                           [](const Violation& v) { return !v.excused; });
   }
 
-  // Each session guarantee is a promise of its own. They are listed only where
-  // they are promised or broken.
+  // Each session guarantee is promised separately. Checks are listed only if
+  // they are promised, violated or inconclusive.
   void KeepAskedSessions() {
     const SessionGuarantees& asked = scenario_.expect.sessions;
     const std::pair<const char*, bool> guarantees[] = {
@@ -326,7 +327,7 @@ class Judgement {
     }
     for (const Finding& finding : result_.findings) {
       std::string id = absl::StrCat("safety/", finding.rule);
-      if (Seen(id)) continue;  // a broken rule tends to stay broken
+      if (Seen(id)) continue;  // report each rule only once
       const std::string node = NodeName(finding.node);
       const std::string at = reports::ShortDuration(finding.at);
       Add(std::move(id),
@@ -392,7 +393,7 @@ class Judgement {
     // Includes the final reads: a cluster that answers them is not dead.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
-      // A leader refuses writes if less is free (Replica::LacksSpace).
+      // A leader refuses writes with less free space (Replica::LacksSpace).
       constexpr std::uint64_t kReserve = 16 << 20;
       const bool too_small = scenario_.disk.capacity < kReserve;
       return Add("liveness/no-answer",
@@ -417,8 +418,8 @@ class Judgement {
     const bool effective = std::any_of(
         entries.begin(), entries.end(),
         [](const auto& e) { return e.verdict() == FaultVerdict::kEffective; });
-    // Some of the faults that the nemesis draws have nothing to hit. A
-    // violation that was expected needs no fault.
+    // Some random faults find no target. A scenario that expects a violation
+    // does not need an effective fault.
     const bool may_miss = scenario_.faults.random || scenario_.expect.violation;
     if (entries.empty() || effective || (fired && may_miss)) return;
     verdict_.untested = true;
@@ -456,7 +457,7 @@ class Judgement {
     }
   }
 
-  // True if it took longer than the scenario allows.
+  // True if this reports that convergence took longer than the scenario allows.
   bool JudgeConvergence(Nanos took, std::string* text) {
     const auto limit = scenario_.expect.converges;
     if (!limit || took <= *limit) return false;
@@ -549,7 +550,8 @@ class Judgement {
          ""});
   }
 
-  // What replication.keep_log cost, and what it saved.
+  // Reports the disk space that replication.keep_log used, and whether
+  // snapshots were still needed.
   void TellKeptLog() {
     if (scenario_.replication.keep_log == 0) return;
     std::uint64_t longest = 0;
@@ -575,7 +577,8 @@ class Judgement {
          ""});
   }
 
-  // What a region had not sent yet is lost with its disk.
+  // Reports write conflicts. Losses are excused if a disk failed, because
+  // writes that a region had not replicated yet are lost with its disk.
   void TellConflicts() {
     if (!result_.conflicts) return;
     const WriteConflicts& conflicts = *result_.conflicts;
@@ -685,7 +688,8 @@ class Judgement {
     if (!most || *most == 0) return;
     for (const CheckResult& check : verdict_.checks) {
       if (check.id != "lost-acks" || check.violations <= *most) continue;
-      // More than the number that is tolerated is too many, expected or not.
+      // Exceeding the tolerated number fails the run, even if losses are
+      // expected.
       verdict_.violations.push_back(
           {"safety/lost-ack",
            absl::StrCat(check.violations, " acknowledged writes lost, ", *most,
@@ -714,7 +718,7 @@ const reports::Violation* Verdict::failing() const {
 
 bool Verdict::passed() const {
   if (failing() != nullptr || undecided()) return false;
-  // A run that was cut short cannot say that something did not appear.
+  // In a run that stopped early, the expected violation might have come later.
   return expected.empty() || expected_seen || stopped;
 }
 

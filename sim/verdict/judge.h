@@ -1,5 +1,5 @@
-// The verdict on a run: the checks of its history, what the oracles found, and
-// what the scenario (or the design itself) promised.
+// The verdict on a run. It combines the checks of the history, the findings of
+// the oracles, and the promises of the scenario or of the design.
 #ifndef WR_SIM_VERDICT_JUDGE_H_
 #define WR_SIM_VERDICT_JUDGE_H_
 
@@ -18,20 +18,20 @@ namespace wringer::sim {
 
 struct Verdict {
   std::vector<reports::CheckResult> checks;
-  // What the design may violate under the faults of the run, as bits of Hazard
-  // (sim/design/expectation.h).
+  // The guarantees that the design may violate under the faults of the run, as
+  // bits of Hazard (sim/design/expectation.h).
   std::uint8_t may = 0;
   // When the first fault struck that may excuse something (excuses.h). Unset:
   // there was none.
   std::optional<Nanos> excused_from;
-  // How much of the run was judged: where an unexplained loss or a wrong answer
-  // would have failed the run. Unset if the scenario says itself what must
-  // hold.
+  // How many answers were judged, which means that an unexplained loss or a
+  // wrong result would have failed the run. Unset if the scenario states its
+  // own expectations.
   std::optional<Coverage> coverage;
   // Why the other answers are not judged: "faults excuse the others".
   std::string not_judged;
   std::vector<reports::VerdictLine> lines;
-  // Broken promises: the one that explains the others first, excused ones last.
+  // The violation that explains the others comes first, excused ones come last.
   std::vector<reports::Violation> violations;
   bool inconclusive = false;
   // None of the planned faults had an effect, a planted bug was not reached, or
@@ -39,8 +39,8 @@ struct Verdict {
   // disk. The run alone is then inconclusive; in a sweep another run of the
   // scenario may be enough.
   bool untested = false;
-  // The run was told to stop early: only what was broken until then is judged,
-  // not what must hold or appear at the end.
+  // The run was told to stop early. Only violations up to that time are judged;
+  // expectations about the end of the run are not.
   bool stopped = false;
   // Set if the scenario says that a violation must appear.
   std::string expected;

@@ -55,7 +55,7 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
                       effect.substr(0, effect.find(", ")), ".");
 }
 
-// Strong enough to return every write that was acknowledged before.
+// True if `op` reads at a level that must see all earlier acknowledged writes.
 bool SeesAll(const Operation& op) {
   return op.Observes() && op.tag_known &&
          (op.kind != reports::OpKind::kGet ||

@@ -1,6 +1,6 @@
-// What the logs of the replicas say about wrong answers. The checks of a
-// history know only what clients saw; the logs know whether a write that was
-// missed is lost, and the fault ledger which fault took it.
+// Explains wrong answers with the logs of the replicas. The history checks see
+// only the answers that clients got. The logs show whether a missed write is
+// really lost, and the fault ledger shows which fault destroyed it.
 #ifndef WR_SIM_VERDICT_LOSSES_H_
 #define WR_SIM_VERDICT_LOSSES_H_
 
@@ -15,16 +15,16 @@ namespace wringer::sim {
 
 // True if the fault destroyed stored data.
 bool TakesData(const LedgerEntry& entry);
-// "wipe of n1 n2 at 1.000 s": every fault that did.
+// Lists all faults that destroyed data: "wipe of n1 n2 at 1.000 s".
 std::string DamageText(const RunResult& result);
 
-// How many of the lost writes a later strong read, or a compare-and-set, must
-// have seen and did not see.
+// Counts the lost writes that a later strong read or compare-and-set should
+// have seen but did not.
 std::uint64_t CountNoticed(const reports::History& history,
                            const std::vector<reports::OpIndex>& lost);
 
-// Corrects the findings about an old value that a client saw: whether the newer
-// write was lost, and why. REQUIRES: result.lost_by_logs.
+// Updates the findings in which a client saw an old value: says whether the
+// newer write was lost, and why. REQUIRES: result.lost_by_logs.
 void ExplainByLogs(const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 

@@ -18,9 +18,9 @@ struct OneRun {
   std::uint64_t seed = 0;
   // The command that repeats the run, printed with a failed check.
   std::string replay;
-  // Do not fail if this run misses a mark, and do not call it inconclusive if
-  // it tested nothing, because other runs of the campaign may do it. The record
-  // says so in `untested`.
+  // If true, a run that misses a mark does not fail, and a run that tested
+  // nothing is not inconclusive, because other runs of the campaign may do
+  // better. RunRecord::untested says if the run tested nothing.
   bool marks_over_all = false;
   fiber::StackReserve* stacks = nullptr;  // reused between runs; may be null
 };

@@ -21,7 +21,7 @@ using reports::ServedStream;
 using reports::ShortDuration;
 using reports::Tally;
 
-// A few operations prove nothing: one fault may have hit them all.
+// Minimum numbers of operations: with fewer, one fault may have hit them all.
 constexpr std::uint64_t kEnoughIfNone = 5;
 constexpr std::uint64_t kEnoughIfSome = 20;
 constexpr Nanos kLongEnough = 2 * kSecond;
@@ -32,7 +32,7 @@ struct Quiet {
   std::optional<Interval> faults;
 };
 
-// The damage stays, because no other node has a copy.
+// Such damage is permanent, because no other node has a copy.
 bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
   return scenario.cluster.nodes == 1 && InfoOf(kind).instant &&
          InfoOf(kind).breaks == FaultClass::kDamage;
@@ -129,7 +129,8 @@ class Serving {
   bool ServedBefore() const {
     if (!quiet_.faults) return false;
     const Interval before{0, quiet_.faults->from_ns};
-    // A cluster that is too slow for its load answers until its queue is full.
+    // An overloaded cluster answers until its queue is full; that does not
+    // count.
     if (HadBacklog(result_, before)) return false;
     return std::any_of(unserved_.begin(), unserved_.end(),
                        [&](const ServedStream* stream) {

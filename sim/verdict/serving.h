@@ -1,11 +1,11 @@
-// Whether the cluster served its clients when no fault disturbed it any more.
+// Checks whether the cluster served its clients after the faults had ended.
 //
-// A cluster that keeps all data and answers nobody is not alive. A short fault
-// may cause that: clients that got no answer ask again, the nodes spend their
-// time on requests whose clients have given up, and the overload outlives its
-// cause ("metastable failure": Bronson et al., HotOS 2021; Huang et al., OSDI
-// 2022). When the load ends, such a cluster recovers, so the end of the run
-// does not show it.
+// A cluster that keeps all data but answers no requests violates liveness. A
+// short fault may cause that: clients that got no answer retry, the nodes spend
+// their time on requests that have already timed out, and the overload
+// continues after the fault ("metastable failure": Bronson et al., HotOS 2021;
+// Huang et al., OSDI 2022). Such a cluster recovers when the load ends, so the
+// final state does not show the problem.
 #ifndef WR_SIM_VERDICT_SERVING_H_
 #define WR_SIM_VERDICT_SERVING_H_
 
@@ -16,16 +16,16 @@
 
 namespace wringer::sim {
 
-// Judges the part of the load after the last fault had ended and the design had
-// had its time for repair. If hardly any operation of a stream succeeded then,
-// adds
+// Judges the part of the load after the end of the last fault plus the repair
+// time of the design. If almost no operation of a stream (streams.h) succeeded
+// in that part, adds
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
-// or says what excuses it: nodes that halted, faults beyond what the design
-// survives. A load that is too much for the cluster from the beginning proves
-// nothing, so the run is inconclusive.
+// or reports the excuse: halted nodes, or more faults than the design survives.
+// If the load was too high from the beginning, the run proves nothing and is
+// inconclusive.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

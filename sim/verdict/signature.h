@@ -1,5 +1,5 @@
-// What a verdict's fingerprint is made of: the rule that was broken, the role
-// of the node that broke it, and the phase it was in.
+// The inputs of a verdict's fingerprint: the rule that was broken, and the role
+// and phase of the node that broke it.
 #ifndef WR_SIM_VERDICT_SIGNATURE_H_
 #define WR_SIM_VERDICT_SIGNATURE_H_
 
@@ -8,9 +8,9 @@
 
 namespace wringer::sim {
 
-// Sets rule, role and phase of a verdict whose violations are known. They are
-// taken from the evidence that is nearest to the cause: an oracle watched the
-// node itself, a check knows only what clients saw.
+// Sets rule, role and phase of a verdict whose violations are known. Prefers
+// the finding of an oracle, which watched the node itself, to that of a check,
+// which sees only the answers that clients got.
 void Sign(const RunResult& result, Verdict* verdict);
 
 }  // namespace wringer::sim

@@ -17,8 +17,8 @@ using reports::Interval;
 using reports::ServedStream;
 
 constexpr std::size_t kSpellsMost = 8;
-// A part of the load is slow if its 99th percentile is so many times that of
-// the median part, and at least so long.
+// A part of the load is slow if its 99th percentile is at least kTimesUsual
+// times that of the median part, and at least kNoticed.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;

@@ -1,6 +1,6 @@
-// Why was it slow? The parts of the load in which clients waited much longer
-// than usual, and what stood behind each: an election, a node that was away, a
-// merge, a snapshot, a full queue.
+// Finds the parts of the load in which clients waited much longer than usual,
+// and the cause of each: an election, an unavailable node, a merge, a snapshot,
+// a full queue.
 #ifndef WR_SIM_VERDICT_SLOW_SPELLS_H_
 #define WR_SIM_VERDICT_SLOW_SPELLS_H_
 
@@ -18,12 +18,12 @@ struct SlowSpell {
   reports::Interval time;
   std::string what;  // "no write was answered for 1.2 s"
   std::string why;   // "no node led"
-  // False: `why` only says what clients saw.
+  // False: the cause is unknown, and `why` only describes the symptom.
   bool known = true;
 };
 
-// The worst ones, at most eight, by time. Empty if the clients were served
-// evenly.
+// The longest spells, at most eight, sorted by time. Empty if the clients were
+// served evenly.
 std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
                                   const RunResult& result,
                                   const Streams& streams);

@@ -1,5 +1,5 @@
-// The reads and the writes of each group, and how they were served during the
-// load.
+// A stream is all reads, or all writes, of one group. This class measures how
+// well each stream was served during the load.
 #ifndef WR_SIM_VERDICT_STREAMS_H_
 #define WR_SIM_VERDICT_STREAMS_H_
 
@@ -29,7 +29,7 @@ class Streams {
   std::set<std::uint32_t> GroupsOf(const reports::ServedStream& stream) const;
 
  private:
-  // By the tables of the directory. Empty if there is one group.
+  // When each shard table became valid. Empty if there is one group.
   std::vector<Nanos> since_;
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;

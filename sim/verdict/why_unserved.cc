@@ -21,15 +21,15 @@ using reports::Interval;
 using reports::NodeEventKind;
 using reports::ServedStream;
 
-// Messages or log entries that wait for a node, and requests that wait for a
-// disk (in thousandths). Healthy nodes have a few.
+// Thresholds for the queue of a node (messages or log entries) and of a disk
+// (requests, in thousandths). Healthy nodes have much shorter queues.
 constexpr std::uint64_t kLongQueue = 100;
 constexpr std::uint64_t kLongDiskQueue = 8'000;
-// A part of the engine that makes one request after the other keeps the disk
-// busy without a queue there.
+// A mean queue length of almost 1: a component that issues one request at a
+// time keeps the disk busy without building a queue.
 constexpr std::uint64_t kDiskNeverIdle = 950;
 
-// The part of `time` in which something was so, added up.
+// Sums up the parts of `time` in which some condition was true.
 class Covered {
  public:
   explicit Covered(const Interval& time) : time_(time) {}
@@ -45,13 +45,14 @@ class Covered {
   std::int64_t sum_ = 0;
 };
 
-// The answers to what failed in the time.
+// The errors of the operations that failed in an interval.
 struct Failures {
   std::map<std::string, std::uint64_t> errors;
   std::uint64_t all = 0;
   std::uint64_t attempts = 0;
 
-  // The error that most of them had; empty if none had a majority.
+  // The error that more than half of the operations had; empty if there is
+  // none.
   std::string Usual() const {
     for (const auto& [error, count] : errors) {
       if (2 * count > all) return error;
@@ -183,8 +184,8 @@ Queue LongestOf(const NodeCurves& curves,
   return longest;
 }
 
-// What a node did beside its requests, "merged 12 MiB and wrote 3 memory
-// tables"; empty if it did nothing.
+// Describes the background work of a node: "merged 12 MiB and wrote 3
+// checkpoints"; empty if there was none.
 std::string WorkText(const NodeWork& work) {
   std::vector<std::string> parts;
   if (work.received > 0) {
@@ -206,7 +207,7 @@ struct Busy {
   NodeWork work;
 };
 
-// The node that did most of one kind of work in the time.
+// The node that did the most work of this `kind` during `time`.
 template <typename Amount>
 Busy MostOf(const NodeCurves& curves, Amount NodeWork::* kind,
             const Interval& time) {
@@ -224,8 +225,8 @@ Busy MostOf(const NodeCurves& curves, Amount NodeWork::* kind,
   return most;
 }
 
-// Empty if writes did not wait long for a storage engine. One operation in a
-// hundred makes a slow second.
+// Empty if writes did not wait long for a storage engine. The threshold is low,
+// because a second counts as slow if 1% of its operations are slow.
 std::string StallText(const NodeCurves& curves, const Interval& time) {
   const Busy busy = MostOf(curves, &NodeWork::stalled, time);
   const Nanos waited = busy.work.stalled;
@@ -341,7 +342,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   if (!error.empty() && !late) {
     return {Reason::Kind::kRefused, RefusedText(error)};
   }
-  // The others serve, but clients had asked this node before it went away.
+  // The other nodes serve, but clients had sent requests to the absent node.
   if (away.nodes > 0) {
     return {Reason::Kind::kNoAnswer,
             absl::StrCat(away.text, ", and clients waited for it")};

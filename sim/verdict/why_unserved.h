@@ -21,7 +21,7 @@ struct Reason {
     kNodesAway,  // down, paused or cut off, and the operations need them
     kOverload,   // messages or writes wait for a busy node
     kBusyDisk,
-    kRefused,  // for another reason, which the answers name
+    kRefused,  // for another reason, given in the error replies
     kNoAnswer,
   };
   Kind kind = Kind::kNoAnswer;

@@ -81,7 +81,7 @@ KeyPicker::KeyPicker(const KeysSpec& spec)
   }
 }
 
-// Always draws once, so that later draws do not depend on the kind.
+// Always draws once, so that later draws do not depend on KeyPick::Kind.
 std::uint64_t KeyPicker::Pick(std::uint64_t operation, RandomDraw* draw) const {
   if (cumulative_.empty()) {
     const std::uint64_t drawn = draw->Below(count_);

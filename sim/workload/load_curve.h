@@ -18,7 +18,7 @@ namespace wringer::sim {
 
 class LoadCurve {
  public:
-  // Longer than every run: the load has stopped for good.
+  // Longer than every run; means that the load has stopped permanently.
   static constexpr Nanos kForever = std::numeric_limits<Nanos>::max() / 4;
 
   // REQUIRES: `spec` outlives this.
@@ -26,8 +26,8 @@ class LoadCurve {
 
   // The factor at a time since the load began.
   std::uint64_t At(Nanos elapsed) const;
-  // How long a pause takes that begins at `from` and would take `pause` without
-  // changes of the load.
+  // The actual length of a pause that begins at `from` and would last `pause`
+  // at the normal load.
   Nanos Stretch(Nanos from, Nanos pause) const;
 
  private:

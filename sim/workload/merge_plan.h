@@ -1,10 +1,10 @@
-// What the operations `merge` of the workload do: they change counters and sets
-// that several regions write at the same time.
+// The `merge` operations of the workload. They change counters and sets that
+// several regions write at the same time.
 //
-// Half of them add 1 to a counter. Most others put an element of their own into
-// a set, and some take out that of an earlier operation. Everything follows
-// from the id of the operation, so a script only needs the id, and it is known
-// what each counter and set must hold at the end.
+// Half of them add 1 to a counter. Most others insert a unique element into a
+// set, and some remove the element of an earlier operation. The id of an
+// operation determines all of this. So a script needs only the id, and the
+// expected final value of each counter and set is known.
 #ifndef WR_SIM_WORKLOAD_MERGE_PLAN_H_
 #define WR_SIM_WORKLOAD_MERGE_PLAN_H_
 
@@ -21,19 +21,19 @@ namespace wringer::sim {
 struct MergePlan {
   std::string key;        // "counter/0" or "set/1"
   std::string element{};  // of the set
-  bool removes = false;   // takes it out
+  bool removes = false;   // removes the element
 };
 
 MergePlan PlanMerge(OpId id);
 // The change, for designs that can merge.
 txn::Op ChangeOf(const MergePlan& plan, OpId id);
-// For other designs: the whole value to write, after a client has read `value`.
-// Empty: there is none.
+// For designs that cannot merge: the new value to write after a client has read
+// `value`, which is empty if the key has no value.
 std::string ValueAfter(const MergePlan& plan, const std::string& value);
 
 struct MergeLosses {
   std::uint64_t answered = 0;  // acknowledged changes
-  std::uint64_t missing = 0;   // of them, at the end
+  std::uint64_t missing = 0;   // acknowledged, but missing at the end
   std::uint64_t doubled = 0;   // additions that took effect twice
 };
 // `values`: what the counters and sets hold at the end, by key.

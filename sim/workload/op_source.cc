@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::array<Slice, 4> kColors = {"blue", "green", "red", "yellow"};
 
-// Make draws the kind, the key and the size of a value before its letters.
+// Make draws kind, key and value size before it draws the letters of the value.
 constexpr int kDrawsBeforeLetters = 3;
 
 // Turns the lowest forty bits into eight characters of a-z and 2-7, five bits
@@ -161,8 +161,8 @@ std::string OpSource::FillValue(OpId id, std::size_t size, RandomDraw* draw) {
   return value;
 }
 
-// The random letters of a value: those that the operation with this id had in
-// the run that the script lists, or others.
+// The random source for the letters of a value. If script_of is set, it gives
+// the same letters as the operation with this id had in the original run.
 RandomDraw OpSource::LettersOf(const ScriptedOp& scripted) const {
   if (spec_.script_of == 0) {
     return {RandomKey(seed_, Purpose("workload.script")), scripted.id};

@@ -34,8 +34,8 @@ struct PlannedOp {
   std::uint64_t key_number = 0;
   std::string key;
   std::string value;       // put, cas
-  std::size_t size = 0;    // put, cas: what ScriptedOp::value says
-  bool is_record = false;  // put: `value` is that of a record of fields
+  std::size_t size = 0;    // put, cas: see ScriptedOp::value
+  bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
   // kQuery: a scan from `key` on.
   std::uint32_t rows = 0;     // keys that it returns, at most
@@ -50,7 +50,8 @@ class OpSource {
  public:
   OpSource(const WorkloadSpec& spec, std::uint64_t seed);
 
-  // True if the client has an operation `ordinal`. Only scripts end.
+  // True if the client has an operation `ordinal`; always true without a
+  // script.
   bool Has(std::uint32_t client, std::uint64_t ordinal) const;
   // Operation `ordinal` (from 0) of client `client` (from 1). REQUIRES: Has().
   PlannedOp Make(std::uint32_t client, std::uint64_t ordinal) const;

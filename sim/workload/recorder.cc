@@ -186,8 +186,8 @@ void Recorder::FillReply(const client::Completion& completion,
                                          : reports::Witness::kAfterAll;
 }
 
-// Then its tag would claim that the key was never written. Half of the time
-// allows for clocks that differ.
+// After a tombstone is removed, a read reports the tag of a key that was never
+// written. Uses only half of tombstones_last_, to allow for clock differences.
 bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
   if (op.kind != reports::OpKind::kGet || op.found ||
       op.observed_tag != reports::kInitialTag) {
@@ -330,8 +330,8 @@ void Recorder::FillAnswer(const query::Answer& answer, bool filtered,
   }
 }
 
-// With hash placement, the keys of a shard are no range. So this lists each key
-// that any operation has used so far. Others had no value yet.
+// With hash placement, the keys of a shard do not form a range. So this lists
+// each key that any operation has used so far. Other keys have no value yet.
 void Recorder::ListKeys(const query::Answer& answer,
                         const query::GroupAnswer& group,
                         reports::ScanPart* part) {

@@ -65,7 +65,7 @@ class Recorder {
                     const absl::StatusOr<query::Answer>& answer,
                     wire::ReadLevel given);
 
-  // The same for a transaction. REQUIRES: PlannedOp::kind is kTxn.
+  // Like Called and Returned, for a transaction. REQUIRES: `op.kind` is kTxn.
   void TxnCalled(std::uint32_t client, const PlannedOp& op);
   void TxnReturned(const PlannedOp& op, const client::UpdateResult& result);
 
@@ -105,11 +105,11 @@ class Recorder {
   std::uint64_t last_seq_ = 0;
   struct Open {
     reports::OpIndex index = 0;
-    std::uint64_t value_bytes = 0;  // that it writes
+    std::uint64_t value_bytes = 0;  // size of the value that it writes
   };
   // By op id. Never iterated, because the order of a hash table is undefined.
   absl::flat_hash_map<std::uint64_t, Open> open_;
-  // Places in the history, by op id; never iterated either.
+  // Indexes into the history, by op id; also never iterated.
   absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
   absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
   // Routing keys, by key. Only for scans with hash placement.

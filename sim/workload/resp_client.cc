@@ -19,8 +19,8 @@ constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
 constexpr std::uint32_t kTransaction = 250'000;  // of commands sent together
 constexpr std::uint32_t kWhole = 500'000;  // all bytes arrive in one piece
 constexpr Nanos kMostBetweenPieces = 300 * kMicrosecond;
-// The client gives a command up after this time. The gateway executes commands
-// one after the other, so one of hundreds may wait for minutes.
+// The timeout of a command. The gateway executes commands one after the other,
+// so a command behind hundreds of others may wait for minutes.
 constexpr Nanos kPatience = 60 * kSecond;
 
 // Numbers for operations of the gateway. They are larger than every id of the
@@ -42,7 +42,7 @@ void AppendCommandFor(const client::Operation& operation, std::string* out) {
   }
 }
 
-// What a client may conclude from an error.
+// The outcome of a write, according to its error reply.
 Fate FateOf(const std::string& error) {
   if (absl::StartsWith(error, "UNKNOWN ")) return Fate::kUnknown;
   WR_CHECK_MSG(absl::StrContains(error, "not executed"), error);
@@ -108,7 +108,8 @@ RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
   Connect();
 }
 
-// A task of the gateway ends only when its operation does.
+// Completes all running operations, because gateway tasks end only when their
+// operations do.
 RespClient::~RespClient() {
   connection_.reset();
   for (const auto& [op, running] : running_) {
@@ -282,10 +283,10 @@ OpId RespClient::TakeNumbers(std::size_t count) {
   return first;
 }
 
-// Writes get the ids of the workload's operations as tags, so that histories
-// and oracles name them. The gateway executes commands in order, so these are
-// the first ones that were not executed yet. Returns how many commands the
-// operation executes.
+// Sets the tags of the writes to the ids of the workload's operations, so that
+// histories and oracles can name them. The gateway executes commands in order,
+// so `operation` belongs to the oldest commands that were not executed yet.
+// Returns how many commands it executes.
 std::size_t RespClient::Tag(client::Operation* operation) const {
   const auto command = [this](std::size_t i) -> const client::Operation& {
     WR_CHECK(executed_ + i < commands_.size());
@@ -312,8 +313,8 @@ std::size_t RespClient::Tag(client::Operation* operation) const {
 
 void RespClient::Submit(std::uint64_t, client::Operation operation,
                         gateway::OperationSink* sink) {
-  // After a failure, a leaderless gateway does not begin the rest of the run.
-  // The replies say so, and Tag needs to know it.
+  // After a failure, a leaderless gateway skips the remaining commands of the
+  // gateway::Run. Process their replies first, so that Tag skips them too.
   if (gateway_.options.leaderless) OnReplies(/*last=*/false);
   operation.op = TakeNumbers(1);
   const std::size_t commands = Tag(&operation);
@@ -369,7 +370,8 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     done.reply.value.clear();
     if (results.empty()) continue;
     DateKey(command.key, completion.operation.epoch, &done.reply);
-    // A put in a batch is blind. Its version is its own, as after a single put.
+    // A put in a batch does not read. Its tag is its own id, as for a single
+    // put.
     done.reply.tag = command.kind == OpKind::kPut ? command.op : results[i].tag;
     if (completion.operation.kind == OpKind::kRead) continue;
     // A read inside a transaction that writes sees the writes before it.
@@ -379,8 +381,8 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
   }
 }
 
-// The group may have got the keys of a batch at different times. If a key has
-// moved since, its place in the logs is not known.
+// The group may have received the keys of a batch at different times. If a key
+// has moved since the batch was routed, its log position is unknown.
 void RespClient::DateKey(Slice key, ShardEpoch routed,
                          wire::ClientReply* reply) {
   if (reply->position.index == LogIndex()) return;

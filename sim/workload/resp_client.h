@@ -1,18 +1,18 @@
-// A workload client that speaks the Redis protocol.
+// A workload client that uses the Redis protocol (RESP).
 //
 //   SimClient ── operations ──> RespClient ── bytes ──> gateway::Connection
 //             <── completions ─            <── replies ─       │
 //                                              client::SpreadClient ──> bus
 //
-// The gateway belongs to the client's own party, as it belongs to the node in a
-// real process, so only sockets are missing. Operations that are submitted in
-// one event are sent together, sometimes as a transaction. Their bytes arrive
-// in pieces, and sometimes the connection breaks.
+// The gateway runs inside the simulated client, just as it runs inside the node
+// in a real process, so only the sockets are missing. Operations that are
+// submitted in one event are sent together, sometimes as a transaction. Their
+// bytes arrive in pieces, and sometimes the connection breaks.
 //
-// The result of an operation is what the reply says: the outcome and the value.
-// So a reply that promises too much, or that belongs to another command,
-// reaches the history. The protocol does not carry tags, log positions, levels
-// and nodes. These are taken from the cluster's answer to the gateway.
+// The outcome and the value of an operation are taken from the RESP reply. So a
+// wrong reply, or the reply to another command, is recorded in the history.
+// RESP does not carry tags, log positions, levels and nodes. These are taken
+// from the cluster's answer to the gateway.
 #ifndef WR_SIM_WORKLOAD_RESP_CLIENT_H_
 #define WR_SIM_WORKLOAD_RESP_CLIENT_H_
 
@@ -51,7 +51,7 @@ class RespClient final : private gateway::Cluster,
   // Never calls the sink before it returns. REQUIRES: started; a get, put or
   // delete.
   void Submit(client::Operation operation);
-  // All groups know the outcomes of its transactions.
+  // True if all groups know the outcomes of this client's transactions.
   bool idle() const { return client_.open() == 0; }
 
  private:
@@ -64,7 +64,7 @@ class RespClient final : private gateway::Cluster,
   enum class Expected : std::uint8_t {
     kNotice,       // HELLO, MULTI, or a command between MULTI and EXEC
     kCommand,      // the oldest command
-    kTransaction,  // EXEC: as many of the oldest commands as it has
+    kTransaction,  // EXEC: the oldest `Awaited::commands` commands
   };
   struct Awaited {
     Expected what = Expected::kNotice;
@@ -91,7 +91,7 @@ class RespClient final : private gateway::Cluster,
   void Take(const resp::Reply& reply);
   // Ends the oldest command.
   void Answer(const resp::Reply& reply);
-  // Of the oldest command.
+  // True if the oldest command has waited longer than kPatience.
   bool WaitsTooLong() const;
 
   // gateway::Cluster.
@@ -101,8 +101,8 @@ class RespClient final : private gateway::Cluster,
   std::size_t Tag(client::Operation* operation) const;
   void OnCompleted(client::Completion& completion) override;
   void Note(const client::Completion& completion, std::size_t commands);
-  // Sets since when the group has had `key`. `routed`: the version of the shard
-  // table with which the group was chosen.
+  // Sets reply->since to the shard epoch since which the group has owned `key`.
+  // `routed`: the version of the shard table that was used to choose the group.
   void DateKey(Slice key, ShardEpoch routed, wire::ClientReply* reply);
 
   // gateway::GatewayHost. The workload sends neither INFO nor DBSIZE.
@@ -127,8 +127,8 @@ class RespClient final : private gateway::Cluster,
   std::size_t executed_ = 0;
   absl::btree_map<OpId, Running> running_;
   std::uint64_t connections_ = 0;  // so far
-  // The connection that submits operations now. A command of a broken
-  // connection may need another one.
+  // The connection for which the gateway submits operations now. It may be a
+  // broken one, because its unfinished command may need a further operation.
   std::uint64_t origin_ = 0;
   std::optional<gateway::Connection> connection_;
 };

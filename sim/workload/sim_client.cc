@@ -9,8 +9,8 @@
 namespace wringer::sim {
 namespace {
 
-// Begins a range of numbers for transactions that no other client uses, and no
-// earlier life of this one has used.
+// The first of a range of transaction ids that is unique to this client and
+// this incarnation.
 OpId FirstTxnOf(NodeId client, Incarnation incarnation) {
   constexpr int kClientShift = 36;
   constexpr int kLifeShift = 24;
@@ -19,14 +19,14 @@ OpId FirstTxnOf(NodeId client, Incarnation incarnation) {
               std::uint64_t{incarnation.value()} << kLifeShift};
 }
 
-// Reads before a write that changes what was read.
+// This bit marks the id of the read in a read-modify-write.
 constexpr std::uint64_t kReadFirst = std::uint64_t{1} << 59;
 
 // Cookies of the timer.
 constexpr std::uint64_t kNextCall = 0;
 constexpr std::uint64_t kCreateIndex = 1;
 
-// Of all operations that create the index.
+// The id of all operations that create the index.
 constexpr OpId kIndexOp{std::uint64_t{1} << 60};
 
 client::ShardedOptions GroupsOf(const SimClientOptions& options) {
@@ -191,7 +191,7 @@ void SimClient::StartQuery(const query::Query& query, OpId op,
   runner->Start(op, [this, op, done = std::move(done)](
                         absl::StatusOr<query::Answer> answer,
                         wire::ReadLevel given) mutable {
-    const auto ended = queries_.extract(op);  // keeps it until this returns
+    const auto ended = queries_.extract(op);  // keeps the runner alive
     done(std::move(answer), given);
   });
 }
@@ -201,7 +201,7 @@ void SimClient::Ask(const query::Query& query, OpId op,
   if (!query.explain || !client_.sharded()) {
     return StartQuery(query, op, query::kMostExamined, std::move(done));
   }
-  // No group is asked, so none would refuse an old table.
+  // EXPLAIN contacts no group, so an outdated table would not be detected.
   client_.directory().Refresh(
       /*called=*/0,
       [this, query, op, done = std::move(done)](const absl::Status&) mutable {
@@ -238,7 +238,7 @@ void SimClient::CreateIndex() {
   index_ = std::make_unique<client::IndexRunner>(
       order, options_.client.register_level, groups);
   index_->Start(kIndexOp, [this](const auto&) {
-    const auto ended = std::move(index_);  // keeps it until this returns
+    const auto ended = std::move(index_);  // keeps the runner alive
   });
 }
 
@@ -301,7 +301,7 @@ void SimClient::CallTxn(PlannedOp op) {
       });
 }
 
-// The answer says the same as a transaction that reads all accounts.
+// Reads all accounts with a snapshot query, and records it as a transaction.
 void SimClient::CallAudit(const PlannedOp& op) {
   query::Query all;
   all.snapshot = true;
@@ -326,7 +326,7 @@ void SimClient::WriteChanged(const PlannedOp& op, client::Completion& read) {
   client::Operation write = std::move(read.operation);
   write.op = op.id;
   write.kind = wire::OpKind::kPut;
-  if (read.fate != client::Fate::kOk) {  // it will not be written
+  if (read.fate != client::Fate::kOk) {  // the write is skipped
     read.op = op.id;
     read.operation = std::move(write);
     return OnCompleted(read);

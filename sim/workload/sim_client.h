@@ -9,8 +9,8 @@
 //
 // Scans are queries for a number of keys (engine/client/query_runner.h).
 //
-// A client that speaks RESP may call several operations at once: clients of
-// Redis send commands without waiting for the replies to earlier ones.
+// A RESP client may call several operations at once, because Redis clients send
+// commands without waiting for earlier replies (pipelining).
 #ifndef WR_SIM_WORKLOAD_SIM_CLIENT_H_
 #define WR_SIM_WORKLOAD_SIM_CLIENT_H_
 
@@ -46,8 +46,8 @@ struct SimClientOptions {
   txn::Isolation isolation = txn::Isolation::kSerializable;
   ClientPath through = ClientPath::kLibrary;
   bool open_loop = false;
-  // The cluster merges changes of counters and sets. Else the client reads the
-  // value and writes it changed.
+  // True: the cluster merges changes of counters and sets. False: the client
+  // reads the value, changes it and writes it back.
   bool merges = false;
   std::optional<std::uint64_t> operations;  // of this client; unset: no end
   Nanos index_at = 0;  // when this client creates an index; 0: never
@@ -98,7 +98,7 @@ class SimClient final : private client::CompletionSink,
   void CallScripted();
   void Call(PlannedOp op);
   void CallScan(const PlannedOp& op);
-  // `read` has the value that `op` changes.
+  // Writes the value that `read` returned, with the change of `op` applied.
   void WriteChanged(const PlannedOp& op, client::Completion& read);
   void CallTxn(PlannedOp op);
   // Reads all accounts.
@@ -118,7 +118,7 @@ class SimClient final : private client::CompletionSink,
 
   bool stopped_ = false;
   Nanos origin_ = 0;  // start of the scenario, on this client's clock
-  Nanos due_ = 0;     // when the last scheduled operation is due, since then
+  Nanos due_ = 0;     // due time of the last scheduled operation, from origin_
   std::uint64_t next_ordinal_ = 0;
   std::uint64_t in_flight_ = 0;
   env::TimerId timer_;
@@ -132,9 +132,9 @@ class SimClient final : private client::CompletionSink,
   // a hash table is undefined.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> key_of_;
   absl::btree_map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
-  // Changes that wait for the value, by the id of the read.
+  // Merge operations that wait for their read, by the id of the read.
   absl::btree_map<OpId, PlannedOp> changes_;
-  std::unique_ptr<client::IndexRunner> index_;  // while it creates one
+  std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
   std::optional<HeldLock> lock_;              // for the next operation `lock`
 };

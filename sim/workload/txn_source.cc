@@ -55,12 +55,13 @@ PlannedTxn TxnSource::MakeAudit() const {
 PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   RandomDraw draw(RandomKey(seed_, Purpose("workload.txn")), id.value());
   PlannedTxn planned{.kind = kind};
-  // Otherwise a value may have grown since it was read.
+  // Not under read committed: a value may grow after it was read, and kPutPart
+  // would then overwrite only a part of it.
   planned.newest =
       spec_.newest && spec_.levels.isolation != txn::Isolation::kReadCommitted;
   if (kind == ScriptKind::kPair) {
     const std::uint64_t pair = draw.Below(kPairs);
-    // The two lie far from each other, so usually in two shards.
+    // The two keys are far apart, so they are usually in different shards.
     planned.keys = {KeyName(pair, 2 * kPairs, "left"),
                     KeyName(pair + kPairs, 2 * kPairs, "right")};
     if (draw.Below(2) == 0) std::swap(planned.keys[0], planned.keys[1]);
@@ -77,7 +78,8 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   }
   if (kind == ScriptKind::kTransfer && draw.Below(8) == 0) {
     PlannedTxn audit = MakeAudit();
-    // The query returns all keys, and its answer has a limit.
+    // The query returns all keys, so it is used only if they fit into one
+    // answer.
     audit.by_query = draw.Below(2) == 0 && spec_.keys.count <= kMostQueried;
     return audit;
   }

@@ -7,17 +7,17 @@
 //   multi     reads two to four keys, and writes some of them.
 //   pair      reads two registers, and takes from one of them if both together
 //             have enough, or adds to it. So their sum never falls below 0.
-//   lock      takes a lock, unless another client has it; the next one writes
-//             to the resource that the lock protects. A lock ends after 20 ms
-//             by the clock of its holder, who may not notice. So each lock
-//             comes with a greater number than the one before, its fencing
-//             token, and the resource refuses a token that is less than the
-//             last one it has seen.
+//   lock      takes a lock, unless another client has it; the client's next
+//             `lock` writes to the resource that the lock protects. A lock
+//             expires after 20 ms by the clock of its holder, which may not
+//             notice that. So each lock has a greater number than the one
+//             before, its fencing token, and the resource refuses a token that
+//             is less than the last one it has seen.
 //
-// Everything follows from the seed and the id of the operation, so a script
-// only needs the id. The keys lie between those of the other operations, so
-// that they belong to all shards: "k12/account". Other operations never use
-// them.
+// The seed and the id of an operation determine the transaction, so a script
+// needs only the id. The keys, such as "k12/account", sort between the keys of
+// the other operations, so that they are spread over all shards. Other
+// operations never use them.
 #ifndef WR_SIM_WORKLOAD_TXN_SOURCE_H_
 #define WR_SIM_WORKLOAD_TXN_SOURCE_H_
 
@@ -36,7 +36,7 @@ namespace wringer::sim {
 // What a client knows of the lock that it has taken.
 struct HeldLock {
   std::string resource;    // the key that it protects
-  std::int64_t token = 0;  // greater than that of every holder before
+  std::int64_t token = 0;  // greater than all earlier tokens
 };
 
 struct PlannedTxn {
@@ -44,7 +44,7 @@ struct PlannedTxn {
   std::vector<std::string> keys{};
   std::int64_t amount = 0;   // transfer, pair; 0: only reads
   std::uint32_t writes = 0;  // multi: one bit for each key
-  // If it reads all accounts: their sum.
+  // Set if the transaction reads all accounts: their expected sum.
   std::optional<std::int64_t> expected_sum{};
   bool by_query = false;  // it reads them with one snapshot query
   // lock: without a token it takes the lock, else it writes to the resource.
@@ -64,8 +64,8 @@ class TxnSource {
   PlannedTxn Make(ScriptKind kind, OpId id) const;
   // Reads all accounts.
   PlannedTxn MakeAudit() const;
-  // Completes a plan of the kind `lock`. `held`: what the client has; null: it
-  // has no lock.
+  // Completes a plan of the kind `lock`. `held`: the lock that the client
+  // holds, or null.
   static void PlanLock(const HeldLock* held, Nanos now, PlannedTxn* planned);
 
   static bool IsTxnKey(Slice key) { return key.find('/') != Slice::npos; }
@@ -87,8 +87,8 @@ std::vector<txn::Op> DecideWrites(const PlannedTxn& planned,
 std::optional<HeldLock> LockTaken(const PlannedTxn& planned,
                                   const std::vector<txn::Op>& writes);
 
-// The number in an account or register; new ones have a first deposit. Of a
-// lock or its resource: the last token.
+// The balance of an account or register; kFirstDeposit if it was never written.
+// For a lock or its resource: the last token.
 std::int64_t NumberIn(const PlannedTxn& planned, const txn::Version& version);
 
 }  // namespace wringer::sim

@@ -1,8 +1,8 @@
 // CLUSTER and redirections: how clients for Redis Cluster find the leader. They
 // see one shard with all slots, whose master is the leader.
 //
-// Every node serves every command, so a client need not follow. With the option
-// `redirect`, a node that does not lead sends it to the leader.
+// Every node serves every command, so clients may use any node. With the option
+// `redirect`, a node that is not the leader redirects clients to the leader.
 #include <algorithm>
 #include <string>
 #include <vector>

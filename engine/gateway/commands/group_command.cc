@@ -7,8 +7,8 @@
 //                                          folder of the node; with the place
 //                                          of an earlier backup only changes
 //
-// Only the leader accepts them. It answers when the work has begun, not when it
-// is final.
+// Only the leader accepts these commands. It replies when the work has started,
+// not when it is finished.
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -19,7 +19,7 @@
 namespace wringer::gateway {
 namespace {
 
-// The node with this name; 0 if there can be none.
+// The node with this name; 0 if the name is invalid.
 NodeId NodeOfName(Slice name) {
   std::uint32_t number = 0;
   const bool valid = name.size() > 1 && name[0] == 'n' &&

@@ -47,7 +47,7 @@ bool CoversKeys(const Prefixes& prefixes, const CommandInfo& command,
   return true;
 }
 
-// Texts that are no query are allowed: they get another error.
+// An invalid query is allowed here, because it gets a syntax error later.
 bool CoversQuery(const Prefixes& prefixes, Slice text) {
   // All users share a limited number of indexes, and every reply lists them.
   if (query::IsIndexOrder(text)) return false;

@@ -1,5 +1,5 @@
-// LEVELS, READONLY, READWRITE: how sure the reads and writes of a connection
-// are.
+// LEVELS, READONLY, READWRITE: the consistency levels of a connection's reads
+// and writes.
 //
 //   LEVELS                          the levels now: read strong, write quorum
 //   LEVELS READ session WRITE all   changes them; either may be left out

@@ -430,7 +430,7 @@ void Connection::CommandKeys(Writer& out) const {
   for (const Slice key : keys) out.Bulk(key);
 }
 
-// Only the settings of SLOWLOG; the next start forgets them.
+// Only the SLOWLOG settings can be set. They are lost at the next restart.
 void Connection::SetConfig(Writer& out) {
   if (parser_.size() % 2 == 1) {
     return out.Error("ERR wrong number of arguments for 'config|set' command");

@@ -19,11 +19,12 @@ constexpr std::size_t kMostParts = 256;
 constexpr std::size_t kMostJointBytes = 256 << 10;
 // Longer values are sent alone: joining them saves little.
 constexpr std::size_t kMostValueBytes = 16 << 10;
-// Puts wait so long for an earlier operation. A sync rarely takes longer.
+// The longest time that puts wait for an earlier batch. A sync rarely takes
+// longer.
 constexpr Nanos kWaitMost = 5 * kMillisecond;
 
-// A batch has two counts before its operations (engine/txn/batch.h). REQUIRES:
-// the batch is valid.
+// Skips the two varint counts at the start of a batch (engine/txn/batch.h).
+// REQUIRES: the batch is valid.
 Slice OpsOf(Slice batch) {
   for (int counts = 0; counts < 2; batch.remove_prefix(1)) {
     counts += static_cast<signed char>(batch[0]) >= 0;  // a varint ends
@@ -45,7 +46,7 @@ class Shortcuts::Joint final : public OperationSink {
            operation.write_level == first.write_level &&
            operation.read_level == first.read_level;
   }
-  // `puts`: how many there are in a batch.
+  // `puts` is the number of puts in `operation`.
   void Add(Operation operation, std::size_t puts, OperationSink* sink) {
     bytes_ += operation.key.size() + operation.value.size();
     puts_ += puts;
@@ -119,7 +120,7 @@ class Shortcuts::Joint final : public OperationSink {
         result.results.resize(part.puts);
         txn::EncodeBatchResult(result, &one.reply.value);
       } else if (reads() && done.fate == Fate::kOk) {
-        if (i >= read.items.size()) {  // the answer had no more room
+        if (i >= read.items.size()) {  // did not fit into the answer
           cluster_->Submit(i, std::move(part.operation), part.sink);
           continue;
         }
@@ -160,7 +161,8 @@ std::unique_ptr<Shortcuts::Joint>* Shortcuts::JointFor(
       *puts = 1;
       return &puts_;
     case OpKind::kBatch: {
-      // Of other batches, the result depends on what they read.
+      // Join only batches of unconditional puts: the result of other batches
+      // depends on what they read.
       const bool blind = txn::DecodeBlindPuts(operation.value, &blind_);
       *puts = blind_.size();
       return blind ? &puts_ : nullptr;

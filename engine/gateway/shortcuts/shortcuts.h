@@ -1,13 +1,13 @@
-// The cluster, as the connections of a node use it, with two shortcuts. An
-// operation costs far more than a key in it: a session, messages, an entry of
-// the log.
+// Wraps a Cluster with two optimizations. Both save operations, because an
+// operation (session, messages, log entry) costs far more than one more key in
+// it.
 //
-//   * A value that the node's own replica can tell at once needs no operation.
-//   * Gets of single keys, and puts without conditions, that arrive in one turn
-//     of the event loop, from any connections, are one operation. They are
-//     concurrent, so any order of them is right. Puts also wait for each other
-//     while an earlier operation of them is written: its sync of the disk
-//     delays them anyway.
+//   * A value that the local replica can return immediately needs no operation.
+//   * Single-key gets, and unconditional puts, that arrive in one turn of the
+//     event loop are batched into one operation, across connections. They are
+//     concurrent, so any order is correct. Puts are also collected while an
+//     earlier batch of puts is being written, because its disk sync would delay
+//     them anyway.
 #ifndef WR_ENGINE_GATEWAY_SHORTCUTS_SHORTCUTS_H_
 #define WR_ENGINE_GATEWAY_SHORTCUTS_SHORTCUTS_H_
 
@@ -52,11 +52,12 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
  private:
   class Joint;
 
-  // The operation that `operation` can join; null if it must stay alone. Sets
-  // the number of its puts.
+  // The batch that `operation` can join; null if it must be sent alone. Sets
+  // `*puts` to the number of puts in `operation`.
   std::unique_ptr<Joint>* JointFor(const client::Operation& operation,
                                    std::size_t* puts);
-  // Sends what has arrived: at the end of this turn, or within kWaitMost.
+  // Arms the timer that sends the batches: at the end of this turn if `soon`,
+  // else after kWaitMost.
   void Arm(bool soon);
   void OnTimer(std::uint64_t cookie) override;
   void Send(std::unique_ptr<Joint> joint);
@@ -67,13 +68,13 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   const bool joins_;
   Read read_;
   env::TimerId timer_;
-  bool soon_ = false;         // the timer ends with this turn
-  std::uint64_t spread_ = 0;  // the next one
-  std::size_t writing_ = 0;   // joined puts without a result
-  // What was not sent yet; null: nothing.
+  bool soon_ = false;         // the timer fires at the end of this turn
+  std::uint64_t spread_ = 0;  // counter that rotates the sessions
+  std::size_t writing_ = 0;   // batches of puts in flight
+  // The batches that were not sent yet; null if there is none.
   std::unique_ptr<Joint> puts_;
   std::unique_ptr<Joint> gets_;
-  std::vector<txn::BlindPut> blind_;  // of the last batch
+  std::vector<txn::BlindPut> blind_;  // scratch space for JointFor
 };
 
 }  // namespace wringer::gateway

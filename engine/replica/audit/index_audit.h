@@ -1,4 +1,5 @@
-// Checks that the indexes of a replica have exactly its records.
+// Checks that each index of a replica has exactly one entry per matching
+// record.
 //
 // This reads all data, like AuditState (engine/replica/audit/state_audit.h).
 #ifndef WR_ENGINE_REPLICA_AUDIT_INDEX_AUDIT_H_

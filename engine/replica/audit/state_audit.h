@@ -1,5 +1,4 @@
-// Checks that the data of a replica matches the digest stored beside it, and
-// its indexes.
+// Checks that the data of a replica matches its stored digest and its indexes.
 //
 // This reads all data, so it is for the end of a simulated run and for tools. A
 // serving replica keeps its digest up to date instead, or has none

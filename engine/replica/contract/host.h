@@ -17,7 +17,7 @@ struct ReadAnswer {
   bool found = false;
   OpId tag;  // of the value, or of the tombstone
   std::string value;
-  bool is_record = false;  // `value` is that of a record of fields
+  bool is_record = false;  // `value` is an encoded record of fields
   LogPosition position;    // the state it was read from
 };
 
@@ -40,7 +40,7 @@ class Host {
   virtual void OnSnapshotInstalling(LogPosition at) = 0;
   // A replica snapshot replaced the engine's contents, or was refused.
   virtual void OnSnapshotInstalled(LogPosition at, bool ok) = 0;
-  // What arrived of a replica snapshot is damaged, and was refused.
+  // The received part of a replica snapshot is damaged, and was refused.
   virtual void OnSnapshotDamaged(const absl::Status& why) = 0;
   // A step of the scrub found no damage.
   virtual void OnScrubbed() = 0;
@@ -55,8 +55,8 @@ class Host {
                         const replication::Version& winner) = 0;
   // See ReplicaObserver::watches_store.
   virtual bool WatchesStore() const = 0;
-  // The store now holds `held` under the stored key; null: nothing. Durable as
-  // far as the sync policy says.
+  // The store now holds `held` under the stored key; null: no value. The change
+  // is as durable as the sync policy makes it.
   virtual void OnStoreChanged(Slice stored_key,
                               const replication::Versioned* held) = 0;
   // `key` was read, and the answer is about to be sent.

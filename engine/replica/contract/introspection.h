@@ -87,10 +87,10 @@ struct EntryApplied {
   const session::Result* result = nullptr;
 };
 
-// The store of a leaderless node now holds another value under a key, durable
-// as far as the sync policy says. The removal of a tombstone is reported before
-// it is written, because a crash may hide whether it was. If the observer
-// watches_store, a boot reports every item.
+// A key in the store of a leaderless node has changed. The change is as durable
+// as the sync policy makes it. The removal of a tombstone is reported before it
+// is written, because after a crash it is unknown whether the write happened.
+// If the observer watches_store, a boot reports every item.
 struct StoreChanged {
   NodeId node;
   replication::StoreSpace space = replication::StoreSpace::kData;
@@ -155,8 +155,8 @@ struct OwnershipChanged {
   LogPosition position;                   // of the change
   const shard::Change* change = nullptr;  // without its records
   const shard::Ownership* owned = nullptr;
-  // What the group holds of the range, if the range was frozen or granted and
-  // the observer watches_store.
+  // The group's data in the range. Set only if the range was frozen or granted
+  // and the observer watches_store.
   shard::Contents held{};
 };
 
@@ -174,8 +174,8 @@ struct ReplicaDeleted {
   GroupId group;
 };
 
-// Calls come from inside the node's events: observers must not call back into
-// the node, nor draw, schedule or change anything.
+// Calls come from inside the node's events. Observers must not call back into
+// the node, draw random numbers, schedule events or change anything.
 class ReplicaObserver {
  public:
   virtual ~ReplicaObserver() = default;
@@ -183,16 +183,17 @@ class ReplicaObserver {
   virtual void OnPromise(const PromisingMessageSent&) {}
   virtual void OnAppended(const EntriesAppended&) {}
   virtual void OnApplied(const EntryApplied&) {}
-  // True if the replica must report what it has stored, although that reads
-  // much data: each boot of a leaderless node reports every item, and a moving
-  // range comes with its contents. For simulations.
+  // True if the replica must report its stored data, which is expensive: each
+  // boot of a leaderless node reports every item, and a moving range is
+  // reported with its contents. For simulations.
   virtual bool watches_store() const { return false; }
   virtual void OnStoreChanged(const StoreChanged&) {}
   virtual void OnStoreRead(const StoreRead&) {}
-  // The replica found this damage and is about to set its data aside. When it
-  // starts again, it has none, and gets it from the other replicas.
+  // The replica found this damage and is about to set its data aside. After the
+  // next start it has no data, and gets it from the other replicas.
   virtual void OnStateLost(NodeId, const absl::Status& /*damage*/) {}
-  // What arrived of a replica snapshot is damaged, so the replica refused it.
+  // The replica refused a replica snapshot, because the received data is
+  // damaged.
   virtual void OnSnapshotDamaged(NodeId, const absl::Status& /*why*/) {}
   // The replica has read a part of its data again, and found no damage.
   virtual void OnScrubbed(NodeId) {}

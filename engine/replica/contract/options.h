@@ -21,8 +21,8 @@
 
 namespace wringer::replica {
 
-// Processor time that simulated work takes. The scenario sets it, and it is
-// never measured: it makes a node saturate, and is the same on every machine.
+// CPU time that simulated work takes, so that a node can be saturated. The
+// scenario sets it. It is never measured, so it is the same on every machine.
 struct CpuCosts {
   Nanos per_message = 2 * kMicrosecond;  // received or sent
   Nanos per_kib = 500;                   // of a message, or of an entry applied
@@ -48,7 +48,8 @@ struct ReplicaLimits {
   // Keys read before other work gets its turn.
   std::size_t query_slice_keys = 256;
   std::size_t query_views = 64;  // kept for the next pages of queries
-  // Of one record in a replica snapshot; a longer one is treated as damage.
+  // Maximum size of one record in a replica snapshot; a longer one is treated
+  // as damage.
   std::size_t snapshot_record_bytes = std::size_t{1} << 30;
 };
 
@@ -69,14 +70,14 @@ struct ReplicaOptions {
   // changes that. All replicas of a group have the same ranges here. Unset:
   // there are no shards, and the group always owns all keys.
   std::optional<std::vector<shard::KeyRange>> born_with;
-  // A log entry that was once committed, if the owner remembers one. Then the
-  // replica can execute the log up to it without asking a leader.
+  // A log position known to be committed, if the creator of the replica has
+  // one. The replica can then execute the log up to it without asking a leader.
   LogPosition committed;
-  // Executes the whole log, even entries that were perhaps never committed. To
-  // save the data of a node that will never join its group again.
+  // Executes the whole log, even entries that may never have been committed.
+  // Used to rescue the data of a node that will never join its group again.
   bool executes_whole_log = false;
-  // The format with which the group began, equal at all its replicas, and the
-  // newest one that this program knows (engine/base/format.h).
+  // The format with which the group was created (equal on all its replicas),
+  // and the newest format that this program supports (engine/base/format.h).
   Format born_format = kNewestFormat;
   Format newest_format = kNewestFormat;
   replication::ReplicationOptions replication;
@@ -93,21 +94,21 @@ struct ReplicaOptions {
   OnFailure on_failure = OnFailure::kStopServing;
   // Keeps a digest of the user data, to compare replicas and to check replica
   // snapshots and audits. Each write must then read the version that it
-  // replaces. State that was once written without a digest stays without.
+  // replaces. State that was once written without a digest never gets one.
   bool keeps_digest = true;
   // Applied bytes after which a checkpoint is made, if the engine does not ask
   // for one before.
   std::uint64_t checkpoint_bytes = 4 << 20;
-  std::uint64_t checkpoint_entries = 0;  // the same for entries; 0: no limit
-  // A checkpoint removes the log before it, except the last so many bytes. A
-  // replica that was away can then get the entries that it missed, and needs no
-  // snapshot. All replicas keep them, because each may have to lead. A full
-  // disk frees them.
+  std::uint64_t checkpoint_entries = 0;  // as above, in entries; 0: no limit
+  // A checkpoint truncates the log before it, but keeps this many bytes. A
+  // replica that was away can then catch up from the log instead of a snapshot.
+  // All replicas keep these bytes, because each may become leader. They are
+  // freed if the disk is full.
   std::uint64_t keep_log = 0;
   // Pause after a checkpoint that failed because the disk was full.
   Nanos checkpoint_retry = 1 * kSecond;
-  // How many bytes a second are read to find damage in places of the storage
-  // engine's files that are rarely read. 0: none.
+  // Bytes per second that the scrub reads to find damage in rarely read parts
+  // of the storage engine's files. 0: no scrub.
   std::uint64_t scrub = 0;
   CpuCosts cpu;
   ReplicaLimits limits;

@@ -109,8 +109,8 @@ void ConfigLink::FollowRedirect(NodeId leader) {
 
 Nanos ConfigLink::LeaseUntil(const LeaseGrant& lease) const {
   if (lease.incarnation != outbox_->incarnation()) return 0;
-  // The lease counts from the request (Gray, Cheriton 1989), since the service
-  // granted it later. It is shortened by how far the two clocks may differ.
+  // Count the lease from when the request was sent, which is before the service
+  // granted it (Gray, Cheriton 1989). Subtract the maximum clock drift.
   Nanos from = lease.from;
   if (WR_MUTANT(kLeaseFromReceipt)) from = LeaseClock();
   const Nanos margin = lease.length / 1'000'000 * 2 *

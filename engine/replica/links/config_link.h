@@ -1,12 +1,12 @@
 // Connects the node to the config service: sends a heartbeat with what the
 // service needs for its decisions, and receives leases and views.
 //
-// The node talks to one member of the service at a time, the one that it takes
-// for the leader. It follows a redirect at once, but only one for each
-// heartbeat, so that two members that redirect to each other cause no storm. If
-// a member does not answer for a few heartbeats, the next one is tried. Losing
-// a message is harmless: a proposal that was not granted is repeated with every
-// heartbeat until a view of a later epoch arrives.
+// The node talks to one member of the service at a time: the one that it
+// believes is the leader. It follows a redirect at once, but only once per
+// heartbeat, so that two members that redirect to each other cause no message
+// storm. If a member does not answer for a few heartbeats, the next member is
+// tried. Losing a message is harmless: a proposal that was not granted is
+// repeated with every heartbeat until a view of a later epoch arrives.
 #ifndef WR_ENGINE_REPLICA_LINKS_CONFIG_LINK_H_
 #define WR_ENGINE_REPLICA_LINKS_CONFIG_LINK_H_
 

@@ -1,8 +1,8 @@
 // One member of the config group: the service that replicas talk to.
 //
-// The member that leads the group judges (config_service/config_judge.h): it
-// receives the replicas' heartbeats, and proposes commands to the group's log.
-// Every member executes the committed commands (config_machine.h), and the
+// The leader of the group makes the decisions (config_service/config_judge.h):
+// it receives the replicas' heartbeats, and proposes commands to the group's
+// log. Every member executes the committed commands (config_machine.h), and the
 // leader sends the new view to the replicas. Other members answer with the id
 // of the leader.
 //
@@ -12,8 +12,9 @@
 // the next leader was elected after the request, and it waits for the length of
 // a lease before it appoints another primary.
 //
-// A leader judges only once it has executed the first entry of its own term:
-// then it knows every command of its predecessors. Nothing here yields.
+// A leader decides only after it has executed the first entry of its own term,
+// because then it has executed all commands of earlier leaders. Nothing here
+// yields.
 #ifndef WR_ENGINE_REPLICA_LINKS_CONFIG_MEMBER_H_
 #define WR_ENGINE_REPLICA_LINKS_CONFIG_MEMBER_H_
 
@@ -71,7 +72,7 @@ class ConfigMember : private env::TimerTarget {
 
   void OnTimer(std::uint64_t cookie) override;
   bool Leads() const;
-  // True if this member judges now. Resets the judge in a new term.
+  // True if this member may make decisions now. Resets the judge in a new term.
   bool IsConfigLeader();
   void Propose(const config_service::ConfigCommand& command);
   void AskForRound(const Asked& asked);
@@ -90,7 +91,7 @@ class ConfigMember : private env::TimerTarget {
   bool stopped_ = false;
 
   config_service::ConfigJudge judge_;
-  Term judging_term_;  // the term in which this member judges; 0: none
+  Term judging_term_;  // the term in which this member decides; 0: none
   RequestSeq seq_;     // of own requests
   // The command that is in the log but not executed yet; 0: none. Until it is
   // executed, no other command is proposed, and no lease is granted that it

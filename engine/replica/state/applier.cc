@@ -60,7 +60,7 @@ absl::Status Applier::Load() {
   WR_ASSIGN_OR_RETURN(std::optional<std::string> config,
                       engine_->Get(kConfigKey));
   config_ = std::move(config).value_or(std::string());
-  // The log of a config group has commands of its own, the same in all formats.
+  // A config group has its own commands, which are the same in all formats.
   format_ = machine_ == nullptr ? options_.born_format : kNewestFormat;
   if (format_ < kNewestFormat) {
     WR_ASSIGN_OR_RETURN(const std::optional<std::string> format,
@@ -147,7 +147,8 @@ absl::Status Applier::ApplyPage() {
     WR_CHECK(entry.index == applied_.index.next());
     WR_RETURN_IF_ERROR(ApplyEntry(entry));
     if (++slice % options_.limits.apply_slice_entries == 0) {
-      // A page may take long. The model must not believe that the disk hangs.
+      // A page may take long. Report progress, or the model would conclude that
+      // the disk hangs.
       host_->OnAppliedUpTo(applied_);
       env_->fibers->Sleep(0);
     }
@@ -228,8 +229,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
         "log entry ", entry.index.value(), " is a ",
         wire::OpKindName(command.kind), ", which this version cannot execute"));
   }
-  // Build the key early. The look-up reads it in wider words than it is
-  // written, which is slow directly after the writes.
+  // Build the key early. The lookup loads it in wider words than were stored,
+  // and such loads are slow directly after the stores.
   MakeDataKey(command.key, &key_);
   if (command.kind == OpKind::kRegisterSession) {
     const bool open =
@@ -248,7 +249,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
                          result->position, &batch_,
                          keeps_digest_ ? &delta_ : nullptr);
   }
-  // The leader has ordered this step itself (engine/replica/index_builder.h).
+  // The leader proposed this step itself, so it has no session
+  // (engine/replica/index_builder.h).
   if (format_ > kFirstFormat && command.client == ClientId{} &&
       command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
     return indexes_.Execute(command, engine_, result, &batch_);
@@ -272,7 +274,7 @@ absl::Status Applier::TakeFormat(Slice number) {
   return absl::OkStatus();
 }
 
-// Only these commands give a value an end.
+// Updates first_end_. Only the commands checked below can set an expiry time.
 void Applier::NoteEnds(const wire::CommandView& command) {
   const bool may = command.time.has_value() || command.kind == OpKind::kTxn ||
                    command.kind == OpKind::kShard;
@@ -422,8 +424,8 @@ void Applier::RestartLog(LogPosition at) {
   waits_for_log_ = false;
 }
 
-// With `wait`, a full disk is no error: a log that was restarted for this
-// snapshot fits no other state, so this waits until there is space.
+// With `wait`, retries while the disk is full. That is needed once the log was
+// restarted for this snapshot, because the log then matches no other state.
 absl::Status Applier::ReplaceState(const ArrivedSnapshot& snapshot, bool wait) {
   const SequenceNumber sequence =
       std::max(SequenceOf(snapshot.at.index), engine_->last_sequence().next());
@@ -440,7 +442,7 @@ absl::Status Applier::RunInstall(ArrivedSnapshot snapshot) {
   // An older snapshot, late or duplicated, must not undo entries that were
   // executed since. Positions compare by term first: the state of a deposed
   // leader is older than any state of its successor, even at a higher index.
-  // The exception is a replica that has diverged: its executed entries must go.
+  // The exception is a diverged replica, whose executed entries must be undone.
   const LogPosition at = snapshot.at;
   const bool before_base = at.index <= log_->base().index;
   const bool stale = (at <= applied_ || before_base) && !snapshot.diverged;

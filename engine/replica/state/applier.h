@@ -2,9 +2,8 @@
 //
 // Each entry is one engine batch: its effects, the session record that prevents
 // a second execution, and the applied cursor with the digest of the data, if
-// the replica keeps one. So
-// state, sessions and cursor always agree after a recovery, and a boot reads
-// the cursor instead of all data.
+// the replica keeps one. So state, sessions and cursor always agree after a
+// recovery, and a boot reads the cursor instead of all data.
 //
 // Each log index has two sequence numbers of the engine, so that the engine's
 // durable sequence number tells which entries a checkpoint covers. The offset
@@ -92,15 +91,16 @@ class Applier {
   // See replica::OwnershipChanged.
   const shard::Contents& held() const { return shards_.held(); }
   std::uint64_t bytes_applied() const { return bytes_applied_; }
-  // No value ends before this time, in ms since 1970. 0: none ends at all.
+  // Lower bound of all expiry times, in ms since 1970. 0: no value expires.
   std::int64_t first_end() const { return first_end_; }
-  // For the reader of these records (engine/replica/expirer.h): gives what was
-  // found, and expects that values may get an end while it reads.
+  // For the Expirer (engine/replica/expirer.h). It calls BeginEnds before it
+  // scans the expiry records, and FoundEnd with the earliest time found. Writes
+  // during the scan also call FoundEnd, so no expiry time is missed.
   void BeginEnds() { first_end_ = 0; }
   void FoundEnd(std::int64_t time) {
     if (first_end_ == 0 || time < first_end_) first_end_ = time;
   }
-  // How many orders to delete ended values were executed.
+  // Number of executed kExpire commands.
   std::uint64_t expiries() const { return expiries_; }
 
   // A replica snapshot replaces the engine's contents first, and then Load
@@ -127,7 +127,7 @@ class Applier {
   // position of `*result` is set.
   absl::Status Execute(const replication::LogEntry& entry,
                        session::Result* result);
-  // Sets the format. Fails if this program does not know it.
+  // Sets the format. Fails if this program does not support it.
   absl::Status TakeFormat(Slice number);
   absl::Status ExecuteOnce(const wire::CommandView& command,
                            session::Result* result);
@@ -135,7 +135,7 @@ class Applier {
   // True if the group does not own the key, or got it only after the client
   // chose the group, or if a transaction has locked it.
   bool Refuses(const wire::CommandView& command, session::Result* result) const;
-  // REQUIRES: `key_` is the command's.
+  // REQUIRES: `key_` is the data key of the command.
   absl::Status ExecuteWrite(const wire::CommandView& command,
                             session::Result* result);
   absl::Status Write(const replication::LogEntry& entry);
@@ -162,7 +162,7 @@ class Applier {
   std::string config_;
   Format format_ = kFirstFormat;
   bool stopped_ = false;
-  bool waits_for_log_ = false;  // for its restart to be durable
+  bool waits_for_log_ = false;  // until the log restart is durable
 
   LogIndex commit_;
   LogPosition applied_;
@@ -186,7 +186,7 @@ class Applier {
   storage::WriteBatch batch_;
   StateDigest delta_;
   std::string key_;
-  std::string found_;  // what the engine read from a file
+  std::string found_;  // buffer for values the engine reads from files
 };
 
 }  // namespace wringer::replica

@@ -29,8 +29,8 @@ void RefuseLocked(session::Result* result) {
   result->outcome = wire::Outcome::kLocked;
 }
 
-// Removes the newest version of `data_key` from the digest: that of an earlier
-// write of this batch, or that of the engine.
+// Removes the newest version of `data_key` from the digest. That version comes
+// from an earlier write in `effects`, or else from the engine.
 absl::Status ForgetOld(Slice data_key, storage::StorageEngine* engine,
                        const storage::WriteBatch& effects, StateDigest* delta) {
   const auto writes = effects.writes();
@@ -55,8 +55,8 @@ void SetResult(const wire::CommandView& command, const txn::BatchResult& done,
   txn::EncodeBatchResult(done, &result->value);
 }
 
-// The common case of a pipeline of SET: takes the bytes from the log entry to
-// the effects, and reads old versions only for the digest.
+// Fast path for a pipeline of SETs: copies the bytes from the log entry to the
+// effects, and reads old versions only for the digest.
 absl::Status PutAll(const std::vector<txn::BlindPut>& puts,
                     storage::StorageEngine* engine, LogPosition position,
                     storage::WriteBatch* effects, StateDigest* delta) {
@@ -129,7 +129,7 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
     return absl::OkStatus();
   }
   BatchState state(engine, result->position, effects, delta);
-  if (delta != nullptr) {  // it needs the old versions of all changed keys
+  if (delta != nullptr) {  // the digest needs the old version of each key
     for (const txn::Op& op : batch.ops) {
       if (op.blind) WR_RETURN_IF_ERROR(state.Read(op.key).status());
     }

@@ -107,20 +107,21 @@ class BatchState {
   StateDigest* const delta_;
   std::string found_;
   absl::btree_map<std::string, std::string> before_;  // as stored
-  absl::btree_map<std::string, std::int64_t> ends_;   // of the values before
+  absl::btree_map<std::string, std::int64_t> ends_;   // expiry times as read
 };
 
-// Gives the batch the time of its log entry. False if it needs one and the
-// entry has none.
+// Sets `batch->now` to the time in the log entry. Returns false if the batch
+// needs a time and the entry has none.
 bool TakeTime(const wire::CommandView& command, txn::Batch* batch);
 
 // Adds the effects to `*effects` and the change of the digest to `*delta`,
-// unless that is null: then the replica keeps no digest.
-// `result->value` becomes the encoded txn::BatchResult, and
-// `result->cas_applied` is true if all expectations held. Every replica refuses
-// a command without a batch that is valid in `format` as unsupported, a batch
-// with a key that the group does not own as of the wrong shard, and one that
-// meets a lock as locked. REQUIRES: result->position is the entry's. May yield.
+// which is null if the replica keeps no digest. `result->value` becomes the
+// encoded txn::BatchResult, and `result->cas_applied` is true if all
+// expectations held. Every replica refuses the command with:
+// - kUnsupported if it is not a valid batch in `format`
+// - kWrongShard if the group does not own one of its keys
+// - kLocked if a transaction has locked one of its keys
+// REQUIRES: result->position is the entry's position. May yield.
 absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
                           const shard::Ownership& owned,
                           const txn::LockTable& locks,
@@ -130,12 +131,12 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
 
 // ---- times to live ----
 
-// Values whose time to live has passed are deleted by an entry of the log
-// (OpKind::kExpire). The leader names the values (engine/replica/expirer.h), so
-// no replica looks at its clock.
+// Values whose time to live has passed are deleted by a log entry
+// (OpKind::kExpire). The leader lists the values (engine/replica/expirer.h), so
+// executing the entry needs no clock.
 //
-// An entry may come late or twice: a value is deleted only if it still has the
-// end that the entry names. The deletion gets the tag wire::ExpiredTag.
+// An entry may come late or twice, so a value is deleted only if it still has
+// the expiry time in the entry. The deletion gets the tag wire::ExpiredTag.
 //
 //   value of the command: count, values: end varint · key bytes
 struct EndedValue {

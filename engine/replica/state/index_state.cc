@@ -18,8 +18,8 @@ using query::Index;
 using query::IndexAnswer;
 using query::IndexOrder;
 
-// The place of what is stored under a data key; nothing if it is no record of
-// this index.
+// The index key (place) of a stored value; nothing if the value is not a record
+// that this index covers.
 absl::StatusOr<std::optional<std::string>> PlaceOf(const Index& index,
                                                    Slice data_key,
                                                    Slice stored) {
@@ -95,7 +95,7 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
     MakePlaceKey(order.spec.name, "\xff", &end);
     effects->DeleteRange(first, end);
     next_->erase(index);
-    // Queries may see the effects before Commit.
+    // Update `indexes_` now, because queries may see the drop before Commit.
     indexes_ = *next_;
   }
   answer.indexes = *next_;
@@ -104,7 +104,7 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
   return absl::OkStatus();
 }
 
-// Adds the next records.
+// One build step: indexes the next kIndexedAtOnce records.
 absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
                                storage::WriteBatch* effects, Index* index) {
   if (index->complete != LogIndex{}) return absl::OkStatus();

@@ -1,8 +1,8 @@
 // The indexes of a group (engine/query/index.h), as one replica has them.
 //
 // Log entries change records in many ways: writes, batches, transactions, moves
-// of shards. So this class looks at what each entry has written, not at its
-// kind, and adds the changes of the indexes.
+// of shards. So this class derives the index changes from the writes of each
+// entry, regardless of the entry's kind.
 #ifndef WR_ENGINE_REPLICA_STATE_INDEX_STATE_H_
 #define WR_ENGINE_REPLICA_STATE_INDEX_STATE_H_
 
@@ -28,14 +28,14 @@ class IndexState {
   absl::Status Load(storage::StorageEngine* engine);
   const Indexes& indexes() const { return indexes_; }
 
-  // Executes an order of the log: adds the effects to `*effects`.
+  // Executes an index command from the log, and adds the effects to `*effects`.
   // `result->value` becomes the encoded query::IndexAnswer. Every replica
-  // refuses a command without a valid order as unsupported. REQUIRES:
-  // result->position is the entry's. May yield.
+  // refuses an invalid command with kUnsupported. REQUIRES: result->position is
+  // the entry's position. May yield.
   absl::Status Execute(const wire::CommandView& command,
                        storage::StorageEngine* engine, session::Result* result,
                        storage::WriteBatch* effects);
-  // Adds to `*effects` what they change in the indexes. May yield.
+  // Appends the index updates that the writes in `*effects` require. May yield.
   absl::Status Follow(storage::StorageEngine* engine,
                       storage::WriteBatch* effects) const;
   // Call when the effects of the last entry are in the engine.
@@ -48,13 +48,14 @@ class IndexState {
                             storage::WriteBatch* effects, query::Index* index);
   static void Store(const query::Index& index, storage::WriteBatch* effects);
 
-  Indexes indexes_;              // by name
-  std::optional<Indexes> next_;  // after the last entry
+  Indexes indexes_;              // sorted by name
+  std::optional<Indexes> next_;  // becomes `indexes_` in Commit
 };
 
-// The routing keys that an index has for a page, ascending. Nothing if no index
-// helps, or if it has too many keys. `at`: the state that is read. Sets `*name`
-// to that of the index. May yield.
+// Uses an index to find the candidate routing keys for `page`, ascending.
+// Returns nothing if no index helps, or if it finds too many keys. `at` is the
+// log index of the state that is read. Sets `*name` to the index's name. May
+// yield.
 absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
     const IndexState::Indexes& indexes, const query::Page& page, LogIndex at,
     storage::StorageEngine* engine, const storage::ReadView* view,

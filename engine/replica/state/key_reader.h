@@ -27,7 +27,7 @@ struct ReadJob {
   std::string key;  // kGet
   // kRead: the encoded txn::MultiRead; kQuery: the encoded query::Page.
   std::string read;
-  ShardEpoch epoch;  // by which the client chose the group
+  ShardEpoch epoch;  // of the shard table that the client used
   // Whether to refuse keys that a transaction has locked: it may have been
   // committed already. Reads of level `local` may be stale, and need not wait.
   bool refuses_locked = true;
@@ -58,8 +58,8 @@ class KeyReader {
   void RunMeasures();
   // Call when the log is executed as far as `job` needs.
   void Begin(ReadJob job);
-  // kFailedPrecondition if the group does not own what is to be read, kAborted
-  // if a transaction has locked it.
+  // Returns kOutOfRange if the group does not own the keys, and kAborted if a
+  // transaction has locked one of them.
   absl::StatusOr<ReadAnswer> Answer(const ReadJob& job);
   absl::StatusOr<ReadAnswer> Read(const std::string& key);
   // The answer's value is the encoded result.
@@ -78,7 +78,7 @@ class KeyReader {
   env::Mailbox<ReadJob> ready_;
   std::deque<ReadJob> measures_;  // a fiber works on the first one
   QueryReader queries_;
-  // Of ReadNow.
+  // Buffers for ReadNow.
   std::string data_key_;
   std::string buffer_;
 };

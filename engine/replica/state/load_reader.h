@@ -1,4 +1,4 @@
-// Tells the balancer what the group holds of some key ranges.
+// Measures the size and load of key ranges, for the balancer.
 #ifndef WR_ENGINE_REPLICA_STATE_LOAD_READER_H_
 #define WR_ENGINE_REPLICA_STATE_LOAD_READER_H_
 

@@ -130,8 +130,8 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
   return absl::OkStatus();
 }
 
-// Reads that waited get the values of the group. If they went back into the
-// queue, the next group could stop them again, and so on for ever.
+// Answers the waiting reads with the values of this group. If they were queued
+// again, each following group could delay them again, forever.
 void MergeApplier::EndGroup(bool stored) {
   std::string key;
   // By index, because the reader may add to the list during a reply.
@@ -178,8 +178,8 @@ Version MergeApplier::MergeInto(Pending& pending, const Merge& merge) {
   }
   if (merge.remove) {
     if (!pending.value.has_value()) return incoming;
-    // A concurrent write may have joined it, and the version stays the greater
-    // of the two.
+    // Keep the value if a concurrent write was merged into it. The version
+    // alone does not show that, because a merge keeps the greater version.
     const bool joined =
         !merge.value.dots.empty() && *pending.value != merge.value;
     if (joined) return pending.value->version;
@@ -234,10 +234,11 @@ absl::Status MergeApplier::ApplyPending() {
   return absl::OkStatus();
 }
 
-// After the removal of a tombstone, the group or a later one may store an older
-// value of the key, which another owner still had. An observer that does not
-// know of the removal would take this for a merge that lost the newer version.
-// If the node crashes during the write, only a report before it is certain.
+// Reports removed tombstones before the write, because a crash during the write
+// could prevent a later report. The observer must know of the removal:
+// afterwards, this group or a later one may store an older value of the key
+// from another owner, which would look like a merge that lost the newer
+// version.
 void MergeApplier::ReportCollected() {
   for (const auto& [key, pending] : writing_) {
     if (pending.collected == nullptr) continue;

@@ -56,7 +56,8 @@ class MergeApplier {
   struct Pending {
     std::optional<replication::Versioned> value;
     std::optional<std::string> before;  // the bytes the engine held
-    // Data only: the newest tombstone that the group removes; part of a merge.
+    // Only for data keys: the newest tombstone that this group removes. Points
+    // into a Merge.
     const replication::Versioned* collected = nullptr;
     bool changed = false;
   };

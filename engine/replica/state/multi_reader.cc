@@ -18,8 +18,8 @@ using txn::ReadItem;
 
 // How many stored keys one answer may read, deleted ones included.
 constexpr std::size_t kMostExamined = 10'000;
-// How long one part of a moving range is read. The mover asks again if it gets
-// no answer in time, so on a slow disk a large part would never arrive.
+// Time limit for reading one part of a moving range. The mover retries after a
+// timeout, so on a slow disk a large part would never arrive.
 constexpr Nanos kMostPartTime = 100 * kMillisecond;
 
 absl::StatusOr<ReadItem> ItemOf(Slice stored) {

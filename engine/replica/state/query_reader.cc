@@ -203,7 +203,7 @@ absl::Status QueryReader::Walk(const query::Page& page,
       Slice key = it->key();
       if (!IsDataKey(key)) break;
       key.remove_prefix(1);
-      // The iterator has entered the range, so only the other side counts.
+      // The iterator started inside the range, so check only the far bound.
       if (backward ? key < begin : has_end && key >= end) break;
       if (!Take(key, it->value(), progress)) return absl::OkStatus();
     }

@@ -4,10 +4,10 @@
 // each step the replica does its other work. So a query over a million keys
 // does not delay other requests.
 //
-// If more pages follow, the replica keeps the view, under its position in the
-// log, until the deadline of the query, or until it keeps too many views. A
-// page whose view was dropped is answered with kGone, unless nothing was
-// written since then: the newest state is the same one.
+// If more pages follow, the replica keeps the view, keyed by its log position,
+// until the query's deadline or until it has too many views. A page whose view
+// was dropped is answered with kGone, unless nothing was written since the view
+// was made.
 #ifndef WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 #define WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 
@@ -35,11 +35,11 @@ namespace wringer::replica {
 struct QueryJob {
   replication::Ticket ticket;
   std::string page;            // encoded
-  ShardEpoch epoch;            // by which the client chose the group
+  ShardEpoch epoch;            // of the client's shard table
   bool refuses_locked = true;  // see ReadJob
 };
 
-// The answer to a read that meets the lock of a transaction.
+// The status for a read of a key that a transaction has locked.
 absl::Status Locked();
 // The answer to a read during which a replica snapshot was installed.
 absl::Status Replaced();
@@ -50,9 +50,9 @@ class QueryReader final : private env::TimerTarget {
               storage::StorageEngine* engine, const Applier* applier,
               Host* host);
 
-  // Does not yield. Host::OnRead brings the answer, never within the call. It
-  // is kFailedPrecondition if the group does not own what is to be read, and
-  // kAborted if a transaction has locked some of it.
+  // Does not yield. The answer comes through Host::OnRead, never during this
+  // call. It is kOutOfRange if the group does not own the keys, and kAborted if
+  // a transaction has locked one of them.
   void Submit(QueryJob job);
   // Drops all views.
   void Stop();
@@ -73,8 +73,8 @@ class QueryReader final : private env::TimerTarget {
   View Open(const query::Page& page, LogPosition* at) const;
   struct Progress {
     query::PageScan* scan = nullptr;
-    Nanos end = 0;           // the reader gives up then
-    std::size_t unpaid = 0;  // keys whose reading is not charged yet
+    Nanos end = 0;           // deadline of the read
+    std::size_t unpaid = 0;  // keys read but not yet charged as CPU time
     bool late = false;
     bool damaged = false;
     StoredValue held{};  // the last value that was read
@@ -87,8 +87,8 @@ class QueryReader final : private env::TimerTarget {
   // Reads only these keys.
   absl::Status LookUp(const std::vector<std::string>& keys, bool backward,
                       const storage::ReadView& view, Progress* progress);
-  // Gives one key to the scan. False: it needs no more, or `progress` says why
-  // it cannot go on.
+  // Passes one key to the scan. Returns false if the page is full, or if
+  // `progress->late` or `progress->damaged` was set.
   bool Take(Slice key, Slice stored, Progress* progress);
   void Charge(Progress* progress) const {
     env_->cpu->Charge(options_.cpu.per_scanned *

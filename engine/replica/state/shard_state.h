@@ -37,11 +37,11 @@ class ShardState {
   absl::Status Load(storage::StorageEngine* engine);
   const shard::Ownership& owned() const { return owned_; }
 
-  // Executes a change of the log: adds the effects to `*effects` and the change
-  // of the digest to `*delta`. `result->value` becomes the encoded
-  // shard::ChangeResult. Every replica refuses a command without a valid change
-  // as unsupported, and does not freeze a range with keys in `locks`.
-  // REQUIRES: result->position is the entry's. May yield.
+  // Executes a shard change from the log: adds the effects to `*effects` and
+  // the change of the digest to `*delta`. `result->value` becomes the encoded
+  // shard::ChangeResult. Every replica refuses an invalid change with
+  // kUnsupported, and does not freeze a range with keys in `locks`. REQUIRES:
+  // result->position is the entry's position. May yield.
   absl::Status Execute(const wire::CommandView& command,
                        const txn::LockTable& locks,
                        storage::StorageEngine* engine, session::Result* result,
@@ -51,8 +51,8 @@ class ShardState {
   bool Commit();
   // The last change, without its records.
   const shard::Change& changed() const { return changed_; }
-  // What the group held of the range when that was frozen or granted. Empty
-  // unless watched.
+  // The group's data in the range when the range was frozen or granted. Empty
+  // unless `watched`.
   const shard::Contents& held() const { return held_; }
 
  private:
@@ -73,7 +73,7 @@ class ShardState {
   bool stored_ = false;
   std::optional<shard::Ownership> next_;
   bool only_closes_ = false;  // next_ still owns the same keys
-  shard::Change changed_{};   // made next_
+  shard::Change changed_{};   // the change that produced next_
   shard::Contents held_{};
 };
 

@@ -38,9 +38,9 @@ class SnapshotReceiver {
   void Submit(replication::SnapshotWrite part);
   void Stop() { stopped_ = true; }
 
-  // Bytes of snapshots that were stored since the boot. A snapshot that starts
-  // again counts only from where it got before, so this grows only if a
-  // transfer makes progress.
+  // Bytes of snapshots stored since the boot. If a transfer restarts, bytes
+  // that were stored before are not counted again, so this grows only with real
+  // progress.
   std::uint64_t progress() const { return progress_; }
 
  private:

@@ -15,7 +15,7 @@ namespace {
 using replication::SnapshotPart;
 using replication::SnapshotRead;
 
-// Longer than a model waits before it asks for a part again.
+// Longer than any model's timeout for requesting a part again.
 constexpr Nanos kKeptUnasked = 60 * kSecond;
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kCrcBytes = 4;
 
-// The cursor as it is in a store without data.
+// Returns the cursor with the digest of an empty store.
 std::string CursorWithoutData(Slice stored) {
   AppliedCursor cursor;
   std::string out(stored);
@@ -35,7 +35,7 @@ absl::Status SnapshotWriter::Append(storage::Iterator* records,
   const std::size_t before = out->size();
   Writer writer(out);
   const auto more = [&] {
-    // What follows the membership is data, or serves to change data.
+    // All keys after kConfigKey are user data or state for changing user data.
     return records->Valid() && (!without_data_ || records->key() <= kConfigKey);
   };
   for (; more() && out->size() < wanted; records->Next()) {

@@ -28,7 +28,7 @@ namespace wringer::replica {
 // Produces the stream from an iterator over one point in time.
 class SnapshotWriter {
  public:
-  // `without_data`: only the cursor and the membership, for a witness.
+  // `without_data`: leaves out sessions and user data, for a witness.
   explicit SnapshotWriter(bool without_data = false)
       : without_data_(without_data) {}
 
@@ -45,8 +45,8 @@ class SnapshotWriter {
   bool ended_ = false;
 };
 
-// Reads the stream in pieces that are cut anywhere. Every error is kDataLoss:
-// then nothing that came from the stream may be used.
+// Reads the stream in pieces of any size. Every error is kDataLoss; after one,
+// no data from the stream may be used.
 class SnapshotReader {
  public:
   // The snapshot must be of the state at `at`. A record that needs more than
@@ -65,11 +65,11 @@ class SnapshotReader {
 
   const LogPosition at_;
   const std::size_t record_bytes_;
-  std::string rest_;      // bytes of a record that is not complete, or the end
-  std::string last_key_;  // of the records so far
+  std::string rest_;      // an incomplete record, or the end marker
+  std::string last_key_;  // key of the last record read
   std::uint64_t count_ = 0;
   std::uint32_t crc_ = 0;  // of everything before `rest_`
-  bool at_end_ = false;    // `rest_` begins with the end
+  bool at_end_ = false;    // `rest_` begins with the end marker
   AppliedCursor cursor_;
   StateDigest digest_;
 };

@@ -6,11 +6,11 @@
 // log models are never collected: each costs its key and about ten bytes.
 //
 // Leaderless models: flags u8 · time varint · node varint · op varint · dots
-// bytes (flag 2) · end varint (flag 8) · value. Their tombstones are collected
-// when the model says so.
+// bytes (flag 2) · expiry time varint (flag 8) · value. The model decides when
+// their tombstones are collected.
 //
-// Flags of log models are bits: 1 tombstone, 2 the time at which the value ends
-// follows the index (varint, ms since 1970), 4 the value is a record of fields
+// Flags of log models are bits: 1 tombstone, 2 an expiry time follows the index
+// (varint, ms since 1970), 4 the value is a record of fields
 // (engine/txn/record.h). A value with another flag is damaged or from a newer
 // version, and is not read.
 //

@@ -1,8 +1,8 @@
-// What a replica knows of transactions over several groups. engine/txn defines
+// A replica's state for transactions over several groups. engine/txn defines
 // what a step means; this class reads and writes their values and records.
 //
-// The records lie beside the data (keyspace.h), so a crash or a replica
-// snapshot keeps them, and with them the locks.
+// The records are stored with the data (keyspace.h), so they and their locks
+// survive a crash and are part of a replica snapshot.
 #ifndef WR_ENGINE_REPLICA_STATE_TXN_STATE_H_
 #define WR_ENGINE_REPLICA_STATE_TXN_STATE_H_
 
@@ -21,9 +21,9 @@ namespace wringer::replica {
 
 class TxnState {
  public:
-  // Reads what is stored. `*first_end` becomes the first time at which a value
-  // may end, or 0: these records follow those of the transactions, so this
-  // costs no other read. May yield.
+  // Reads the stored records. Sets `*first_end` to the earliest expiry time, or
+  // 0. That needs no extra read, because the expiry records directly follow the
+  // transaction records. May yield.
   absl::Status Load(storage::StorageEngine* engine, std::int64_t* first_end);
 
   const txn::Participant::Records& records() const {
@@ -31,12 +31,12 @@ class TxnState {
   }
   const txn::LockTable& locks() const { return participant_.locks(); }
 
-  // Executes a step of the log: adds the effects to `*effects` and the change
-  // of the digest to `*delta`, unless that is null. `result->value` becomes the
-  // encoded txn::StepResult. Every replica refuses a command without a step
-  // that is valid in `format` as unsupported, and a part with a key that the
-  // group does not own as of the wrong shard. REQUIRES: result->position is the
-  // entry's. May yield.
+  // Executes a transaction step from the log: adds the effects to `*effects`
+  // and the change of the digest to `*delta`, unless that is null.
+  // `result->value` becomes the encoded txn::StepResult. Every replica refuses
+  // a step that is not valid in `format` with kUnsupported, and a part with a
+  // key that the group does not own with kWrongShard. REQUIRES:
+  // result->position is the entry's position. May yield.
   absl::Status Execute(const wire::CommandView& command, Format format,
                        const shard::Ownership& owned,
                        storage::StorageEngine* engine, session::Result* result,

@@ -73,9 +73,9 @@ bool PrimaryBackup::Agrees(NodeId from, const Append& append, Ready& ready) {
   return false;
 }
 
-// Entries that this backup has executed and dropped from its log may be
-// unknown to the primary. They agree only if that was shown in this epoch, or
-// if the primary has the entry at the base of this log.
+// The primary may lack entries that this backup has executed and dropped from
+// its log. They count as matching only if that was shown earlier in this epoch,
+// or if the primary has the entry at the base of this log.
 bool PrimaryBackup::AgreesAtBase(const Append& append) const {
   const LogPosition base = log_.base();
   if (agreed_ >= base.index) return true;
@@ -171,12 +171,13 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   if (view_.primary != from) return;
   HearPrimary(ready);
   if (intake_.installing()) return;
-  // Ignore the request if this backup has caught up since: then the message is
-  // late.
+  // Ignore `chunk.diverged` if this backup has caught up since, because then
+  // the message is outdated.
   const bool agrees = agreed_ >= std::max(safe_, applied_);
   if (chunk.diverged && !agrees) wants_snapshot_ = true;
-  // Damage has cut the log below the state. Only a snapshot gives it a new
-  // base, and the primary may be unable to make a newer one without this node.
+  // Damage has truncated the log to before the applied state. Only a snapshot
+  // gives the log a new base. Accept this one, because the primary may be
+  // unable to make a newer one without this node.
   if (log_.last().index < chunk.at.index && chunk.at.index <= safe_) {
     wants_snapshot_ = true;
   }

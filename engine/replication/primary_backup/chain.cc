@@ -2,23 +2,24 @@
 // High Throughput and Availability, OSDI 2004) and CRAQ (Terrace, Freedman:
 // Object Storage on CRAQ, USENIX 2009).
 //
-// Writes: the primary is the head of the chain, the other replicas that are in
-// sync follow in the order of their numbers. Each passes entries on when they
-// are durable there. So what the last one holds, all hold: it is committed. The
-// last one executes it at once, and acknowledges it to the primary, which
-// answers the client.
+// Writes: the primary is the head of the chain, and the other in-sync replicas
+// follow in the order of their ids. Each forwards entries once they are durable
+// on it. So an entry on the last replica is on all replicas, and is committed.
+// The last replica executes it at once and acknowledges it to the primary,
+// which answers the client.
 //
 // Reads of the level `lease` go to the last replica (kChain) or to any (kCraq).
-// In CRAQ a key is dirty if an entry that is not known to be committed changes
-// it. Then the replica asks the last one how far it must wait.
+// In CRAQ a key is dirty if it is changed by an entry that is not known to be
+// committed. For a dirty key, the replica asks the last replica which index it
+// must execute before reading.
 //
 // Reconfiguration: a replica that left the chain would return old values. So
-// the config service grants each replica in sync a lease, and removes none from
-// the set before its lease has expired. Without a lease a replica asks the
-// primary. So does one that was restarted and may have lost unsynced entries.
+// the config service grants each in-sync replica a lease, and does not remove
+// it from the set before the lease expires. A replica asks the primary if it
+// has no lease, or if it restarted and may have lost unsynced entries.
 //
-// A replica that is out of step gets its entries from the primary directly, as
-// in a star, and acknowledges them itself.
+// A replica that has fallen out of step with the chain gets its entries
+// directly from the primary, as with kStar, and acknowledges them itself.
 #include <algorithm>
 #include <utility>
 
@@ -53,7 +54,7 @@ void PrimaryBackup::PassOn(LogPosition end, Ready& ready) {
     return;
   }
   if (holders.size() == relay.needed) {
-    // Executed as soon as it is durable here, too.
+    // The entries are committed. Execute them once they are durable here too.
     primary_safe_ = std::max(primary_safe_, end.index);
     AdvanceBackup(ready);
   }
@@ -111,9 +112,9 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
   AskFor(ticket, level, end, ready);
 }
 
-// The commit index in the primary's messages is not enough: the end of the
-// chain commits first, and reads may have shown such entries already. The
-// answer to a question includes them (CommittedMost).
+// Asks the primary for an index to compare with. The commit index in its
+// messages is not enough: the end of the chain commits first, and reads may
+// already have returned such entries. The answer includes them (CommittedMost).
 void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
   WR_CHECK(!leads());
   if (fresh_at_ >= 0) {
@@ -130,7 +131,7 @@ LogIndex PrimaryBackup::AcknowledgedMost() const {
 }
 
 bool PrimaryBackup::IsDirty(const wire::Command& command) const {
-  // Reading more entries for one question costs more than a message.
+  // Checking more entries than this costs more than asking with a message.
   constexpr std::uint64_t kMost = 256;
   const LogIndex most = AcknowledgedMost();
   if (most <= safe_) return false;
@@ -151,7 +152,8 @@ bool PrimaryBackup::IsDirty(const wire::Command& command) const {
 
 void PrimaryBackup::OnChainAnswer(const ChainAnswer& answer, Ready& ready) {
   for (Question& question : questions_) {
-    // A node that was appointed, but does not lead, also answers like this.
+    // Skip questions to the primary: an appointed primary that does not lead
+    // also sends a ChainAnswer.
     if (question.id != answer.id || !question.to_chain_end) continue;
     question.answered = true;
     question.index = answer.index;

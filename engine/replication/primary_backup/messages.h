@@ -76,10 +76,10 @@ struct FreshAnswer {
   LogIndex index;
 };
 
-// An Append for the receiver and for the backups behind it.
+// An Append for the receiver and for the backups after it.
 struct Relay {
   NodeId origin;             // the primary
-  std::vector<NodeId> rest;  // the receivers behind this one, in their order
+  std::vector<NodeId> rest;  // the receivers after this one, in order
   std::string append;        // an encoded Append
   // Chain replication: the backups before the receiver, which hold the entries
   // durably.

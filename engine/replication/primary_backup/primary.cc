@@ -61,7 +61,8 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
   const bool has_all = progress.next > log_.last().index;
   if (progress.snapshotting && probe &&
       pb_.failover == FailoverRule::kUnfenced) {
-    // A part may take so long that the backup would promote itself.
+    // Send a heartbeat: one part of the snapshot may take so long that the
+    // backup would promote itself.
     Send(to, {epoch(), Append{{}, safe_, round_, {}}}, {{}, meta_version_, {}},
          ready);
   }
@@ -71,14 +72,14 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
     return;
   }
   if (GetsEntriesFromChain(to, progress)) {
-    // Entries that are still in the chain must not be expected yet.
+    // The heartbeat must not refer to entries that are still in the chain.
     if (probe) SendEntries(to, progress.match, progress.match, ready);
     return;
   }
   const bool heads_chain = to == ChainHead();
   const ShipLimits limits{pb_.max_inflight, pb_.max_batch, kMaxBatchEntries};
-  // In chain replication, entries wait until they are durable here. A heartbeat
-  // arrives before them, so it must not expect them.
+  // In chain replication, entries are sent only once they are durable here. A
+  // heartbeat would arrive before them, so it must not refer to them.
   const bool waits = heads_chain && chained();
   if (waits && probe) SendEntries(to, progress.match, progress.match, ready);
   progress.Ship(to, log_, limits, probe && !waits, ready, [&](LogIndex upto) {
@@ -134,7 +135,7 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
 void PrimaryBackup::OnAck(NodeId from, const Ack& ack, Ready& ready) {
   const auto it = progress_.find(from);
   if (it == progress_.end()) return;
-  // An index beyond the log cannot answer a message of this primary.
+  // Invalid: this primary has sent no index beyond the end of its log.
   if (std::max({ack.written, ack.durable, ack.applied}) > log_.last().index) {
     return;
   }
@@ -219,10 +220,10 @@ LogIndex PrimaryBackup::AckedIn(const std::vector<NodeId>& in_sync,
 
 void PrimaryBackup::Advance(Ready& ready) {
   MaybeRestore();
-  // Only durable entries can be safe. If durable means "in the page cache",
-  // the epoch itself must be on disk as well: after a power loss this node
-  // would know neither, and could give the same (epoch, index) another content
-  // (rule 2).
+  // Only durable entries can be safe. If durable means "in the page cache", the
+  // epoch itself must be on disk as well. Otherwise a power loss could erase
+  // both the entries and the epoch, and this node could write different content
+  // at the same (epoch, index) (rule 2).
   const bool kept = options_.durable_means == WriteLevelKind::kLocal ||
                     status_.kept_epoch == view_.epoch;
   if (safe_ < durable_ && kept) RaiseSafe(ready);
@@ -249,7 +250,8 @@ void PrimaryBackup::RaiseSafe(Ready& ready) {
 void PrimaryBackup::MaybeRestore() {
   if (!degraded_) return;
   degraded_ = false;
-  // A write may have asked for more copies than the rule does, and timed out.
+  // A write may have asked for more copies than the ack rule needs, and timed
+  // out. That level (`missed_`) must be met too.
   if (AckedIndex(&Progress::match) < durable_ || !Meets(missed_, durable_)) {
     degraded_ = true;
     return;
@@ -306,8 +308,8 @@ void PrimaryBackup::ReleaseWrites(Ready& ready) {
     acked = std::min(acked, AckedIndex(&Progress::applied));
   }
   acked = std::min(acked, safe_);
-  // Usually the first write is released. A write that asked for more than the
-  // rule does may wait longer than later ones.
+  // Writes are usually released in order. But a write that asked for a higher
+  // level than the ack rule needs may wait longer than later writes.
   absl::InlinedVector<PendingWrite, 4> waiting;
   while (!writes_.empty() && writes_.front().at.index <= acked) {
     const PendingWrite write = writes_.front();
@@ -334,8 +336,8 @@ void PrimaryBackup::OnDegradeTimer(Ready& ready) {
   if (!writes_.empty()) Arm(kDegrade, pb_.degrade_after, ready);
 }
 
-// Also applies if no write is waiting, because reads of a new epoch wait until
-// its first entry is safe.
+// Applies the degrade rule to the first entry of the epoch, even if no write is
+// waiting, because reads wait until that entry is safe.
 void PrimaryBackup::MaybeOpenAlone(Ready& ready) {
   if (pb_.degrade == DegradeRule::kBlock || AckRuleIsOff()) return;
   if (safe_ >= epoch_start_) return;
@@ -374,8 +376,9 @@ void PrimaryBackup::StopWaiting(LogIndex index, Ready& ready) {
 
 void PrimaryBackup::MaybeAdmit(Ready& ready) {
   if (!TakesEpochs(pb_) || !proposed_in_sync_.empty()) return;
-  // A new primary does not know yet how far its predecessor had settled: all it
-  // has from before its epoch may be acknowledged. Kafka asks for the same two
+  // A new primary does not know yet how far the old primary had committed, so
+  // any entry from before its epoch may be acknowledged. A backup must
+  // therefore reach both `safe_` and `epoch_start_`, as in Kafka
   // (Partition.isFollowerInSync: high watermark and epoch start).
   const LogIndex enough = WR_MUTANT(kPbAdmitsTooEarly)
                               ? epoch_start_
@@ -389,7 +392,7 @@ void PrimaryBackup::MaybeAdmit(Ready& ready) {
     if (progress.match >= chain_most_) {
       in_sync.push_back(node);
     } else {
-      admits_ = true;  // at a later heartbeat
+      admits_ = true;  // admit it at a later heartbeat
     }
   }
   if (in_sync.size() == view_.in_sync.size()) return;

@@ -16,7 +16,7 @@ using wire::ReadLevelKind;
 using wire::WriteLevel;
 using wire::WriteLevelKind;
 
-// Kept after a checkpoint, for slow backups.
+// Entries kept in the log after a checkpoint, for slow backups.
 constexpr std::uint64_t kKeptEntries = 1000;
 
 std::string EncodeMeta(const ClusterView& view, bool forgot) {
@@ -179,8 +179,8 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
     DecodeMeta(start.meta.bytes, &view_, &forgot_);
   }
   // A damaged entry may have been acknowledged, and its content is lost. Keep
-  // the entries before it, and treat the rest like promises lost with the
-  // disk. Without the state before the log, no entry is of use.
+  // the entries before it, truncate the rest and set `forgot_`, as after a disk
+  // loss. If the state that the log builds on is lost, drop all entries.
   if (start.log.state_lost) {
     log_.Reset(RecoveredLog{});
     ready.truncate_after = LogIndex{0};
@@ -317,7 +317,7 @@ void PrimaryBackup::CheckDisk(Ready& ready) {
   const bool replaced = pb_.failover == FailoverRule::kFenced ||
                         pb_.failover == FailoverRule::kUnfenced;
   if (!replaced) return;
-  // Without a durable view it may send nothing to the backups.
+  // While the view is not durable, the primary may send nothing to the backups.
   const bool writes =
       durable_ < log_.last().index || status_.kept_epoch != view_.epoch;
   idle_log_ = writes ? idle_log_ + 1 : 0;
@@ -328,8 +328,8 @@ void PrimaryBackup::CheckDisk(Ready& ready) {
 }
 
 bool PrimaryBackup::DiskHangs() const {
-  // Single calls may be slow, and another primary may have an equally slow
-  // disk. So wait for much longer than for a missing heartbeat.
+  // Single disk operations may be slow, and another primary may have an equally
+  // slow disk. So wait much longer than for a missing heartbeat.
   constexpr Nanos kTimeouts = 10;
   return std::max(idle_log_, idle_state_) * pb_.heartbeat >=
          kTimeouts * pb_.failover_timeout;
@@ -480,7 +480,8 @@ void PrimaryBackup::BecomeBackup(Ready& ready) {
   primary_safe_ = safe_;
   round_seen_ = 0;
   wants_snapshot_ = false;
-  // The same primary gets a new epoch whenever its in-sync set changes.
+  // Keep a partly received snapshot if the primary is the same: it gets a new
+  // epoch whenever its in-sync set changes.
   if (!intake_.installing() && intake_.from() != view_.primary) intake_.Reset();
   Disarm(kHeartbeat, ready);
   Disarm(kDegrade, ready);

@@ -16,9 +16,9 @@
 //     ack), or when the primary has synced them (before ack, and async).
 //  5. A backup whose executed state differs from the primary's log cannot undo
 //     it. It is rebuilt from a replica snapshot.
-//  6. A node with an empty disk, except at the first start of the cluster, has
-//     forgotten promises. It does not lead until a primary has brought it up
-//     to date.
+//  6. A node with an empty disk, except at the first start of the cluster, may
+//     have lost data that it acknowledged. It does not lead until a primary
+//     has brought it up to date.
 //  7. A primary whose disk hangs gives up its leadership, because its
 //     heartbeats would prevent a failover forever. It is no candidate until the
 //     disk works again.
@@ -26,10 +26,9 @@
 //     primary before the lease has expired. The lease is checked again after
 //     reading.
 //
-// The primary sends entries to each backup, or lets the backups that are in
-// sync pass them on (relay.cc). That can be chain replication, in which the
-// last backup acknowledges for all, and other nodes than the primary answer
-// reads (chain.cc).
+// The primary sends entries to each backup, or lets the in-sync backups forward
+// them (relay.cc). One form of forwarding is chain replication: the last backup
+// acknowledges for all, and backups also answer reads (chain.cc).
 //
 // Failover: kNone (only by an operator), kUnfenced (a backup that gets no
 // messages promotes itself; this can cause split brain), kFenced (the config
@@ -94,8 +93,9 @@ class PrimaryBackup : public Replicator {
     NodeId backup{};
     std::uint64_t id = 0;  // id of the backup's question
   };
-  // At a backup: reads that wait for the answer to one question, and then until
-  // the log agrees with the primary's up to `index`.
+  // At a backup: the reads that share one request ("question") for an index.
+  // They wait for the answer, and then until the log agrees with the primary's
+  // up to `index`.
   struct Question {
     std::uint64_t id = 0;
     Nanos asked_at = 0;
@@ -122,8 +122,8 @@ class PrimaryBackup : public Replicator {
   void OnView(const ClusterView& view, Ready& ready);
   void OnPeerChanged(const PeerChanged& change, Ready& ready);
   void OnSilence(Ready& ready);
-  // Counts the heartbeats during which the disk did nothing although it had to,
-  // and gives up leadership after too many.
+  // Counts the heartbeats during which pending disk work made no progress, and
+  // gives up leadership after too many.
   void CheckDisk(Ready& ready);
   bool DiskHangs() const;
   // The delay depends on the node's rank, so that usually only one backup
@@ -178,17 +178,18 @@ class PrimaryBackup : public Replicator {
   bool DeliveredLevel(const PendingWrite& write, wire::WriteLevel* out) const;
   void ReleaseWrites(Ready& ready);
   void MaybeAdmit(Ready& ready);
-  // Ends degraded mode once the backups have caught up and can again give the
-  // level that was missed.
+  // Ends degraded mode once the backups have caught up and the write level
+  // `missed_` can be met again.
   void MaybeRestore();
   void ProposeInSync(std::vector<NodeId> in_sync, Ready& ready);
 
   // relay.cc: entries go down a chain of backups.
   // The first backup of the chain; kNoNode: there is no chain.
   NodeId ChainHead() const;
-  // In sync and in step, so that it can take its entries from the chain.
+  // True if `node` is in sync and needs no probe, fetch or snapshot, so that it
+  // can take its entries from the chain.
   bool InChain(NodeId node, const Progress& progress) const;
-  // The entries that `to` lacks come down the chain, or will.
+  // True if `to` gets its missing entries through the chain.
   bool GetsEntriesFromChain(NodeId to, const Progress& progress) const;
   // Sends (before, upto] to `head`, and through it to the rest of the chain.
   void SendDownChain(NodeId head, LogIndex before, LogIndex upto, Ready& ready);
@@ -204,11 +205,11 @@ class PrimaryBackup : public Replicator {
   void SubmitChainRead(const Submit& submit, Ready& ready);
   // No write after this entry can have been acknowledged.
   LogIndex AcknowledgedMost() const;
-  // An entry that may be acknowledged, but is not known to be committed,
-  // changes what `command` reads.
+  // True if an entry that may be acknowledged, but is not known to be
+  // committed, changes the data that `command` reads.
   bool IsDirty(const wire::Command& command) const;
-  // Clears `may_lack_acked_` when this log has all that the primary had at some
-  // time after the restart.
+  // Clears `may_lack_acked_` once this log has all entries that the primary had
+  // at some time after this node's restart.
   void CompareAfterRestart(bool caught_up, Ready& ready);
   void OnChainAnswer(const ChainAnswer& answer, Ready& ready);
 
@@ -218,8 +219,8 @@ class PrimaryBackup : public Replicator {
   // The newest round that every in-sync backup has answered.
   std::uint64_t AnsweredRound() const;
   void ReleaseReads(Ready& ready);
-  // The newest entry that may be committed. If there is a `command`, only
-  // entries that change what it reads count. REQUIRES: leads().
+  // The newest entry that may be committed. If `command` is given, only entries
+  // that change the data it reads count. REQUIRES: leads().
   LogIndex CommittedMost(const wire::Command* command) const;
   // While this holds, no other primary can have been appointed.
   bool LeaseHolds() const;
@@ -287,14 +288,14 @@ class PrimaryBackup : public Replicator {
   // The disk was lost or damaged. This node may not lead until it has been
   // brought up to date.
   bool forgot_ = false;
-  // A power loss may have taken entries that this node had acknowledged without
-  // a sync, and it has not compared its log with the primary's since. Only
-  // chains use this.
+  // A power loss may have erased entries that this node had acknowledged
+  // without a sync, and it has not compared its log with the primary's since.
+  // Only chains use this.
   bool may_lack_acked_ = false;
   bool latched_ = false;  // the log store failed
-  // Heartbeats since the log or the view became durable, or since an entry was
-  // executed, if some work of that kind was left at each of them. Counted by a
-  // primary only.
+  // Consecutive heartbeats with pending work but no progress: in making the log
+  // or the view durable (idle_log_), and in executing entries (idle_state_).
+  // Only a primary counts them.
   std::int64_t idle_log_ = 0;
   std::int64_t idle_state_ = 0;
 
@@ -305,12 +306,13 @@ class PrimaryBackup : public Replicator {
   std::deque<PendingRead> reads_;
   Term primary_since_;     // the epoch in which it became primary
   LogIndex epoch_start_;   // the no-op that opened this epoch
-  Nanos epoch_began_ = 0;  // monotonic time of that
+  Nanos epoch_began_ = 0;  // monotonic time when this epoch began
   std::uint64_t round_ = 0;
   bool round_open_ = false;  // a round was requested and not sent yet
-  // Answers without backups; every reply shows the lower level.
+  // The primary answers without waiting for backups; every reply shows the
+  // lower level.
   bool degraded_ = false;
-  wire::WriteLevel missed_;  // the level that a write waited for in vain
+  wire::WriteLevel missed_;  // the level of the write that timed out
   Now now_;                  // time of the current input
   // No other primary is appointed before this time, on the node's monotonic
   // clock.
@@ -320,10 +322,12 @@ class PrimaryBackup : public Replicator {
   // (like Kafka's maximal ISR).
   std::vector<NodeId> proposed_in_sync_;
   // Chain replication. The last entry that the end of the chain may commit
-  // before this primary knows it. A replica that joins must hold it.
+  // before this primary learns of the commit. A replica that joins must hold
+  // it.
   LogIndex chain_most_;
-  // A replica only lacks such entries. Until it has them, the end of the chain
-  // gets no further ones to commit.
+  // True if a replica could join, except that it lacks entries up to
+  // `chain_most_`. Until it has them, the end of the chain may not commit
+  // further entries.
   bool admits_ = false;
 
   // Backup.
@@ -332,9 +336,9 @@ class PrimaryBackup : public Replicator {
   LogIndex primary_safe_;  // as last reported by the primary
   std::uint64_t round_seen_ = 0;
   std::set<NodeId> suspected_;  // by the failure detector
-  // Times that the detector's advice prevented a promotion.
+  // How often the failure detector's advice has postponed a promotion.
   std::uint32_t patience_ = 0;
-  const Relay* relayed_ = nullptr;  // chain replication: what is being handled
+  const Relay* relayed_ = nullptr;  // chain replication: the current message
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;
   // The state up to `fresh_index_` was the primary's at time `fresh_at_` or

@@ -70,8 +70,8 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
   if (AnsweredRound() >= round_) StartRound(ready);
 }
 
-// The last replica of a chain commits entries, and may have answered reads of
-// them before this primary learns it.
+// The last replica of a chain commits entries, and may have served reads of
+// them before this primary learns of the commit.
 LogIndex PrimaryBackup::CommittedMost(const wire::Command* command) const {
   const bool chain = IsChain(pb_.ship) && ChainEnd() != options_.self &&
                      (command == nullptr || IsDirty(*command));

@@ -1,19 +1,20 @@
-// Relaying: the primary sends entries to one backup, which passes them on
-// to the next one, as the file data of GFS travel (Ghemawat, Gobioff, Leung:
-// The Google File System, section 3.2). So the primary's network port carries
-// each entry once, however many backups there are.
+// Relaying: the primary sends entries to one backup, which forwards them to the
+// next one, as GFS does with file data (Ghemawat, Gobioff, Leung: The Google
+// File System, section 3.2). So the primary's network port carries each entry
+// once, for any number of backups.
 //
-// Chain replication sends entries the same way, but see chain.cc. With
-// ship = "relay" all else is as in a star. Each backup answers the primary
-// itself. So the primary knows which backup is late, a write needs fewer hops
-// than if the answer went back along the chain, and the config service decides
-// about failed nodes in the same way. A backup reads locally after it has asked
-// the primary for the newest index (bounded.cc), as in CRAQ (Terrace, Freedman:
-// Object Storage on CRAQ, section 2.3).
+// Chain replication sends entries the same way, but differs otherwise (see
+// chain.cc). With ship = "relay" everything else works as in a star: each
+// backup acknowledges directly to the primary. So the primary knows which
+// backup is late, a write needs fewer hops than if the ack went back along the
+// chain, and the config service handles failed nodes as in a star. A backup
+// reads locally after it has asked the primary for the newest index
+// (bounded.cc), as in CRAQ (Terrace, Freedman: Object Storage on CRAQ, section
+// 2.3).
 //
-// If a backup stops, those behind it get nothing. After some heartbeats without
-// an answer the primary treats the entries as lost, and sends them to each of
-// these backups directly until they are in step again.
+// If a backup stops, the backups after it in the chain get nothing. After some
+// heartbeats without an answer the primary treats the entries as lost, and
+// sends them to each of these backups directly until they have caught up.
 #include <algorithm>
 #include <utility>
 
@@ -67,8 +68,8 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
   if (chained()) {
     promise.log = {log_.TermAt(upto), upto};
     // Entries of earlier epochs are committed only with one of this epoch.
-    // While a replica joins the chain, its end does not know all who must hold
-    // an entry, so only the primary commits.
+    // While a replica is joining, the end of the chain does not know all
+    // replicas that must hold an entry, so only the primary commits.
     const auto in_sync = std::size_t(
         std::count_if(progress_.begin(), progress_.end(),
                       [this](const auto& one) { return InSync(one.first); }));

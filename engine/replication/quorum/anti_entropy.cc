@@ -32,10 +32,11 @@ std::size_t BytesOf(const Item& item) {
 }
 }  // namespace
 
-// A slow disk may need longer for a scan than the time between two exchanges.
-// If exchanges were given up then, or started faster than they end, none would
-// ever end and the replicas would stay different. So the limit follows the time
-// that scans take here, and one exchange at a time scans for this node.
+// On a slow disk a scan may take longer than the interval between two
+// exchanges. If exchanges timed out that soon, or started faster than they end,
+// none would finish and the replicas would stay different. So the timeout grows
+// with the measured scan time, and only one exchange started by this node scans
+// at a time.
 void QuorumReplicator::DropStaleExchanges() {
   const Nanos limit = std::max(q_.anti_entropy * 4, scan_time_ * 8);
   std::erase_if(exchanges_, [&](const Exchange& exchange) {
@@ -66,9 +67,9 @@ void QuorumReplicator::StartExchange(Ready& ready) {
 }
 
 // Returns every other member once per round, in a new random order for each
-// round. If there are fewer owners than nodes, a single peer may hold what
-// this node lacks, and fully random choices could miss that peer for a long
-// time.
+// round. If there are fewer owners than nodes, only one peer may hold the items
+// that this node lacks, and fully random choices could miss that peer for a
+// long time.
 NodeId QuorumReplicator::NextPeer() {
   if (round_.empty()) {
     for (const NodeId node : options_.members) {
@@ -260,8 +261,9 @@ bool QuorumReplicator::MayCollect(const Item& item) const {
   return now_.wall - written >= q_.gc_grace || WR_PLANTED(kQuorumCollectsEarly);
 }
 
-// Every owner replaces the value by the same deletion, each by its own clock.
-// The deletion is greater than the value, and less than every later write.
+// Replaces an expired value by a tombstone. Every owner creates the same
+// tombstone, but judges expiry by its own clock. The tombstone's version is
+// greater than the value's, and less than that of every later write.
 bool QuorumReplicator::EndValue(const Item& item, Ready& ready) {
   if (!HasEnded(item.second)) return false;
   Versioned deletion{

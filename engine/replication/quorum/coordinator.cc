@@ -21,7 +21,8 @@ bool QuorumReplicator::Supported(const Submit& submit) const {
   };
   const OpKind kind = submit.request.command.kind;
   if (!has(capabilities_.operations, kind)) return false;
-  // Concurrent values would end at different times.
+  // No time to live with dots: concurrent values would expire at different
+  // times.
   if (submit.request.command.time.has_value() && keeps_dots()) return false;
   if (kind == OpKind::kRegisterSession) return true;
   return kind == OpKind::kGet
@@ -137,14 +138,15 @@ void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
     if (HasCollected(op)) Collected(reply.id, ready);
     return;
   }
-  // A late answer: repair it if it is stale.
+  // A late answer: repair the owner if its value is stale.
   if (op.read && op.found && IsStale(reply.held, op.value) &&
       q_.repair != RepairRule::kNone && from != options_.self) {
     Send(from, WriteRequest{0, op.command.key, op.value}, {}, ready);
   }
 }
 
-// With dots, a write must know all earlier ones of its node.
+// With dots, a write must also wait for this node's own store, so that it sees
+// all earlier writes of this node.
 bool QuorumReplicator::HasCollected(const Operation& op) const {
   const bool waits = !op.read && keeps_dots() && op.reads_own &&
                      !op.replies.contains(options_.self);
@@ -180,8 +182,8 @@ void QuorumReplicator::Collected(std::uint64_t id, Ready& ready) {
     const bool newer =
         held && (newest == nullptr || held->version > newest->version);
     if (!newer) continue;
-    // A deletion is a version, too: without it, an owner that missed it brings
-    // the value back.
+    // Tombstones must be compared too. Otherwise an owner that missed the
+    // deletion would bring the value back.
     const bool skipped = op.read && held->tombstone;
     if (skipped && WR_MUTANT(kQuorumReadSkipsTombstones)) continue;
     newest = &*held;
@@ -358,8 +360,8 @@ void QuorumReplicator::SetDeadline(std::uint64_t id, Operation* op) {
 }
 
 void QuorumReplicator::Expire(Ready& ready) {
-  // A sloppy write tries nodes that are not owners after half its time. Every
-  // operation ends at its deadline.
+  // Every operation ends at its deadline. A write first stores hints for the
+  // owners that did not answer, and may then get one more period.
   std::vector<std::uint64_t> due;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now_.monotonic) {
     due.push_back(deadlines_.begin()->second);
@@ -384,7 +386,7 @@ void QuorumReplicator::Expire(Ready& ready) {
   for (const std::uint64_t id : dead) {
     const Operation& op = operations_.at(id);
     // The write may still take effect later, so its outcome is unknown (rule
-    // 8). A read has no effect.
+    // 9). A read has no effect.
     Refuse(op.ticket, op.read ? Outcome::kUnavailable : Outcome::kUnknown,
            ready);
     const auto writing = writing_.find(op.command.key);

@@ -141,7 +141,7 @@ struct Decoder {
     m.more = r.Bool();
     if (r.remaining() == 0) return;
     m.old_copy = r.Bool();
-    if (!m.old_copy) r.Fail();  // then it is not sent
+    if (!m.old_copy) r.Fail();  // false is never encoded
   }
 };
 

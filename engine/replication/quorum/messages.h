@@ -64,7 +64,7 @@ struct RebuildReply {
   std::uint64_t rebuild_id = 0;
   std::vector<Item> items;
   bool more = false;
-  bool old_copy = false;  // the sender rebuilds an old copy, and may lack items
+  bool old_copy = false;  // the sender has an old copy and may lack items
 };
 
 using Message =

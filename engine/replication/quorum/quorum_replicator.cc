@@ -232,8 +232,8 @@ void QuorumReplicator::OnMerged(const Merged& merged, Ready& ready) {
       }
       break;
     default:
-      // A write for another node: its acknowledgement was sent with the
-      // promise.
+      // A write for another node: its ack is already queued, and is sent when
+      // the merge is durable (Promise::merge).
       break;
   }
 }

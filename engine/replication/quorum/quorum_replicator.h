@@ -17,15 +17,15 @@
 //     owners, so later quorum reads never return an older value.
 //  6. A hint keeps a version for an owner that did not answer. It counts
 //     toward W only if the design says so (sloppy), or the level is `any`.
-//  7. A node that has lost its disk, or has an old copy, does not answer reads
-//     until it has read everything back from enough of the other nodes. Old
-//     copies help each other, but then each needs the data of all other nodes.
+//  7. A node that has lost its disk, or has an old copy of it, does not answer
+//     reads until it has read everything back from enough other nodes. It may
+//     read from another old copy, but then needs the data of all other nodes.
 //  8. A region can be a leader (scope = region): W and R count owners in the
 //     region of the coordinator, and the other regions get a write afterwards.
 //     Regions may write a key at the same time. With versions = keep or merge,
-//     a write replaces only what its region knew (dotted.h). So a coordinator
-//     that owns the key reads its own store before it writes, and acknowledges
-//     the write only when it has stored it.
+//     a write replaces only the values that its region had seen (dotted.h). So
+//     a coordinator that owns the key reads its own store before it writes, and
+//     acknowledges the write only when it has stored it.
 //  9. A write without enough answers may still take effect later, so the
 //     coordinator reports kUnknown, never a failure.
 #ifndef WR_ENGINE_REPLICATION_QUORUM_QUORUM_REPLICATOR_H_
@@ -55,7 +55,7 @@ Capabilities QuorumCapabilities(const ReplicationOptions& options);
 
 // State of a node that reads all its data back after its disk was lost.
 struct Rebuild {
-  std::uint64_t rebuild_id = 0;        // even if the disk is an old copy
+  std::uint64_t rebuild_id = 0;        // an even number means an old copy
   bool needs_all = false;              // an old copy has answered
   std::map<NodeId, std::string> next;  // next key to ask for, by member
   std::set<NodeId> complete;
@@ -93,8 +93,8 @@ class QuorumReplicator : public Replicator {
     wire::Command command;
     std::vector<NodeId> owners;
     std::map<NodeId, std::optional<Versioned>> replies;  // answers in kCollect
-    std::optional<Versioned> held;  // with dots: what a write goes over
-    bool reads_own = false;         // this node is among those that are asked
+    std::optional<Versioned> held;  // with dots: the values before a write
+    bool reads_own = false;         // this node reads its own store too
     std::optional<txn::Op> change;  // of a counter or a set
     txn::OpResult result;           // of the change
     Versioned value;                // the value to store, or to return
@@ -105,8 +105,8 @@ class QuorumReplicator : public Replicator {
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
   };
-  // With dots: a key that this node writes. Its store may not have the newest
-  // value yet.
+  // With dots: a key with writes in progress at this node. The local store may
+  // not have the newest value yet.
   struct Writing {
     std::optional<Versioned> newest;
     std::size_t operations = 0;
@@ -178,9 +178,10 @@ class QuorumReplicator : public Replicator {
   void OnReadReply(NodeId from, const ReadReply& reply, Ready& ready);
   bool HasCollected(const Operation& op) const;
   void Collected(std::uint64_t id, Ready& ready);
-  // With dots: makes the value to store. False if the change does not fit.
+  // With dots: builds the value to store. False if `op.change` cannot be
+  // applied to the current value.
   bool PutOver(Operation& op);
-  // Whether the owner that holds `held` lacks something of `value`.
+  // True if `held`, an owner's copy, is missing or lacks an update of `value`.
   bool IsStale(const std::optional<Versioned>& held,
                const Versioned& value) const;
   void RepairStale(const Operation& op, Ready& ready);
@@ -304,7 +305,7 @@ class QuorumReplicator : public Replicator {
   // The owners for whom this node may hold hints.
   std::map<NodeId, HintScan> hint_owners_;
   std::deque<Exchange> exchanges_;
-  Nanos scan_time_ = 0;  // of the last scan for an exchange
+  Nanos scan_time_ = 0;  // duration of the last scan for an exchange
   // Peers left in this anti-entropy round; the last is next.
   std::vector<NodeId> round_;
   std::set<NodeId> rebuild_scans_;  // nodes for whose rebuild a scan is running

@@ -67,7 +67,8 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
 // has to update the owner. The age counts from the first attempt since this
 // node booted, on its own clock.
 void QuorumReplicator::HandOver(NodeId owner, const Item& item, Ready& ready) {
-  // Another coordinator may have put a newer version in its place.
+  // Restart the age if another coordinator has replaced the hint by a newer
+  // version.
   HintAge& age = hints_tried_[{owner, item.first}];
   if (age.version != item.second.version) {
     age = {item.second.version, now_.monotonic};
@@ -134,7 +135,7 @@ void QuorumReplicator::OnRebuildReply(NodeId from, RebuildReply reply,
   rebuild_->needs_all |= reply.old_copy;
   std::string& next = rebuild_->next[from];
   for (Item& item : reply.items) {
-    if (item.first < next) return;  // an answer to an earlier question
+    if (item.first < next) return;  // a reply to an earlier request
   }
   if (!reply.items.empty()) next = reply.items.back().first + '\0';
   for (Item& item : reply.items) {

@@ -16,7 +16,7 @@ using wire::WriteLevelKind;
 
 namespace {
 
-// What a witness gets of an entry (rule 10).
+// A witness gets a command entry without its payload (rule 10).
 LogEntry TermOf(const LogEntry& entry) {
   if (entry.kind != EntryKind::kCommand) return entry;
   return {.term = entry.term, .index = entry.index, .payload = {}};
@@ -76,8 +76,8 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   if (progress.spare) limits.last = *spare_end_;
   const bool has_all = progress.next > std::min(log_.last().index, limits.last);
   if (progress.snapshotting && probe) {
-    // A part may take longer than an election timeout. Every log agrees with
-    // position 0, so this heartbeat is always answered.
+    // One snapshot part may take longer than an election timeout, so send a
+    // heartbeat. Every log agrees with position 0, so it is always answered.
     Send(to, {term_, Append{{}, commit_, round_, {}}}, MetaPromise(), ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
@@ -153,7 +153,7 @@ void Raft::OnAppendReply(NodeId from, const AppendReply& reply, Ready& ready) {
   if (sender == progress_.end()) return;
   NoteAnswer(reply, &sender->second);
   if (reply.forgot != 0) HealMembership(ready);
-  // That may have removed the sender from the group.
+  // HealMembership may have removed the sender from the group.
   const auto it = progress_.find(from);
   if (!leads() || it == progress_.end()) return;
   Progress& progress = it->second;
@@ -163,7 +163,7 @@ void Raft::OnAppendReply(NodeId from, const AppendReply& reply, Ready& ready) {
     }
     return;
   }
-  // An index beyond the log cannot answer a message of this leader.
+  // Invalid: this leader has sent no index beyond the end of its log.
   if (reply.match > log_.last().index) return;
   progress.OnAccepted(reply.match, reply.match);
   if (progress.forgot && reply.match >= term_start_ &&
@@ -186,13 +186,13 @@ void Raft::NoteAnswer(const AppendReply& reply, Progress* sender) {
   progress.answered = true;
   if (reply.forgot != 0 && reply.forgot != progress.loss_id) {
     // The follower has restarted without its disk, so its earlier
-    // acknowledgements are void.
+    // acknowledgements are no longer valid.
     progress.match = LogIndex{0};
     progress.probing = true;
   }
   progress.forgot = reply.forgot != 0;
   progress.loss_id = reply.forgot;
-  // Rule 7: answers of a node that forgot its promises do not count.
+  // Rule 7: answers of a node that has lost its disk do not count.
   if (!progress.forgot) progress.round = std::max(progress.round, reply.round);
 }
 
@@ -229,7 +229,7 @@ LogIndex Raft::AgreedIndex() const {
     return QuorumValue<LogIndex>(all, match);
   }
   if (!members_.current().learners.empty() && WR_MUTANT(kRaftLearnersCount)) {
-    // As many copies as voters must have, on any members.
+    // The bug: copies on learners count toward the majority of voters.
     std::vector<LogIndex> held;
     for (const NodeId node : members_.current().All()) {
       held.push_back(MatchOf(node));
@@ -276,8 +276,8 @@ bool Raft::Delivered(const PendingWrite& write, WriteLevel* out) const {
 
 void Raft::ReleaseWrites(Ready& ready) {
   if (writes_.empty() || writes_.front().at.index > commit_) return;
-  // Usually the first write is released. A write that asked for more than a
-  // quorum may wait longer than later ones.
+  // Writes are usually released in order. But a write that asked for more than
+  // a quorum may wait longer than later writes.
   absl::InlinedVector<PendingWrite, 4> waiting;
   while (!writes_.empty() && writes_.front().at.index <= commit_) {
     const PendingWrite write = writes_.front();

@@ -31,8 +31,8 @@ std::vector<NodeId> With(const std::vector<NodeId>& nodes, NodeId node) {
   return Sorted(std::move(out));
 }
 
-// Rule 8: removes one voter that leaves the group, if the others are then as
-// many as the group should have.
+// Rule 8: removes one voter that is leaving the group, if enough voters remain
+// for the group's intended size.
 void RemoveReplaced(Membership* next) {
   std::vector<NodeId>& voters = next->voters.incoming;
   const std::size_t wanted =
@@ -181,11 +181,11 @@ void Raft::OnMembershipChanged(Ready& ready) {
                 [&](const auto& item) { return !Contains(all, item.first); });
 }
 
-// Rule 7: this node was demoted at its own request, and that is committed.
-// From now on the log says when it may vote. A demotion that is not committed
-// does not count: a leader of a later term may know neither the demotion nor
-// what this node had acknowledged before it lost its disk
-// (scenarios/regressions/demotion-not-committed.toml).
+// Rule 7: clears `forgot_` once the demotion that this node asked for is
+// committed. From then on the membership in the log decides when it may vote.
+// An uncommitted demotion does not count: a leader of a later term may know
+// neither the demotion nor the entries that this node had acknowledged before
+// it lost its disk (scenarios/regressions/demotion-not-committed.toml).
 void Raft::RememberDemotion(Ready& ready) {
   if (forgot_ == 0) return;
   for (const auto& [index, membership] : members_.changes()) {
@@ -221,7 +221,7 @@ void Raft::AfterCommit(Ready& ready) {
   }
   if (!now.voters.Includes(options_.self)) {
     ReleaseWrites(ready);
-    // Removed: the remaining members elect a leader.
+    // This leader was removed; the remaining members elect a new one.
     BecomeFollower(term_, kNoNode, ready);
   }
 }
@@ -256,8 +256,8 @@ void Raft::HealMembership(Ready& ready) {
       ProposeMembership(std::move(next), ready);
       return;
     }
-    // Under load a witness never has the newest committed entry, because it is
-    // told last.
+    // Under load a witness never has the newest committed entry, because it
+    // gets entries last.
     const bool has_log =
         node == witness_
             ? InStep(progress) && progress.match >= members_.current_index()

@@ -9,12 +9,12 @@
 namespace wringer::replication::raft {
 namespace {
 
-// A leader that executes or stores nothing during this many election timeouts
-// is taken to hang. Nothing else tells a hung disk from a slow one: a sync, or
-// a merge of tables that a write waits for, may take seconds. Ten limits the
-// cost of both errors. If the disk was only slow, the group had waited for ten
-// timeouts, and an election adds about one. If the disk hangs, clients wait for
-// ten timeouts (3 s by default), not forever.
+// A leader that executes or stores nothing for this many election timeouts
+// assumes that its disk hangs. Only time tells a hung disk from a slow one: a
+// sync, or a merge of tables that a write waits for, may take seconds. Ten
+// limits the cost of both cases. If the disk was only slow, the group has
+// already waited ten timeouts, and an election adds about one. If the disk
+// hangs, clients wait ten timeouts (3 s by default), not forever.
 constexpr int kMostIdleChecks = 10;
 
 }  // namespace
@@ -63,8 +63,9 @@ void Raft::ArmElection(Ready& ready) {
 
 void Raft::OnElectionTimeout(Ready& ready) {
   ArmElection(ready);
-  // A node that cannot campaign must not go on to name a silent leader. One
-  // that installs a snapshot keeps it, because it has to report the end to it.
+  // A node that cannot campaign must stop reporting a silent leader. But while
+  // it installs a snapshot it keeps the leader, to which it must report the
+  // result.
   if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
   // A node that is being removed, or has an old copy, always uses PreVote, so
@@ -88,8 +89,8 @@ void Raft::Campaign(bool pre, bool transfer, Ready& ready) {
     PersistMeta(ready);
     ForgetLeader(ready);
   }
-  // A vote request promises nothing. Only the answers and the node's own vote
-  // do.
+  // A vote request need not wait for the disk. Only the answers and the node's
+  // own vote must be durable first.
   const Term term = pre ? term_.next() : term_;
   const VoteRequest request{pre, transfer, log_.last()};
   for (NodeId node : members_.current().All()) {
@@ -104,7 +105,9 @@ void Raft::CountVotes(Ready& ready) {
   std::set<NodeId> votes = votes_;
   // Rule 1: the node's own vote counts once it is durable.
   if (pre_campaign_ || durable_meta_ >= vote_version_) {
-    // Rule 6: a majority of the others shows that nothing else was committed.
+    // Rule 6: if its log lacks promised entries, the node does not count its
+    // own vote. Only a majority of the others proves that it lacks no committed
+    // entry.
     const bool complete = log_.last() >= promised_;
     if (forgot_ == 0 && complete) votes.insert(options_.self);
     if (forgot_ != 0) marked_votes_[options_.self] = forgot_;
@@ -122,7 +125,8 @@ void Raft::CountVotes(Ready& ready) {
   BecomeLeader(ready);
 }
 
-// Rule 9: whether each voter has voted for this node, with or without a mark.
+// Rule 9: whether every voter has voted for this node, including voters with an
+// old copy (marked votes).
 bool Raft::AllVoted(const std::set<NodeId>& votes) const {
   // If a node has joined since these copies were made, they do not name all
   // voters. Later nodes have greater numbers.
@@ -225,11 +229,11 @@ bool Raft::DiskHangs() const {
          (log_.last().index > durable_ && idle_syncs_ >= kMostIdleChecks);
 }
 
-// If calls of its disk never return, a leader cannot execute entries, so it
+// If disk operations never return, a leader cannot execute entries, so it
 // answers no write. But it still sends heartbeats, so the others elect no new
-// leader. It steps down, and is no candidate before the disk works again. With
-// a witness, the same holds for the log: the witness helps to commit only what
-// the leader has stored.
+// leader. Therefore it steps down, and is no candidate until the disk works
+// again. It also steps down if its log does not become durable, because a
+// witness helps to commit only entries that the leader has stored.
 void Raft::CheckExecution(Ready& ready) {
   idle_checks_ = commit_ > applied_ ? idle_checks_ + 1 : 0;
   idle_syncs_ = log_.last().index > durable_ ? idle_syncs_ + 1 : 0;

@@ -65,8 +65,8 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
   return false;
 }
 
-// Impossible as long as disks keep what was synced. Afterwards the two logs
-// never agree again, so the replica needs a new copy of the state.
+// This cannot happen unless a disk loses synced data. Once it has happened, the
+// two logs never agree again, so the replica needs a new copy of the state.
 bool Raft::Contradicts(const Append& append) const {
   const LogIndex executed = std::min(commit_, log_.last().index);
   const auto differs = [&](LogPosition at) {
@@ -124,8 +124,8 @@ void Raft::TruncateAfter(LogIndex after, Ready& ready) {
 
 void Raft::AdvanceFollower(Ready& ready) {
   if (leads()) return;
-  // Only entries that were compared with the leader's log may commit: what
-  // follows them may be the rest of an older leader's log.
+  // Only entries that were compared with the leader's log may commit: later
+  // entries may be left over from an older leader.
   const LogIndex agreed = WR_MUTANT(kRaftCommitsUnmatched) ? durable_ : agreed_;
   // Execute only entries that are durable here, so that a checkpoint of the
   // engine never gets ahead of the log.

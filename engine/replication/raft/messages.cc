@@ -102,7 +102,7 @@ VoteReply DecodeVoteReply(Reader& r) {
   m.granted = r.Bool();
   if (r.remaining() == 0) return m;
   m.forgot = r.Varint();
-  if (m.forgot == 0) r.Fail();  // then it is not sent
+  if (m.forgot == 0) r.Fail();  // 0 is never encoded
   return m;
 }
 

@@ -25,11 +25,11 @@ struct VoteRequest {
 struct VoteReply {
   bool pre = false;
   bool granted = false;
-  // Not 0: a mark: the voter's disk is an old copy (rule 9 in raft.h).
+  // Not 0: a marked vote: the voter's disk is an old copy (rule 9 in raft.h).
   std::uint64_t forgot = 0;
 };
 
-// Ships log entries, and serves as heartbeat and as the question of a read
+// Ships log entries. Also serves as a heartbeat and as the request of a read
 // round.
 struct Append {
   LogPosition prev;
@@ -39,14 +39,13 @@ struct Append {
 };
 struct AppendReply {
   bool ok = false;
-  // If ok: up to here the log agrees with the leader's and is durable. A
-  // promise.
+  // If ok: up to here the log agrees with the leader's and is durable.
   LogIndex match;
   LogIndex rejected;  // if not ok: `Append.prev.index`
   LogPosition hint;   // if not ok: the logs may agree up to here
   std::uint64_t round = 0;
-  // Not 0: the sender has lost its disk and what it had promised, and asks to
-  // be demoted. The number identifies this loss.
+  // Not 0: the sender has lost its disk, including acknowledged data, and asks
+  // to be demoted. The number identifies this loss.
   std::uint64_t forgot = 0;
 };
 

@@ -171,8 +171,8 @@ void Raft::RecoverMeta(const Start& start) {
   vote_version_ = meta_version_;
 }
 
-// Takes a new number even if one is set: the group may already have handled the
-// old one.
+// Draws a new `forgot_` even if one is set: the group may already have handled
+// the old number.
 void Raft::RecoverOldCopy(std::uint64_t entropy) {
   WR_MARK(kRaftForgot);
   const bool empty = forgot_ != 0 && !IsOldCopy(forgot_);
@@ -225,7 +225,7 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
     WR_MARK(kRaftForgot);
     forgot_ = start.entropy | 1;
   }
-  // The state covers the damaged entries.
+  // No entry must be removed: the stored state includes the damaged entries.
   if (start.log.damaged.empty()) return;
   const LogIndex good = start.log.damaged.front().prev();
   if (!careless) {
@@ -240,8 +240,8 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
   members_.TruncateAfter(good);
 }
 
-// Rule 6, for the whole log: without the state before it, this node must begin
-// with a replica snapshot. It still knows its vote and how far it had promised.
+// Rule 6, for the whole log: the state that the log builds on is lost, so this
+// node needs a replica snapshot. It keeps its vote and how far it had promised.
 void Raft::RecoverLostState(const Start& start) {
   promised_ = std::max(promised_, LastHeld(start));
   cut_after_ = LogIndex{0};
@@ -259,9 +259,9 @@ void Raft::PersistMeta(Ready& ready) {
   w.Id(promised_.term);
   w.Id(promised_.index);
   w.U64(forgot_);
-  // Store only committed memberships. Another change may be truncated, and if
-  // recovery then restarts the log after it, the change would seem to be in
-  // force.
+  // Store only committed memberships. An uncommitted change may be truncated;
+  // if recovery then restarted the log after its index, the change would seem
+  // to be in force.
   const auto& changes = members_.changes();
   const auto committed = changes.upper_bound(commit_);
   const std::ptrdiff_t extra = intake_.installing() ? 1 : 0;
@@ -388,9 +388,9 @@ void Raft::BecomeFollower(Term term, NodeId leader, Ready& ready) {
   if (new_term || led) ForgetLeader(ready);
   Disarm(kHeartbeat, ready);
   Disarm(kTransfer, ready);
-  // A follower keeps its election timer until a leader writes to it or it gives
-  // its vote. Else a candidate whose log is too old could delay all others for
-  // ever.
+  // A follower restarts its election timer only when it gets a message from a
+  // leader or grants a vote. Otherwise a candidate whose log is too old could
+  // delay all other candidates forever.
   if (led) ArmElection(ready);
 }
 

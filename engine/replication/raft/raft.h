@@ -13,40 +13,40 @@
 //  4. PreVote and CheckQuorum (dissertation, 9.6 and 6.2): a node that was cut
 //     off does not disturb the group when it returns, and a leader that is cut
 //     off stops leading.
-//     A leader that no longer executes entries stops, too: its disk hangs.
+//     A leader that stops executing entries also steps down: its disk hangs.
 //  5. A membership change is in force when appended. No change begins before
 //     an entry of the leader's own term has committed. Joint consensus is used
 //     when more than one voter changes (dissertation, 4.1 to 4.3).
-//  6. A damaged entry may have been promised. The node stores how far it had
-//     promised (`promised_`), and votes only for logs that reach at least as
-//     far (FAST'18 protocol-aware recovery). Before it has been repaired, this
-//     also holds for its vote for itself: it leads only if a majority without
-//     it agrees. This matters if the others are an older copy and a witness.
+//  6. A damaged entry may have been acknowledged. The node stores how far it
+//     had acknowledged (`promised_`), and votes only for logs that reach at
+//     least as far (FAST'18 protocol-aware recovery). Until it is repaired, its
+//     vote for itself does not count either: it needs a majority of the others.
+//     This matters if the others are an older copy and a witness.
 //  7. A node that has lost its disk does not vote. It draws a random number
 //     that identifies this loss, and asks to be demoted to a learner. Once that
 //     is committed, it follows the log like any learner, and becomes a voter
 //     again when it has caught up.
-//  8. A change that replaces voters never makes the group weaker: they leave
-//     one by one, each in the change that gives a vote to a new member, which
-//     has caught up by then. An absent voter may return with data that another
-//     one loses meanwhile.
+//  8. A change that replaces voters never reduces fault tolerance. Old voters
+//     leave one by one, each in the change that gives a vote to a new member
+//     that has caught up. Until then even an unreachable voter stays: it may
+//     return with data that another voter has lost meanwhile.
 //  9. Rule 7 also holds for a node whose disk is an old copy. But if most of
 //     the voters have old copies, no majority can demote them. So such a voter
-//     also votes, with a mark. These votes count only if all voters elect the
-//     same candidate: then no disk has a newer log. The new leader pardons
-//     these voters, and they vote like others again.
+//     still votes, but marks its vote. Marked votes count only if all voters
+//     elect the same candidate: then no disk has a newer log. The new leader
+//     sends these voters a Pardon, and they vote normally again.
 // 10. A witness votes and keeps the terms of the log, not its contents (Paris:
 //     Voting with Witnesses, ICDCS 1986). It never leads. If it had an entry
 //     that no other voter has, it would refuse every candidate (tikv/rfcs#31).
-//     So it is told of an entry only when the entry is durable on the leader
-//     and on each other voter that is in step. A voter that still lacks an
-//     entry after an election timeout is not in step. Then the leader's disk
-//     may be the only one with the data.
+//     So it gets an entry only when the entry is durable on the leader and on
+//     each other voter that is "in step". A voter that still lacks an entry
+//     after an election timeout is not in step. Then the leader's disk may be
+//     the only one with the data.
 // 11. A thrifty leader sends each entry at once only to the voters that it
 //     needs for a quorum (Moraru et al., SOSP 2013, section 6.2). The others
 //     are spare: they get all new entries at the end of a short period. The
 //     voters with the longest logs are the needed ones of the next period, so a
-//     spare one replaces one that has become slow.
+//     spare voter replaces a voter that has become slow.
 #ifndef WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 #define WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 
@@ -109,7 +109,7 @@ class Raft : public Replicator {
     std::uint64_t round = 0;
     LogIndex commit;  // the commit index when the read arrived
   };
-  // At a follower: reads that wait for the leader's answer to one question.
+  // At a follower: reads that wait for the answer to one ReadIndexRequest.
   struct Question {
     std::uint64_t id = 0;
     Nanos asked_at = 0;
@@ -189,12 +189,13 @@ class Raft : public Replicator {
   // witness.cc: rule 10.
   // Entries up to here may go to the witness.
   LogIndex WitnessEnd() const;
-  // There is no quorum of voters that are in step without the witness.
+  // True if the voters that are in step form no quorum without the witness.
   bool NeedsWitness() const;
   void TellWitness(Ready& ready);
   void StartBeats();
   void CountBeat();
-  // It has what was durable here an election timeout ago.
+  // True if the member has all entries that were durable here an election
+  // timeout ago.
   bool InStep(const Progress& progress) const {
     return beats_.empty() || progress.match >= beats_.front();
   }
@@ -206,7 +207,7 @@ class Raft : public Replicator {
   // follower.cc.
   void OnAppend(NodeId from, const Append& append, Ready& ready);
   bool Agrees(NodeId from, const Append& append, Ready& ready);
-  // The leader's log lacks an entry that this node has executed.
+  // True if the leader's log lacks an entry that this node has executed.
   bool Contradicts(const Append& append) const;
   void Accept(const Append& append, Ready& ready);
   void TruncateAfter(LogIndex after, Ready& ready);
@@ -290,8 +291,8 @@ class Raft : public Replicator {
   LogIndex durable_;
   LogIndex applied_;
   LogIndex commit_;
-  // Local reads wait until the log is executed up to here: a restart must not
-  // make them older than the node knows.
+  // Local reads wait until the log is executed up to here, so that after a
+  // restart they see all entries that the node knows to be committed.
   LogIndex committed_at_start_;
   bool latched_ = false;  // the log store failed
   bool halted_ = false;   // damage was found, and the options say to halt
@@ -313,7 +314,7 @@ class Raft : public Replicator {
   // How many election timeouts this node, as leader, has had committed entries
   // to execute and has executed none.
   int idle_checks_ = 0;
-  // The same for entries that wait to become durable here.
+  // Like idle_checks_, for entries that wait to become durable here.
   int idle_syncs_ = 0;
 
   // Leader.
@@ -329,7 +330,7 @@ class Raft : public Replicator {
   std::deque<PendingWrite> writes_;
   std::deque<PendingRead> reads_;
   std::uint64_t round_ = 0;
-  // When rounds were sent that still lack a quorum of answers.
+  // Send time of each round that still lacks a quorum of answers.
   std::map<std::uint64_t, Nanos> round_sent_at_;
   Nanos lease_until_ = 0;
   Ticket change_ticket_;

@@ -21,7 +21,7 @@ void Raft::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   const auto it = progress_.find(part.peer);
   if (!leads() || it == progress_.end() || !it->second.snapshotting) return;
   Progress& progress = it->second;
-  // Only later memberships are known, not the one at the snapshot.
+  // This leader no longer knows the membership at the snapshot's position.
   const bool too_old = part.at.index < members_.changes().begin()->first;
   if (!progress.OnPart(part) || too_old) {
     // The snapshot is too old or no longer exists, so start again with a new
@@ -57,7 +57,7 @@ void Raft::OnSnapshotReply(NodeId from, const SnapshotReply& reply,
 
 // Do not replace newer state by older. If the log contains the snapshot's last
 // entry, keep the entries after it (section 7: "retain log entries following
-// it"), because they may have been promised. Then the snapshot only shows
+// it"), because they may have been acknowledged. Then the snapshot only shows
 // which entries are committed.
 bool Raft::AlreadyHolds(LogPosition at, Ready& ready) {
   if (WR_MUTANT(kRaftInstallsOlderSnapshot)) return false;

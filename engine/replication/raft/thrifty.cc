@@ -9,7 +9,7 @@
 namespace wringer::replication::raft {
 
 void Raft::BeginPeriod(Ready& ready) {
-  // A witness is a spare voter already, by a stricter rule.
+  // Not with a witness: rule 10 already delays its entries, and is stricter.
   if (witness_ != kNoNode) return;
   std::vector<NodeId> longest;
   for (const auto& [node, progress] : progress_) {

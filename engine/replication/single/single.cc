@@ -98,7 +98,8 @@ void Single::OnStart(const Start& start, Ready& ready) {
 void Single::OnSubmit(const Submit& submit, Ready& ready) {
   const wire::ClientRequest& request = submit.request;
   if (halted_) return Refuse(submit.ticket, Outcome::kUnavailable, ready);
-  // Clients cannot give these orders: only the replica itself does.
+  // Only the replica itself submits kExpire and kFormat, so they are not among
+  // the operations for clients.
   if (request.command.kind != wire::OpKind::kExpire &&
       request.command.kind != wire::OpKind::kFormat &&
       !Contains(capabilities_.operations, request.command.kind)) {
@@ -127,7 +128,7 @@ void Single::Write(const Submit& submit, Ready& ready) {
                           .index = at.index,
                           .kind = EntryKind::kCommand,
                           .payload = submit.payload});
-  // The mutant counts the node's own vote before its disk holds the entry.
+  // The mutant commits the entry before it is durable.
   const bool at_once =
       level == WriteLevelKind::kMem || WR_MUTANT(kSingleCountsUnsyncedSelf);
   ready.after_apply.push_back(

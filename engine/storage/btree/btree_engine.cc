@@ -100,7 +100,7 @@ absl::StatusOr<RecoveryReport> BtreeEngine::Open() {
                                     .sequence = head.sequence,
                                     .wal = wal::WalId(head.journal)},
                                    replay, &report));
-  // A full disk must not prevent a start: what is not merged stays in memory.
+  // A full disk must not prevent a start: unmerged changes stay in memory.
   if (!absl::IsResourceExhausted(merged)) WR_RETURN_IF_ERROR(merged);
   report.recovered = last_;
   if (Traced()) {
@@ -151,8 +151,9 @@ absl::Status BtreeEngine::MakeRoom() {
   }
   patience_ = 0;
   if (!absl::IsResourceExhausted(status)) return status;
-  // On a full disk the journal decides which writes are refused. Without a
-  // journal the replicated log is full as well, which bounds the memory.
+  // The disk is full. Accept the batch anyway: the journal refuses it if it has
+  // no space. Without a journal the replicated log is full as well, which
+  // bounds the memory.
   patience_ = recent_->bytes();
   return absl::OkStatus();
 }
@@ -206,7 +207,8 @@ absl::StatusOr<std::optional<Slice>> BtreeEngine::Find(Slice key,
   }
   if (found == Changes::Found::kDeleted) return std::optional<Slice>();
   if (found == Changes::Found::kPut) {
-    // A merge may free the changes before the next write.
+    // Copy the value, because a merge may free the changes before the next
+    // write.
     buffer->assign(changed.data(), changed.size());
     return std::optional<Slice>(*buffer);
   }
@@ -272,7 +274,8 @@ std::unique_ptr<Replacement> BtreeEngine::Replace() {
 absl::Status BtreeEngine::ReplaceBy(Edit* edit, const Pointer& root,
                                     SequenceNumber seq) {
   env::MutexLock lock(&work_mutex_);
-  // A checkpoint may have failed meanwhile, and taken pages of `edit` with it.
+  // A checkpoint may have failed meanwhile; its failed sync may have lost pages
+  // of `edit` too.
   WR_RETURN_IF_ERROR(journal_.latched());
   const Tree next{.root = root,
                   .version = tree_.version + 1,

@@ -1,12 +1,12 @@
 // The B-tree engine: recent writes in memory, everything else in a tree of
 // pages that are never overwritten. README.md follows a key through the engine.
 //
-// A batch goes to the journal and then into a list in memory. When that is
-// long, a new list begins, and the old one is merged into the tree in steps:
+// A batch goes to the journal and then into a list in memory. When the list is
+// full, a new list begins, and the old one is merged into the tree in steps:
 // each step writes new pages and makes a new version of the tree in memory. So
-// memory becomes free without a checkpoint. A checkpoint merges everything,
-// syncs, and names the newest version in the head of the file, where a boot
-// finds it.
+// memory is freed without a checkpoint. A checkpoint merges everything, syncs,
+// and records the newest version in the head of the file, where a boot finds
+// it.
 //
 // Invariants:
 //   1. A page that a boot or a read view may need is not written again.
@@ -69,10 +69,10 @@ class BtreeEngine : public StorageEngine {
     Pointer root;
     std::uint64_t version = 0;
     std::uint64_t live_bytes = 0;
-    SequenceNumber sequence{};  // the last batch that is in it
-    Lsn covers{};               // the journal up to here is in it
+    SequenceNumber sequence{};  // the last batch in the tree
+    Lsn covers{};               // the tree has the journal up to here
   };
-  // What is left to merge of `merging_`.
+  // The part of `merging_` that is not merged yet.
   struct MergeState {
     std::vector<RangeDelete> ranges;
     std::vector<KeyChange> keys;
@@ -119,7 +119,7 @@ class BtreeEngine : public StorageEngine {
   const EngineOptions options_;
   env::Env* const env_;
   const LogBarrier barrier_;
-  const std::size_t memory_bytes_;  // of changes, before they are merged
+  const std::size_t memory_bytes_;  // changes are merged at this size
   const std::shared_ptr<PageStore> store_;
   Journal journal_;
   SequenceNumber last_;
@@ -129,23 +129,24 @@ class BtreeEngine : public StorageEngine {
   Tree tree_;
 
   env::Mutex work_mutex_;
-  // Held while the file is cut, and while new contents take pages. Otherwise
-  // the cut could remove pages that were taken after it had begun.
+  // Held while the file is truncated, and while replacement contents allocate
+  // pages. Otherwise the truncation could remove pages that were allocated
+  // after it began.
   env::Mutex shrink_mutex_;
   MergeState merge_;
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed
   std::optional<VacuumState> vacuum_;
-  bool publish_ = false;         // write a new head once all of these are freed
+  bool publish_ = false;         // write a new head after merging and freeing
   bool vacuum_allowed_ = false;  // once after every checkpoint of new batches
   std::uint64_t bytes_since_checkpoint_ = 0;
-  // The key where the next Verify begins; none: with a new round.
+  // The key where the next Verify begins; unset: it begins a new round.
   std::optional<std::string> verify_from_;
 
   SequenceNumber checkpoint_sequence_;
   std::uint64_t checkpoints_ = 0;
   std::uint64_t vacuumed_bytes_ = 0;
-  // After a merge failed on a full disk: how many more bytes than usual must
-  // gather in memory before a write tries to merge again.
+  // After a merge failed on a full disk: how many extra bytes must accumulate
+  // in memory before a write tries to merge again.
   std::size_t patience_ = 0;
   Nanos stalled_ = 0;
 };

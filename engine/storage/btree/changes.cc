@@ -46,7 +46,7 @@ Changes::Item* Changes::NewItem(Slice key, Slice value, bool put,
   return item;
 }
 
-// The filter has two bits for each key. It saves most searches for keys that
+// A Bloom filter with two bits per key. It saves most searches for keys that
 // did not change.
 bool Changes::MayHold(Slice key) const {
   const std::uint64_t hash = Hash64(key);
@@ -150,7 +150,8 @@ Changes::Item* Changes::Seek(Slice key, Item** before) const {
   const Item* known = nullptr;  // an item that is not below `key`
   for (int h = kMaxHeight - 1; h >= 0; --h) {
     Item* next = at->links()[h];
-    // If the search goes down here, it needs that item next.
+    // Prefetch the item that the search needs next if it goes down one level
+    // here.
     if (h > 0) __builtin_prefetch(at->links()[h - 1]);
     while (next != nullptr && next != known && next->key() < key) {
       at = next;
@@ -231,7 +232,7 @@ void Changes::Cursor::SeekBefore(const Slice* key) {
   item_ = nullptr;
 }
 
-// ---- all together ----
+// ---- listing all changes ----
 
 std::vector<RangeDelete> Changes::Ranges() const {
   std::vector<RangeDelete> ranges;

@@ -20,7 +20,8 @@
 
 namespace wringer::storage::btree {
 
-// What the changes do to one key, or to the keys in [begin, end).
+// The change of one key (KeyChange), or of the keys in [begin, end)
+// (RangeDelete).
 struct KeyChange {
   Slice key;
   Slice value;
@@ -48,8 +49,9 @@ class Changes {
     if (empty() || (ranges_.empty() && !MayHold(key))) return Found::kNothing;
     return Search(key, at, value);
   }
-  // The last range delete up to `at` that contains `key`, or a part of it that
-  // does. It hides all older changes of its keys. Valid until the next batch.
+  // The last range delete up to `at` that contains `key`, or a part of that
+  // range that contains `key`. It hides all older changes of its keys. Valid
+  // until the next batch.
   std::optional<RangeDelete> HiddenBy(Slice key, Stamp at) const {
     const Deleted deleted = LastDelete(key, at);
     return deleted.stamp == 0 ? std::nullopt
@@ -104,11 +106,12 @@ class Changes {
 
   void AddKey(Slice key, Slice value, bool put);
   void AddRange(Slice begin, Slice end);
-  // The first item with a key not below `key`. Of each key the newest version
-  // comes first. If `before` is not null, it gets the last item before that one
-  // on every height.
+  // The first item with a key >= `key`. The versions of a key are sorted newest
+  // first. If `before` is not null, it receives the result's predecessor at
+  // every height.
   Item* Seek(Slice key, Item** before) const;
-  // The last item with a key below `*key`, or of all; null if there is none.
+  // The last item with a key < `*key`, or the last of all items if `key` is
+  // null. Returns null if there is none.
   const Item* Before(const Slice* key) const;
   Found Search(Slice key, Stamp at, Slice* value) const;
   // The last range delete up to `at` that contains `key`; stamp 0: none.

@@ -38,7 +38,7 @@ class TreeCursor {
     Look();
     return true;
   }
-  // How many keys follow in this leaf. With `limit`, those below it.
+  // How many keys follow in this leaf. With `limit`, only keys below it count.
   std::size_t LeftInLeaf() const { return leaf_->size() - 1 - at_; }
   std::size_t LeftInLeaf(Slice limit) const {
     return leaf_->LowerBound(limit) - 1 - at_;
@@ -54,8 +54,8 @@ class TreeCursor {
     std::size_t at;
   };
   static constexpr std::size_t kMostAhead = 256 << 10;
-  // Short scans read one leaf at a time. From this leaf on, counted after the
-  // first one, a scan reads ahead.
+  // Short scans read one leaf at a time. A scan reads ahead once it has moved
+  // to a next leaf this many times.
   static constexpr std::size_t kLongScan = 4;
   absl::Status NextLeaf();
   absl::Status PrevLeaf();
@@ -83,7 +83,7 @@ class TreeCursor {
   bool valid_ = false;
   std::string key_;  // its first key_bytes_ are the current key
   std::size_t key_bytes_ = 0;
-  std::size_t prefix_bytes_ = 0;  // of the key: the prefix of the leaf
+  std::size_t prefix_bytes_ = 0;  // length of the leaf's key prefix
   Value value_;
 };
 

@@ -1,4 +1,4 @@
-// What the file of the B-tree engine holds besides nodes: pointers and the
+// The parts of the B-tree engine's file other than nodes: pointers and the
 // head.
 //
 // The file is an array of pages. A pointer names the pages of a node, and holds
@@ -45,7 +45,7 @@ struct Pointer {
   std::uint32_t crc = 0;
   std::uint32_t pages = 0;
   int level = 0;              // 0: a leaf
-  bool values = false;        // some value below lies in pages of its own
+  bool values = false;        // some value below is stored in separate pages
   std::uint64_t entries = 0;  // keys below
 
   bool none() const { return page == 0; }

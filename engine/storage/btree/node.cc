@@ -8,8 +8,8 @@
 namespace wringer::storage::btree {
 namespace {
 
-// The first four bytes as a number that orders like them. Shorter keys are
-// padded with zeros, so different keys may have equal heads.
+// The first four bytes as a big-endian number, which sorts like the bytes.
+// Shorter keys are padded with zeros, so different keys may have equal heads.
 std::uint32_t HeadOf(Slice suffix) {
   std::uint32_t head = 0;
   if (suffix.size() >= 4) [[likely]] {

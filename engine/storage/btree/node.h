@@ -16,7 +16,7 @@
 //                    then the value, or u32 page and u32 CRC of a value apart
 //   inner cell:      varint key bytes after the prefix, the key
 //
-// `apart` is 1 if the value is large and has pages of its own.
+// `apart` is 1 if the value is large and is stored in separate pages.
 //
 // A child holds the keys from the key of its entry up to the key of the next
 // entry, excluded. The first entry has an empty key, so the first child holds
@@ -42,7 +42,7 @@ inline constexpr std::size_t kNodeHeaderBytes = 16;
 struct Value {
   Slice bytes{};             // unless apart
   std::uint64_t length = 0;  // of the value, wherever it is
-  bool apart = false;        // in pages of its own
+  bool apart = false;        // stored in separate pages
   std::uint32_t page = 0;
   std::uint32_t crc = 0;  // of its `length` bytes
 };
@@ -151,7 +151,7 @@ class Node {
 
 std::size_t SharedPrefix(Slice a, Slice b);
 
-// At most how many bytes an entry takes in a node whose keys share nothing.
+// Upper bound of an entry's size in a node; assumes no shared key prefix.
 std::size_t EntryBytes(int level, const Entry& entry);
 
 // The image of a node, a whole number of pages. REQUIRES: keys ascend.

@@ -1,9 +1,9 @@
 // Nodes in memory, up to a budget in bytes.
 //
-// Nodes never change, so the cache never writes them back. It drops those first
-// that were not used recently (the CLOCK algorithm). A full cache takes only
-// leaves that it missed twice. A NodeRef pins its node;
-// without one, a node is valid until the next call that may yield.
+// Nodes never change, so the cache never writes them back. It first evicts
+// nodes that were not used recently (the CLOCK algorithm). A full cache admits
+// a leaf only on its second miss. A NodeRef pins its node; without one, a node
+// is valid until the next call that may yield.
 #ifndef WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 #define WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 
@@ -22,14 +22,14 @@ namespace wringer::storage::btree {
 
 class NodeCache;
 
-// All that a look-up reads is in one cache line.
+// All fields that a lookup reads are in one cache line.
 struct alignas(64) Frame {
   Node node;  // a view of `image`
   std::uint32_t page = 0;
   std::uint32_t crc = 0;
   Frame* next = nullptr;  // in its bucket
   std::uint32_t pins = 0;
-  bool used = false;      // since the hand of the clock passed
+  bool used = false;      // used since the CLOCK hand passed
   bool cached = true;     // false: lives until it is unpinned
   std::size_t place = 0;  // its index in the clock
   std::string image;
@@ -79,13 +79,13 @@ class NodeCache {
   // reference if `image` is not a node. With `used` false the node is among the
   // first to be dropped.
   NodeRef Insert(const Pointer& pointer, std::string image, bool used);
-  // Like Insert for a leaf that was just read, but a full cache may not take
-  // it. Then only the reference keeps it.
+  // Like Insert for a leaf that was just read, but a full cache may not admit
+  // the leaf. Then it lives only as long as the returned reference.
   NodeRef Offer(const Pointer& pointer, std::string image);
-  // Ends a frame that is neither cached nor pinned.
+  // Frees a frame that is neither cached nor pinned, or keeps it for reuse.
   void Recycle(Frame* frame);
-  // The memory of a dropped node, to read the next one into. Its bytes mean
-  // nothing.
+  // The buffer of an evicted node, for reading the next node into. Its contents
+  // are unspecified.
   std::string SpareImage() {
     return spares_.empty() ? std::string() : std::move(spares_.back()->image);
   }

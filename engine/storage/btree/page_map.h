@@ -6,9 +6,9 @@
 // version does not use is free as soon as no pinned version has it. The lowest
 // free page is used first, so that the end of the file becomes free.
 //
-// A page is in one of four states: free; in the newest tree; left, which means
-// only older versions have it; or taken by something outside the tree (a tree
-// that is being built, or the map itself).
+// A page is in one of four states: free; in the newest tree; "left" (it has
+// left the tree, and only older versions use it); or taken by something outside
+// the tree (a tree that is being built, or the map itself).
 //
 // On disk the map only says which pages are in the tree, with one bit a page,
 // in chunks of one page each. All other pages are free after a boot, so a crash
@@ -57,8 +57,9 @@ class PageMap {
 
   // The set of pages in `extents`, as a bit map.
   static std::vector<std::uint64_t> TreeOf(const std::vector<Extent>& extents);
-  // Replaces the set of pages in the tree, and returns the former set: give it
-  // to ExchangeTree to undo that, or to LeaveTree. Every chunk changes.
+  // Replaces the set of pages in the tree, and returns the former set. Pass
+  // that set to ExchangeTree to undo the exchange, or to LeaveTree to free its
+  // pages. Marks every chunk as changed.
   std::vector<std::uint64_t> ExchangeTree(std::vector<std::uint64_t> tree);
   void LeaveTree(const std::vector<std::uint64_t>& tree, std::uint64_t version);
 
@@ -77,7 +78,8 @@ class PageMap {
     return chunk >= changed_.size() || changed_[chunk];
   }
   void NoteWritten(std::size_t chunk);
-  // Adds the next chunk to a map that was empty. False if `bytes` is no chunk.
+  // Loads the next chunk into a map that began empty. False if `bytes` is not a
+  // valid chunk.
   bool LoadChunk(Slice bytes);
 
  private:
@@ -90,7 +92,7 @@ class PageMap {
   static std::uint32_t Clear(Bits* bits, const Extent& extent);
   void NoteChanged(const Extent& extent);
 
-  // Pages that the versions from `since` up to `until`, excluded, have.
+  // Pages that only the versions in [since, until) use.
   struct Left {
     std::uint64_t since;
     std::uint64_t until;
@@ -113,8 +115,8 @@ class PageMap {
   std::uint32_t lowest_free_;  // no free page is below this one
 
   absl::btree_map<std::uint64_t, Pinned> pinned_;  // by version
-  // The first version that has an extent of the tree, by its first page. An
-  // extent that is missing here is in all pinned versions.
+  // For each extent of the tree, by its first page: the first version that uses
+  // it. An extent that is missing here is in all pinned versions.
   absl::flat_hash_map<std::uint32_t, std::uint64_t> since_;
   std::uint64_t newest_ = 0;  // the newest version in since_
 };

@@ -113,8 +113,9 @@ absl::Status PageStore::ReadHead(Head* head) {
 }
 
 // Makes the newest head durable, and both slots equal. After a failed sync and
-// a process crash, the head may be in a page of the cache that is clean but was
-// never written. A sync would skip this page, so the head is written again.
+// a process crash, the head may be in a page of the page cache that is marked
+// clean but never reached the disk. A sync would skip this page, so the head is
+// written again.
 absl::Status PageStore::RepairHead(const std::string& slot,
                                    bool one_is_damaged) {
   const std::uint64_t home = transaction_ % kSlots * kSlotBytes;
@@ -240,8 +241,8 @@ absl::StatusOr<NodeRef> PageStore::LoadAhead(const Node& parent, std::size_t i,
   return FoundDamage(node) ? Load(wanted) : std::move(node);
 }
 
-// The node, if its pages match the checksum in its parent. With `keep` it is
-// cached in any case.
+// Returns the node if its pages match the checksum in its parent. With `keep`
+// it is always cached; otherwise the cache decides.
 absl::StatusOr<NodeRef> PageStore::Accept(const Pointer& pointer,
                                           std::string image, bool keep) {
   if (Crc32c(image) != pointer.crc) {
@@ -279,9 +280,10 @@ void PageStore::Install(Edit* edit, std::uint64_t version) {
   edit->added_.clear();
 }
 
-// ---- what a boot finds ----
+// ---- publishing ----
 
-// True if this page keeps the file long although lower pages are free.
+// True if this page prevents the file from shrinking, although lower pages are
+// free.
 bool PageStore::AtTheEnd(std::uint32_t page) const {
   return page >= map_->end() - map_->free_pages();
 }

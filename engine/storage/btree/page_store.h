@@ -7,10 +7,11 @@
 //   store.Install(&edit, version);      // the tree of `version` uses them
 //   store.Publish(&head, version);      // the next boot will find that tree
 //
-// Only Publish changes what a boot finds: it syncs all pages, writes one of the
-// two slots of the head, and syncs again. Head number n goes to slot n % 2, so
-// the former head stays readable until the new one is durable. Then the other
-// slot gets a copy, so that one unreadable slot loses nothing.
+// Only Publish changes the state that a boot recovers: it syncs all pages,
+// writes one of the two slots of the head, and syncs again. Head number n goes
+// to slot n % 2, so the former head stays readable until the new one is
+// durable. Then the other slot gets a copy, so that one unreadable slot loses
+// nothing.
 #ifndef WR_ENGINE_STORAGE_BTREE_PAGE_STORE_H_
 #define WR_ENGINE_STORAGE_BTREE_PAGE_STORE_H_
 
@@ -42,7 +43,7 @@ struct PageStats {
   std::uint64_t misses = 0;
 };
 
-// kDataLoss with the place. Sets a coverage mark.
+// Returns kDataLoss with the page number in the message. Sets a coverage mark.
 absl::Status PageDamage(const Extent& extent, Slice what);
 
 class PageStore {
@@ -60,7 +61,8 @@ class PageStore {
     ++stats_.hits;
     return &frame->node;
   }
-  // May yield. kDataLoss if the page is not what the pointer says.
+  // May yield. kDataLoss if the page does not match the pointer's checksum or
+  // level.
   absl::StatusOr<NodeRef> Load(const Pointer& pointer);
   // Loads child `i` of `parent`, and with the same read the children after it
   // that follow it directly in the file, up to `bytes`. May yield.
@@ -70,8 +72,8 @@ class PageStore {
   absl::Status ReadValue(const Value& value, std::string* out);
   Extent ExtentOf(const Value& value) const;
 
-  // The tree of `version` has the pages that `edit` added and lacks those that
-  // it removed. Does not yield.
+  // Records that the tree of `version` uses the pages that `edit` added, and no
+  // longer uses the pages that it removed. Does not yield.
   void Install(class Edit* edit, std::uint64_t version);
   // Frees pages that `version` lacks, once no older version needs them.
   void Leave(const Extent& extent, std::uint64_t version) {
@@ -87,14 +89,15 @@ class PageStore {
   // While a version is pinned, its pages are not used again. Neither yields.
   void Pin(std::uint64_t version) { map_->Pin(version); }
   void Unpin(std::uint64_t version) { map_->Unpin(version); }
-  // The file as the device has it. May yield.
+  // Opens the file for reads that bypass the page cache. May yield.
   absl::StatusOr<std::unique_ptr<DeviceFile>> OpenOnDevice() const;
   // Checks the head and the page map in `file`, and adds what it read to
   // `*read`. REQUIRES: no Publish runs meanwhile. May yield.
   absl::Status VerifyHead(DeviceFile* file, std::uint64_t* read) const;
-  // Cuts off the free end of the file. May yield.
+  // Truncates the free pages at the end of the file. May yield.
   absl::Status Shrink();
-  // A sync or a write of the head failed: the file must be opened again.
+  // True if a sync or a write of the head failed. The file must then be opened
+  // again.
   bool failed() const { return failed_; }
 
   std::size_t page_bytes() const { return page_bytes_; }
@@ -157,8 +160,8 @@ class Edit {
   // May yield.
   absl::StatusOr<Pointer> WriteNode(int level, absl::Span<const Entry> entries);
   // Writes the image of a node below page `limit`. `like` has the fields of the
-  // new pointer that do not depend on the place. Returns no node if no place is
-  // free there.
+  // new pointer that do not depend on the location. Returns a none() pointer if
+  // no pages are free below `limit`.
   absl::StatusOr<Pointer> WriteImage(Pointer like, std::string image,
                                      std::uint32_t limit = PageMap::kNoLimit);
   // Writes a value to its own pages and describes it in `*value`. False if no

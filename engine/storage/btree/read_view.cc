@@ -99,7 +99,8 @@ void BtreeIterator::Step(const Places& places) {
   if (places.tree) status_ = tree_.Next();
 }
 
-// The newest source that has the key decides. False if the key is deleted.
+// Takes key and value from the newest source that has the key. False if the key
+// is deleted.
 bool BtreeIterator::Take(const Places& places) {
   const Contents& contents = view_.contents();
   if (places.recent) {

@@ -17,9 +17,9 @@
 
 namespace wringer::storage::btree {
 
-// The newest writes are in `recent`; those before in `merging`, if there is
-// one; everything older in the tree. Some of `merging` may already be in the
-// tree, with the same values.
+// The newest writes are in `recent`, older ones in `merging` (if not null), and
+// the oldest in the tree. Some writes of `merging` may already be in the tree,
+// with the same values.
 struct Contents {
   std::shared_ptr<const Changes> recent{};
   Changes::Stamp at = 0;  // writes in `recent` after this stamp are ignored
@@ -29,7 +29,7 @@ struct Contents {
   SequenceNumber sequence{};
 };
 
-// Keeps the pages of the contents from being used again.
+// Prevents the pages of the contents from being reused.
 class PinnedView : public ReadView {
  public:
   PinnedView(std::shared_ptr<PageStore> store, Contents contents)
@@ -73,8 +73,8 @@ class BtreeIterator : public Iterator {
   };
   void NextOfAll();
   void SeekBack(const Slice* target);
-  // Moves to the next key that is not deleted, from the first current key of
-  // the three sources on. Backwards, the first key is the highest.
+  // Moves to the next key that is not deleted, starting at the lowest current
+  // key of the three sources (the highest when iterating backwards).
   void Settle();
   Places First() const;
   void Step(const Places& places);
@@ -83,7 +83,8 @@ class BtreeIterator : public Iterator {
   bool SkipDeletedRange();
   bool Take(const Places& places);
   void TakeFromTree();
-  // How many keys of this leaf come next without any other source between them.
+  // How many keys follow in this leaf before the next key of `recent_` or
+  // `merging_`.
   std::size_t KeysUndisturbed() const;
 
   PageStore* const store_;

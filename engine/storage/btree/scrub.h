@@ -40,7 +40,8 @@ class ScrubStep {
   // Reads child `i`, and with it those that follow it directly in the file.
   absl::Status ReadAhead(const Node& parent, std::size_t i);
   absl::Status Read(const Extent& extent);
-  // The pages of `extent`, which are read unless ReadAhead did it.
+  // Copies the pages of `extent` to `*out`. Reads them unless ReadAhead already
+  // has.
   absl::Status Pages(const Extent& extent, std::string* out);
   bool Enough() const { return bytes_ >= budget_; }
 
@@ -48,7 +49,7 @@ class ScrubStep {
   DeviceFile* const file_;
   const std::uint64_t budget_;
   std::uint64_t bytes_ = 0;
-  Extent read_;  // what `pages_` holds
+  Extent read_;  // the extent that `pages_` holds
   std::string pages_;
   std::optional<std::string> next_;
 };

@@ -8,7 +8,7 @@
 
 namespace wringer::storage::btree {
 
-// ---- entries that wait ----
+// ---- pending entries ----
 
 void PendingEntries::Add(int level, const Entry& entry) {
   const std::size_t before = entries_.empty() ? dropped_ : entries_.back().sum;
@@ -90,7 +90,7 @@ absl::Status TreeBuilder::EmitFirst(int level, std::size_t n) {
     if (begin_.has_value()) {
       separator = *begin_;
     } else if (last_key_.has_value()) {
-      // The shortest string above the last key that is not above this one.
+      // The shortest string s with *last_key_ < s <= first.
       separator.resize(SharedPrefix(*last_key_, first) + 1);
     }
     begin_.reset();

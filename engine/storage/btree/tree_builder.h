@@ -1,15 +1,15 @@
 // Makes the nodes of a tree from its entries in order, and from whole subtrees
 // of an older tree.
 //
-// Entries of each level gather until they fill two pages. Then the first page
-// of them becomes a node, and its pointer an entry of the level above. So
-// consecutive nodes are full. The entries that are left before a subtree are
-// split evenly into two nodes.
+// The entries of each level are buffered until they fill two pages. Then the
+// first page of entries becomes a node, and the node's pointer becomes an entry
+// of the level above. So consecutive nodes are full. When a subtree is added,
+// the buffered entries are first split evenly into two nodes.
 //
 // Invariant: a node is at least a quarter full, unless it is the last of its
-// level. If fewer entries are waiting, CanAdd() is false for a subtree: the
-// caller must add its entries one by one, and they share a node with the
-// others.
+// level. If too few entries are buffered for that, CanAdd() is false: the
+// caller must add the subtree's entries one by one, so that they share a node
+// with the buffered ones.
 #ifndef WR_ENGINE_STORAGE_BTREE_TREE_BUILDER_H_
 #define WR_ENGINE_STORAGE_BTREE_TREE_BUILDER_H_
 
@@ -86,8 +86,8 @@ class TreeBuilder {
   Edit* const edit_;
   const std::size_t page_bytes_;
   std::array<PendingEntries, kMaxLevel + 1> pending_;
-  // They give the key that separates the next leaf from what is before it: the
-  // last key of the leaf before, or the end of the subtree before.
+  // The separator key of the next leaf is derived from one of these: the last
+  // key of the previous leaf, or the end of the previous subtree.
   std::optional<std::string> last_key_;
   std::optional<std::string> begin_;
 };

@@ -20,7 +20,7 @@ namespace wringer::storage::btree {
 
 class VacuumStep {
  public:
-  // Moves nodes and values that end after page `limit`, about `pages` pages.
+  // Moves about `pages` pages of nodes and values that end after page `limit`.
   VacuumStep(PageStore* store, Edit* edit, std::uint32_t limit,
              std::uint32_t pages)
       : store_(store), edit_(edit), limit_(limit), pages_(pages) {}

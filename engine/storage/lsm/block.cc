@@ -151,8 +151,8 @@ bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
   if (!layout.Parse(block)) return false;
   const char* at = layout.RestartFor(key);
   if (at == nullptr) return false;
-  // Each entry tells where the next one is, so the processor would wait for the
-  // memory once for each. Fetch the next entries together.
+  // The address of an entry is known only after the previous one is decoded, so
+  // each entry would cause its own cache miss. Prefetch the next entries.
   const std::ptrdiff_t ahead = std::min<std::ptrdiff_t>(layout.end - at, 1536);
   for (std::ptrdiff_t i = 64; i < ahead; i += 64) __builtin_prefetch(at + i);
   std::uint64_t matched = 0;
@@ -218,8 +218,8 @@ void BlockCursor::Seek(Slice target) {
   while (valid_ && CompareKeys(entry_.key, target) < 0) Decode();
 }
 
-// A key can only be read after those before it, up to the restart. So this
-// counts the entries before `target`, and then reads that many.
+// A key can only be decoded by going forward from a restart. So first count the
+// entries before `target`, then decode that many again.
 void BlockCursor::SeekBefore(Slice target) {
   if (damaged_) return;
   const Layout layout{block_.data(), end_, restarts_};

@@ -78,7 +78,7 @@ class BlockCursor {
   // Holds the current key if the block does not store it in one piece.
   std::unique_ptr<char[]> buffer_;
   std::size_t capacity_ = 0;
-  std::string former_;  // the key that Prev leaves
+  std::string former_;  // the current key before a call of Prev
 };
 
 }  // namespace wringer::storage::lsm

@@ -1,10 +1,9 @@
 // Blocks of tables that were read recently, up to a budget of bytes.
 //
 // A table keeps one slot for each of its blocks, and the cache empties the slot
-// when it drops the block: a look-up is an array access. The CLOCK algorithm
-// chooses what to drop: a hand goes round and drops a block that was not used
-// since the last round. Pinned blocks stay. A full cache takes only blocks that
-// it missed twice.
+// when it evicts the block. So a lookup is an array access. The CLOCK algorithm
+// (clock_ring.h) evicts blocks that were not used since its last round. Pinned
+// blocks stay. A full cache admits a block only on its second miss.
 #ifndef WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 #define WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 
@@ -51,7 +50,7 @@ class BlockCache {
   }
   // A block to read into. Its `bytes` may have room already.
   std::unique_ptr<CachedBlock> NewBlock();
-  // Ends a block that is neither cached nor pinned.
+  // Frees a block that is neither cached nor pinned, or keeps it for reuse.
   void Recycle(CachedBlock* block);
   // A pinned block lives until its last pin is released.
   void Drop(CachedBlock* block);
@@ -70,7 +69,7 @@ class BlockCache {
   std::uint64_t bytes_ = 0;
   ClockRing<CachedBlock> ring_;
   RecentMisses missed_;
-  // Dropped blocks, whose memory the next ones use.
+  // Evicted blocks, kept to reuse their memory.
   std::vector<std::unique_ptr<CachedBlock>> spares_;
 };
 

@@ -15,11 +15,12 @@ constexpr std::uint64_t kUnbounded = std::numeric_limits<std::uint64_t>::max();
 
 // ---- deletions ----
 
-// A merge of deletions pays off if it frees a good part of what it reads and
-// writes: this many entries are merged at most for each deletion.
+// A compaction that removes deletions is worth its cost only if it frees a good
+// part of the data that it rewrites. So it may merge at most this many entries
+// per deletion.
 constexpr std::uint64_t kEntriesADeletion = 4;
 
-// What one or more tables delete.
+// Deletion counts and key range of one or more tables.
 struct Deletions {
   std::uint64_t deletions = 0;
   std::uint64_t entries = 0;
@@ -33,12 +34,13 @@ struct Deletions {
     deletions += meta.deletions;
     entries += meta.entries;
   }
-  // How many entries of `older` may be among the deleted ones.
+  // Upper bound for the number of entries in `older` that these deletions hide.
   std::uint64_t Hidden(const std::vector<RunRef>& older) const {
     std::uint64_t hidden = 0;
     for (const RunRef& run : older) {
       for (const auto& table : run->Overlapping(begin, end)) {
-        // A table that only has deleted ranges keeps newer deletions, too.
+        // Count at least 1: a table with only deleted ranges also prevents
+        // newer deletions from being dropped.
         hidden += std::max<std::uint64_t>(table->meta().entries, 1);
       }
     }
@@ -204,7 +206,8 @@ std::optional<CompactionPlan> PickLeveled(const TableSet& tables,
 
 // ---- tiered ----
 
-// Merges a level with the next one that has data, if its deletions hide some.
+// Picks a level with many deletions. If they may hide older entries, the level
+// is merged with the next level that has data.
 std::optional<CompactionPlan> PickDeletionsTiered(const TableSet& tables) {
   for (std::uint32_t level = 0; level < kLevels; ++level) {
     const std::vector<RunRef>& runs = tables.levels[level];

@@ -1,12 +1,14 @@
 // Which tables to merge next, and the merge itself in bounded steps.
 //
-// Leveled: a level that exceeds its size gives one table to the next level: the
-// one that overlaps the fewest bytes there. Level 0 gives all its runs at once.
-// Tiered: a level with too many runs merges them into one run of the next.
-// If no level exceeds its size, tables with many deletions are merged with what
-// they hide: that frees the space, and readers need not skip them.
-// Both make the same kind of plan, so a database can be opened with the other
-// strategy at any time.
+// Leveled: if a level exceeds its size, one of its tables is merged into the
+// next level: the table that overlaps the fewest bytes there. All runs of level
+// 0 are merged at once.
+// Tiered: if a level has too many runs, they are merged into one run of the
+// next level.
+// If no level exceeds its size, tables with many deletions are merged with the
+// older entries that they hide. That frees space, and readers need not skip
+// those entries. Both strategies make the same kind of plan, so a database can
+// be opened with the other one at any time.
 #ifndef WR_ENGINE_STORAGE_LSM_COMPACTION_H_
 #define WR_ENGINE_STORAGE_LSM_COMPACTION_H_
 
@@ -27,7 +29,7 @@ namespace wringer::storage::lsm {
 struct CompactionPlan {
   std::vector<RunRef> inputs;  // newest first; each may be a part of a run
   std::uint32_t output_level = 0;
-  std::uint64_t output_run = 0;  // 0: a new one, newer than the level's others
+  std::uint64_t output_run = 0;  // 0: a new run, the newest of its level
   // Runs that are older than all inputs and may hold the same keys.
   std::vector<RunRef> older = {};
   // True if the tables can change their level without being rewritten.
@@ -42,7 +44,7 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
 class MergeJob {
  public:
   // `older` are the runs that are older than all sources: a deletion is kept
-  // only if it hides something there.
+  // only if it hides a key in those runs.
   MergeJob(const std::shared_ptr<TableSpace>& space,
            std::vector<std::unique_ptr<Source>> sources,
            const KeyRanges& deleted, std::vector<RunRef> older);

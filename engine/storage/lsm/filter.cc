@@ -18,7 +18,7 @@ std::size_t LineOf(std::uint64_t hash, std::size_t lines) {
 
 std::string BuildFilter(const std::vector<std::uint64_t>& hashes,
                         std::uint32_t bits_per_key) {
-  // The best number of probes is the bits of a key times ln 2.
+  // The optimal number of probes is bits_per_key * ln 2.
   const std::uint32_t probes =
       std::clamp<std::uint32_t>(bits_per_key * 69 / 100, 1, kMaxProbes);
   const std::size_t lines = std::max<std::size_t>(

@@ -1,9 +1,9 @@
-// Bloom filters that answer from one cache line.
+// Bloom filters in which a lookup reads only one cache line.
 //
 //   u8 probes, then lines of 64 bytes
 // The high half of a key's hash chooses the line; each probe multiplies the low
 // half by an odd constant and takes its nine highest bits as a bit of the line.
-// With ten bits a key about one absent key in 100 passes.
+// With ten bits per key, the false positive rate is about 1%.
 #ifndef WR_ENGINE_STORAGE_LSM_FILTER_H_
 #define WR_ENGINE_STORAGE_LSM_FILTER_H_
 

@@ -18,9 +18,9 @@ namespace wringer::storage::lsm {
 // table holds one entry for each key.
 using Ordinal = StrongInt<struct OrdinalTag>;
 
-// What a memtable or a table holds for a key.
+// The result of looking up a key in one memtable or table.
 enum class Found : std::uint8_t {
-  kNothing,  // an older one may hold it
+  kNothing,  // an older memtable or table may have the key
   kValue,
   kDeleted,
 };
@@ -31,8 +31,8 @@ struct Entry {
   bool deleted = false;
 };
 
-// The first eight bytes as a number that orders like them. Missing bytes count
-// as zero.
+// Returns the first eight bytes as a big-endian number, so the numbers sort
+// like the bytes. Missing bytes count as zero.
 inline std::uint64_t HeadOf(Slice bytes) {
   std::uint64_t head = 0;
   if (bytes.size() >= sizeof head) [[likely]] {

@@ -59,8 +59,8 @@ class OrderedRanges {
   // Splits the piece that holds `key`, so that a piece begins at `key`.
   void SplitAt(Slice key);
 
-  // A piece holds the keys from its own up to the next one. The last piece has
-  // no ordinals.
+  // Each piece covers the keys from its map key up to the next map key. The
+  // last piece has no ordinals.
   absl::btree_map<std::string, Ordinals> pieces_;
 };
 

@@ -14,8 +14,8 @@ namespace {
 
 // How many memtables may wait for their flush before writes must wait, too.
 constexpr std::size_t kMaxFrozen = 2;
-// A memtable with so many deletions is flushed before it is full: readers skip
-// each of them, and the space of what they delete is still in use.
+// A memtable with this many deletions is flushed before it is full, because
+// readers must skip each deletion, and the deleted data still takes disk space.
 constexpr std::uint64_t kMostDeletions = 32 << 10;
 constexpr Slice kJournalName = "journal";
 
@@ -78,8 +78,8 @@ absl::Status LsmEngine::LoadTables() {
     return absl::DataLossError(
         "the manifest is missing, but tables or a journal exist");
   }
-  // The manifest that was read may be in the page cache only. It must be
-  // durable before files are removed because it does not name them.
+  // The manifest that was read may be in the page cache only. Make it durable
+  // before removing the files that it does not list.
   if (!manifest.has_value() || !manifest->sealed) {
     WR_RETURN_IF_ERROR(
         manifest_.Rewrite({.base = base_, .added = state_->tables->All()}));
@@ -197,8 +197,9 @@ absl::Status LsmEngine::MakeRoom() {
           absl::StrCat("ends after ", took / kMicrosecond, " us"));
   }
   if (!absl::IsResourceExhausted(status)) return status;
-  // On a full disk the journal decides which writes are refused. Without a
-  // journal the replicated log is full as well, which bounds the memtables.
+  // The disk is full. Do not fail here: the journal rejects the writes that do
+  // not fit. Without a journal, the replicated log is on the full disk too, and
+  // that limits the growth of the memtables.
   patience_ = frozen_.size() + 1;
   return absl::OkStatus();
 }

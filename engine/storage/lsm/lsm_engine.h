@@ -2,9 +2,9 @@
 // merged in the background. README.md follows a key through the engine.
 //
 // Readers hold a State: the memtables and the tables of one moment. A flush or
-// compaction makes a new State, and readers keep the old one. So a merge need
-// not know of read views, and a table needs one entry for each key. The price:
-// a read view that is held keeps old files on the disk.
+// compaction makes a new State, and readers keep the old one. So a merge can
+// ignore read views, and a table needs only one entry for each key. The cost is
+// that an open read view keeps old files on the disk.
 //
 // Invariants:
 //   1. A table and its directory entry are durable before the manifest has it.
@@ -76,7 +76,7 @@ class LsmEngine : public StorageEngine {
   struct Frozen {
     std::shared_ptr<MemTable> table;
     SequenceNumber last;  // the last batch in it
-    Lsn covers;           // journal before this is not needed after the flush
+    Lsn covers;           // journal before this LSN is dropped after flush
   };
 
   // ---- boot ----
@@ -104,7 +104,7 @@ class LsmEngine : public StorageEngine {
   absl::Status Commit(Edit edit);
   absl::Status WriteManifest(const Edit& edit, const TableSet& tables);
   absl::Status RewriteManifest(const Edit& state);
-  // Clears `*tables` unless it returns an error that changes nothing.
+  // Clears `*tables`, except after an error that left the engine unchanged.
   absl::Status ReplaceBy(std::vector<TableMeta>* tables, SequenceNumber seq);
   void Serve(std::shared_ptr<const TableSet> tables);
 
@@ -135,7 +135,7 @@ class LsmEngine : public StorageEngine {
   Journal::Base base_;  // the batches that the tables hold
   std::unique_ptr<MergeJob> flush_;
   std::unique_ptr<MergeJob> compaction_;
-  CompactionPlan plan_;  // of compaction_
+  CompactionPlan plan_;  // plan of the running compaction_
   bool compaction_due_ = false;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.

@@ -90,7 +90,7 @@ class LsmIterator : public Iterator {
   const Ordinal at_;
   Merger merger_;
   std::unique_ptr<BackwardMerger> backward_;  // null: the last move was forward
-  const Entry* entry_ = nullptr;              // the current one; null: none
+  const Entry* entry_ = nullptr;              // current entry, or null
 };
 
 // Calls `look` for each table that may hold the key, the newest first, until it
@@ -220,7 +220,7 @@ absl::StatusOr<Verified> LsmEngine::Verify(std::uint64_t budget) {
     env::MutexLock lock(&work_mutex_);
     WR_RETURN_IF_ERROR(manifest_.Verify(&manifest));
   }
-  // Keeps the files of these tables.
+  // This reference keeps the table files from being removed during the scrub.
   const std::shared_ptr<const TableSet> tables = state_->tables;
   WR_ASSIGN_OR_RETURN(Verified verified, scrub_.Step(*tables, budget));
   verified.bytes += manifest;

@@ -35,7 +35,7 @@ void Place(std::vector<TableMeta> tables, std::uint32_t level,
 
 }  // namespace
 
-// Writes the new contents to tables that are not read before Commit.
+// Writes the new contents to new tables. Readers see them only after Commit.
 class NewTables : public Replacement {
  public:
   explicit NewTables(LsmEngine* engine)
@@ -46,7 +46,7 @@ class NewTables : public Replacement {
     for (const TableMeta& table : tables_) space_->dead.insert(table.number);
   }
   absl::Status Add(const WriteBatch& run) override {
-    // Files that an earlier attempt left may take the space that this needs.
+    // Free the disk space of files left by an earlier attempt.
     engine_->RemoveDead();
     for (const Write& write : run.writes()) {
       WR_CHECK(write.kind == Write::Kind::kPut);
@@ -70,7 +70,7 @@ class NewTables : public Replacement {
   const std::shared_ptr<TableSpace> space_;
   RunWriter writer_;
   bool prepared_ = false;
-  std::vector<TableMeta> tables_;  // once prepared, until the manifest has them
+  std::vector<TableMeta> tables_;  // set by Prepare, cleared by ReplaceBy
 };
 
 std::unique_ptr<Replacement> LsmEngine::Replace() {

@@ -19,7 +19,8 @@ constexpr std::uint64_t kManifestMagic = 0x31464e4d52575757;  // "WWWRMNF1"
 constexpr std::uint32_t kManifestVersion = 1;
 constexpr std::size_t kManifestHeaderBytes = 8 + 4 + 8 + 4;
 constexpr std::size_t kRecordHeadBytes = 4 + 4;
-// A log this much longer than its first record is replaced.
+// The file is replaced when the edits after its first record exceed this size
+// and twice the size of that record.
 constexpr std::uint64_t kMaxEditBytes = 64 << 10;
 constexpr std::size_t kManifestReadBytes = 1 << 20;
 constexpr Slice kManifestName = "/manifest";
@@ -200,7 +201,8 @@ absl::StatusOr<std::optional<ManifestContents>> Manifest::Read() {
     return ParseManifest(bytes);
   };
   auto contents = read();
-  // A wrong read can also look like a torn end, which would be cut off.
+  // A read error can look like a torn write, which would be truncated. So drop
+  // the page cache and read again.
   if (FoundDamage(contents) || (contents.ok() && contents->torn_bytes > 0)) {
     (*file)->Advise(env::Advice::kDontNeed);
     contents = read();
@@ -277,7 +279,7 @@ absl::Status Manifest::Replace(const std::string& bytes) {
   WR_RETURN_IF_ERROR(file->Sync());
   absl::Status named = space_->files->Rename(temporary, name);
   if (named.ok()) named = space_->files->SyncDirectory(space_->directory);
-  // From here on either file may be the one that survives.
+  // After an error here, either the old or the new file may survive a crash.
   if (!named.ok()) return absl::UnavailableError(named.message());
   file_ = std::move(file);
   return absl::OkStatus();

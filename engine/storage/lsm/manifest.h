@@ -12,12 +12,12 @@
 //           (1: has ranges, 2: has deletions), varint count of deletions if
 //           there are any, bytes begin, bytes end
 //
-// Every edit is synced and sealed before the next one is written, so a bad
-// record is a torn end only if no seal follows it; otherwise it is damage. A
-// new file replaces the old one by write, sync, rename, and sync of the
-// directory: at the first edit of a boot, when the log has grown long, and
-// after an error. Without DeviceInfo::power_safe_overwrite every edit and
-// every boot does so, and there are no seals.
+// Every edit is synced and sealed before the next one is written. So a bad
+// record is a torn write only if no seal follows it; otherwise it is damage.
+// The file is replaced (write, sync, rename, sync of the directory) at the
+// first edit of a boot, when the log has grown long, and after an error.
+// Without DeviceInfo::power_safe_overwrite it is replaced at every edit and
+// every boot, and there are no seals.
 #ifndef WR_ENGINE_STORAGE_LSM_MANIFEST_H_
 #define WR_ENGINE_STORAGE_LSM_MANIFEST_H_
 
@@ -40,7 +40,7 @@ inline constexpr std::uint32_t kLevels = 7;
 
 struct PlacedTable {
   std::uint32_t level = 0;  // < kLevels; deeper ones are older
-  std::uint64_t run = 0;    // of two runs in a level the higher one is newer
+  std::uint64_t run = 0;    // within a level, a higher number is newer
   TableMeta meta;
   bool operator==(const PlacedTable&) const = default;
 };
@@ -63,8 +63,8 @@ struct ManifestContents {
   bool sealed = false;
   std::uint64_t torn_bytes = 0;
 };
-// kDataLoss, with the place, if something is missing that had been synced.
-// Pure.
+// Returns kDataLoss, with the byte offset, if synced data is missing or
+// damaged. Does no I/O.
 absl::StatusOr<ManifestContents> ParseManifest(Slice bytes);
 
 // Writes the manifest. After kResourceExhausted the edit may still take effect
@@ -75,10 +75,10 @@ class Manifest {
  public:
   explicit Manifest(TableSpace* space) : space_(space) {}
 
-  // Returns nothing if there is no manifest. This, Append and Rewrite may
+  // Returns nullopt if there is no manifest. Read, Append and Rewrite may
   // yield.
   absl::StatusOr<std::optional<ManifestContents>> Read();
-  // Checks what a boot would read from the device. Adds its size to `*bytes`.
+  // Checks the manifest as it is on the device. Adds its size to `*bytes`.
   // REQUIRES: neither Append nor Rewrite runs meanwhile. May yield.
   absl::Status Verify(std::uint64_t* bytes);
   // True if Append can be used; otherwise the state must be written as a whole.

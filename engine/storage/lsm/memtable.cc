@@ -16,16 +16,16 @@ namespace {
 
 constexpr std::size_t kAlignment = 8;
 constexpr std::uint64_t kUsualEntryBytes = 160;
-// Limits how long one call of Link takes, to some milliseconds.
+// Limits one call of Link to a few milliseconds.
 constexpr std::size_t kMostUnlinked = 64 << 10;
 constexpr std::uint32_t kDeletedSize =
     std::numeric_limits<std::uint32_t>::max();
 
-// Begins to fetch what a pointer leads to. Null is allowed.
+// Prefetches `address` into the CPU cache. Null is allowed.
 void Prefetch(const void* address) { __builtin_prefetch(address); }
 
-// Both cache lines that a search reads: a node's tower is in front of it, and
-// its key after it.
+// Prefetches both cache lines that a search reads: the tower (next pointers)
+// before the node, and the key after it.
 void PrefetchNode(const void* node) {
   if (node == nullptr) return;
   const char* const at = static_cast<const char*>(node);
@@ -46,7 +46,7 @@ char* Arena::Allocate(std::size_t bytes) {
   char* const at = at_;
   at_ += bytes;
   left_ -= bytes;
-  // The memory of the next allocations is in no cache yet.
+  // Prefetch the memory for the next allocations.
   if (left_ > 512) {
     for (int i = 320; i < 512; i += 64) __builtin_prefetch(at_ + i, 1);
   }
@@ -54,7 +54,7 @@ char* Arena::Allocate(std::size_t bytes) {
 }
 
 char* Arena::AllocateBlock(std::size_t bytes) {
-  // A large piece gets a block of its own, and the current one stays in use.
+  // A large allocation gets its own block, and the current block stays in use.
   const bool large = bytes > block_bytes_ / 4;
   const std::size_t size = large ? bytes : block_bytes_;
   blocks_.push_back(std::make_unique_for_overwrite<char[]>(size));
@@ -158,7 +158,7 @@ void MemTable::Insert(const Write& write, std::uint64_t hash, Ordinal ordinal) {
 }
 
 void MemTable::Apply(absl::Span<const Write> writes, Ordinal* last) {
-  // The places of several keys are fetched from memory at the same time.
+  // Prefetch the hash table slots of several keys, so the cache misses overlap.
   std::array<std::uint64_t, 16> hashes;
   while (!writes.empty()) {
     const auto part = writes.subspan(0, hashes.size());
@@ -174,8 +174,8 @@ void MemTable::Apply(absl::Span<const Write> writes, Ordinal* last) {
   if (unlinked_.size() >= kMostUnlinked) Link();
 }
 
-// Each pass compares eight bytes behind the common prefix, which it copies, so
-// that the comparisons need not visit the nodes.
+// Each pass copies the eight key bytes after the common prefix into `head` and
+// sorts by them, so comparisons do not have to read the nodes.
 void MemTable::Sort(absl::Span<Unlinked> nodes, std::size_t common,
                     int passes) {
   constexpr std::size_t kFew = 8;
@@ -205,7 +205,7 @@ void MemTable::Link() const {
   constexpr int kPasses = 4;
   constexpr std::size_t kAhead = 8;
   Sort(absl::MakeSpan(unlinked_), 0, kPasses);
-  // For each level, the last node that is not behind the node linked last.
+  // For each level, the last node at or before the most recently linked node.
   std::array<Node*, kMaxHeight> before;
   before.fill(head_);
   for (std::size_t i = 0; i < unlinked_.size(); ++i) {
@@ -215,7 +215,8 @@ void MemTable::Link() const {
       const Node* const next = node->next(level);
       return next != nullptr && next->Before(added->key(), added->ordinal);
     };
-    // A level that needs no step has none above it that needs one.
+    // If the search need not advance on one level, it need not advance on any
+    // higher level.
     int level = 0;
     while (level < height_ && passes(before[std::size_t(level)], level)) {
       ++level;
@@ -240,8 +241,8 @@ const MemTable::Node* MemTable::Find(Slice key, Ordinal at) const {
   const Node* known = nullptr;
   for (int level = height_ - 1; level >= 0; --level) {
     const Node* next = node->next(level);
-    // If the search goes down here, it needs that node next. So both are
-    // fetched at the same time.
+    // Prefetch the next node of the level below, in case the search descends
+    // here.
     if (level > 0) Prefetch(node->next(level - 1));
     while (next != nullptr && next != known && next->Before(key, at.value())) {
       node = next;
@@ -305,7 +306,8 @@ void MemTableSource::SeekToFirst() {
 }
 
 const MemTable::Node* MemTableSource::After(const MemTable::Node* node) {
-  // Two steps ahead for each step, up to the distance that hides the latency.
+  // Advance ahead_ by two nodes per call until it is kDistance nodes ahead,
+  // which is enough to hide the memory latency.
   constexpr int kDistance = 6;
   for (int i = 0; i < 2 && ahead_ != nullptr; ++i) {
     if (i == 1 && distance_ >= kDistance) break;

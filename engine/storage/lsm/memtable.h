@@ -1,5 +1,5 @@
-// The newest writes, in memory: nodes in an arena, with a hash table and a skip
-// list that lead to them.
+// Holds the newest writes in memory. The nodes live in an arena and are indexed
+// by a hash table and a skip list.
 //
 //   node   [tower: next pointers, highest first] key size, value size, ordinal,
 //          key bytes, value bytes
@@ -9,9 +9,9 @@
 // changed or removed, so writes do not disturb a reader of an older point in
 // time.
 //
-// A write enters only the hash table, which answers reads of the newest value.
-// Nodes enter the skip list when a reader needs the order, all at once: to sort
-// them takes a fraction of the time of one search for each.
+// A write updates only the hash table, which serves reads of the newest value.
+// Nodes are added to the skip list in one batch when a reader needs key order,
+// because sorting them is much faster than one search per node.
 #ifndef WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 #define WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 
@@ -150,8 +150,8 @@ class MemTableSource : public Source {
   void Enter(const MemTable::Node* node);
   // True if a later range deletion hides the node from this reader.
   bool Hidden(const MemTable::Node& node) const;
-  // The node after `node`. A flush visits nodes that have long left the caches,
-  // so this begins to fetch one that is needed later.
+  // Returns the node after `node`. Also prefetches a later node, because a
+  // flush visits nodes that are no longer in the CPU caches.
   const MemTable::Node* After(const MemTable::Node* node);
 
   const std::shared_ptr<const MemTable> table_;

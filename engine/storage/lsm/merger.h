@@ -1,8 +1,8 @@
 // Merges sorted sources: visits every key once, with its newest entry,
 // deletions included. Entries that newer range deletions hide are left out.
 //
-// A BackwardMerger visits the same entries from the last to the first. There,
-// the comments and names below mean this order: the first key is the highest.
+// A BackwardMerger visits the same entries in reverse order. For it, "first" in
+// the names and comments below means the highest key.
 #ifndef WR_ENGINE_STORAGE_LSM_MERGER_H_
 #define WR_ENGINE_STORAGE_LSM_MERGER_H_
 
@@ -24,7 +24,7 @@ class DirectedMerger {
   explicit DirectedMerger(std::vector<std::unique_ptr<Source>> sources)
       : sources_(std::move(sources)) {}
 
-  // To the first key >= target; backwards, to the last key < target.
+  // Moves to the first key >= target; backwards, to the last key < target.
   void Seek(Slice target);  // each of these may yield
   void SeekToFirst();
   void Next() {  // REQUIRES: valid()
@@ -60,11 +60,11 @@ class DirectedMerger {
   };
 
   void Build();
-  // After the first source has moved.
+  // Restores the heap after the source at its top has moved.
   void Reorder();
   // Moves the source at index `place` to its next entry, and restores the heap.
   void Advance(std::size_t place);
-  // The source at index `place` has moved.
+  // Restores the heap after the source at index `place` has moved.
   void Restore(std::size_t place);
   void SiftDown(std::size_t place);
   // Skips older entries of the first key, and a first entry that is hidden by a
@@ -75,9 +75,8 @@ class DirectedMerger {
   void FindSecond();
 
   const std::vector<std::unique_ptr<Source>> sources_;
-  std::vector<Item> heap_;  // first key first; of one key newest first
-  // The source that has the first key after the first source. Null: there is
-  // none.
+  std::vector<Item> heap_;  // ordered by key, then newest first
+  // The second source in heap order, or null if there is none.
   const Source* second_ = nullptr;
   std::vector<Item> ranged_;  // sources with range deletions, newest first
   absl::Status status_;

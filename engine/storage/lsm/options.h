@@ -7,8 +7,8 @@
 namespace wringer::storage::lsm {
 
 enum class Compaction : std::uint8_t {
-  kLeveled,  // one sorted run a level: less space, cheaper reads
-  kTiered,   // several runs a level: fewer bytes written
+  kLeveled,  // one sorted run per level: less space, cheaper reads
+  kTiered,   // several runs per level: fewer bytes written
 };
 enum class Compression : std::uint8_t { kNone, kZstd };
 
@@ -30,8 +30,8 @@ struct Options {
   std::uint32_t level0_slow = 8;
   std::uint32_t level0_stop = 12;
   bool direct_io = false;  // tables bypass the page cache
-  // How much a merge, or a scan with direct I/O, reads at once when it goes
-  // from block to block. 0: one block at a time.
+  // Maximum size of one sequential read by a merge, or by a scan with direct
+  // I/O. 0: one block at a time.
   std::uint64_t read_ahead_bytes = 256 << 10;
   bool operator==(const Options&) const = default;
 };

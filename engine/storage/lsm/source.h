@@ -1,6 +1,6 @@
 // Sorted entries, one for each key: the input of a merge.
 //
-// A source moves in one direction, until it is positioned anew.
+// A source moves in only one direction until the next seek.
 //
 // The current entry is a field of the base class, so that a merge compares keys
 // without a virtual call.
@@ -16,8 +16,8 @@ namespace wringer::storage::lsm {
 class Source {
  public:
   virtual ~Source() = default;
-  // Each moves to an entry, or to none at the end and after an error. May
-  // yield.
+  // Each of these moves to an entry. valid() becomes false at the end and after
+  // an error. May yield.
   virtual void Seek(Slice target) = 0;
   virtual void SeekToFirst() = 0;
   virtual void Next() = 0;  // REQUIRES: valid()

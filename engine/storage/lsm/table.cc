@@ -12,8 +12,8 @@ namespace {
 
 // Direct reads begin and end at multiples of this.
 constexpr std::uint64_t kReadAlignment = 4 << 10;
-// When a reader gets to the second block in a row, this many bytes are read.
-// Every later read is twice as large, up to Options::read_ahead_bytes.
+// Size of the first read-ahead, which starts at the second consecutive block.
+// Each later read is twice as large, up to Options::read_ahead_bytes.
 constexpr std::uint64_t kFirstWindow = 16 << 10;
 
 }  // namespace
@@ -22,7 +22,7 @@ constexpr std::uint64_t kFirstWindow = 16 << 10;
 
 void OpenTables::Add(Table* table) {
   ring_.Add(table);
-  // Two rounds: the first may only find tables that were used.
+  // Allow two rounds, because the first may only clear the used_ flags.
   std::size_t tries = 2 * ring_.size();
   while (ring_.size() > most_ && tries-- > 0) {
     Table* const candidate = ring_.hand();

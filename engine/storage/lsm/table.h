@@ -30,7 +30,7 @@
 
 namespace wringer::storage::lsm {
 
-// What the manifest says about a table.
+// The manifest's record of a table.
 struct TableMeta {
   std::uint64_t number = 0;  // names the file; never used again
   std::uint64_t bytes = 0;
@@ -45,15 +45,15 @@ struct TableMeta {
 
 class Table;
 
-// Bounds how many tables keep their file, filter and index open: beyond the
-// bound it closes those that were not used lately (CLOCK).
+// Limits how many tables keep their file, filter and index open. Above the
+// limit, it closes tables that were not used recently (CLOCK algorithm).
 class OpenTables {
  public:
   explicit OpenTables(std::uint32_t most) : most_(most) {}
-  // `table` was opened. Closes others if they are too many. A table that is
-  // being read stays open.
+  // Registers a table that was just opened. Closes other tables if too many are
+  // open, but never one that is being read.
   void Add(Table* table);
-  // `table` is open and is about to be destroyed.
+  // Unregisters an open table that is about to be closed or destroyed.
   void Remove(Table* table);
   std::size_t size() const { return ring_.size(); }
 
@@ -62,7 +62,7 @@ class OpenTables {
   ClockRing<Table> ring_;
 };
 
-// What the tables of one engine share.
+// State shared by all tables of one engine.
 struct TableSpace {
   TableSpace(env::FileSystem* file_system, std::string path,
              const Options& lsm_options)
@@ -153,8 +153,7 @@ class RunWriter {
   std::vector<TableMeta> tables_;
 };
 
-// Sections that were read in advance, for a reader that goes from block to
-// block.
+// Read-ahead buffer for a reader that reads blocks sequentially.
 struct ReadAhead {
   bool fill_cache = true;
   std::size_t next_block = 0;  // reading this one continues the sequence
@@ -194,12 +193,12 @@ class Table : public ClockEntry {
     used_ = true;
     return open_ ? absl::OkStatus() : ReadTail();
   }
-  // What the table holds for `key`. `*value` points into the block that `*pin`
-  // holds. May yield.
+  // Looks up `key`. `*value` points into the block that `*pin` holds. May
+  // yield.
   absl::Status Get(Slice key, std::uint64_t hash, Found* found, Slice* value,
                    BlockPin* pin);
-  // The same without yielding. Returns false if that needs a part of the file
-  // that is not in memory, or if a block is damaged: then use Get.
+  // Like Get, but never yields. Returns false if it needs a part of the file
+  // that is not in memory, or if a block is damaged; then call Get.
   bool GetNow(Slice key, std::uint64_t hash, Found* found, Slice* value,
               BlockPin* pin);
   // May yield. `ahead` may be null.
@@ -238,7 +237,7 @@ class Table : public ClockEntry {
   bool used_ = false;
 };
 
-// Keeps an open table open. The table must outlive it.
+// Prevents an open table from being closed. The table must outlive the pin.
 class TablePin {
  public:
   TablePin() = default;

@@ -216,8 +216,8 @@ std::size_t BlockIndex::Find(Slice key) const {
   const int order = CompareKeys(key.substr(0, common_), common);
   if (order != 0) return order < 0 ? 0 : size() - 1;
   const std::uint64_t head = HeadOf(key.substr(common_));
-  // The number of heads below this one. No branch depends on the keys, since
-  // the processor would mispredict it.
+  // Count the entries of heads_ below `head`. The binary search is branchless,
+  // because the CPU would mispredict the branches.
   std::size_t low = 0;
   for (std::size_t n = heads_.size(); n > 0;) {
     const std::size_t half = n / 2;
@@ -225,7 +225,7 @@ std::size_t BlockIndex::Find(Slice key) const {
     low = below ? low + half + 1 : low;
     n = below ? n - half - 1 : half;
   }
-  // Equal heads do not tell which separators are above the key.
+  // Where the heads are equal, the full separators must be compared.
   std::size_t high = low;
   if (low < size() && heads_[low] == head) {
     high = std::size_t(std::upper_bound(heads_.begin(), heads_.end(), head) -

@@ -44,13 +44,13 @@ std::optional<std::uint64_t> ParseTableFileName(Slice name);
 absl::Status TableDamage(std::uint64_t number, std::uint64_t offset,
                          Slice what);
 
-// CRC-32C of (u64 number, u64 offset, bytes): it does not match bytes of
-// another file or from another place.
+// CRC-32C of (u64 number, u64 offset, bytes). Including the number and offset
+// detects data from the wrong file or the wrong position.
 std::uint32_t PlacedCrc(std::uint64_t number, std::uint64_t offset,
                         Slice bytes);
 
-// Keeps the contexts of zstd: to create one takes longer than to decompress a
-// block. They are created when they are first needed.
+// Caches the zstd contexts, because creating one takes longer than
+// decompressing a block. They are created on first use.
 class Zstd {
  public:
   // Appends the compressed contents, unless that saves less than an eighth.
@@ -67,8 +67,8 @@ class Zstd {
   std::unique_ptr<ZSTD_DCtx_s, Free> decompressor_;
 };
 
-// Appends `contents` as the section at `offset` of the table. `zstd` compresses
-// them; null: they stay as they are.
+// Appends `contents` as the section at `offset` of the table. If `zstd` is
+// null, the contents are not compressed.
 void AppendSection(std::uint64_t number, std::uint64_t offset, Slice contents,
                    Zstd* zstd, std::string* out);
 
@@ -76,8 +76,8 @@ void AppendSection(std::uint64_t number, std::uint64_t offset, Slice contents,
 absl::Status CheckSection(std::uint64_t number, std::uint64_t offset,
                           Slice section);
 
-// Checks a section and returns its contents: a part of `section`, or what was
-// decompressed into `*buffer`.
+// Checks a section and returns its contents. They point into `section`, or into
+// `*buffer` if they were compressed.
 absl::StatusOr<Slice> OpenSection(std::uint64_t number, std::uint64_t offset,
                                   Slice section, Zstd* zstd,
                                   std::string* buffer);
@@ -128,7 +128,7 @@ class BlockIndex {
   std::vector<BlockPlace> places_;
   std::uint64_t end_ = 0;             // of the last block
   std::size_t common_ = 0;            // length of the prefix of all separators
-  std::vector<std::uint64_t> heads_;  // first bytes of each separator after it
+  std::vector<std::uint64_t> heads_;  // HeadOf each separator after the prefix
 };
 
 }  // namespace wringer::storage::lsm

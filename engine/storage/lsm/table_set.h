@@ -4,8 +4,8 @@
 //   level 1+  older data: one run if leveled compaction made it, several if
 //             tiered compaction did
 //
-// A run is sorted: its tables do not overlap. For every key, newer runs win
-// over older runs of their level, and those win over deeper levels.
+// A run is sorted: its tables do not overlap. For every key, a newer run
+// overrides the older runs of its level, and a level overrides deeper levels.
 #ifndef WR_ENGINE_STORAGE_LSM_TABLE_SET_H_
 #define WR_ENGINE_STORAGE_LSM_TABLE_SET_H_
 
@@ -95,10 +95,10 @@ class RunSource : public Source {
   BlockCursor cursor_;
 };
 
-// Looks for damage in the tables: reads one after another from the device, in
-// the order of their numbers, and checks all sections. A round leaves out the
-// tables that were written after it began. Otherwise it might never get back to
-// the old ones.
+// Looks for damage in the tables: reads them from the device in the order of
+// their numbers, and checks all sections. A round skips tables that were
+// written after it began. Otherwise it might never end, and old tables would
+// not be checked again.
 class TableScrub {
  public:
   explicit TableScrub(TableSpace* space) : space_(space) {}
@@ -106,7 +106,7 @@ class TableScrub {
   // True if the next Step begins a round.
   bool at_start() const { return number_ == 0; }
   // Reads about `budget` more bytes. The caller keeps `tables` alive. May
-  // yield, but one fiber at a time may call it.
+  // yield. Only one fiber at a time may call it.
   absl::StatusOr<Verified> Step(const TableSet& tables, std::uint64_t budget);
 
  private:
@@ -118,7 +118,7 @@ class TableScrub {
   TableSpace* const space_;
   std::uint64_t number_ = 0;  // of the table to read next, if it still exists
   std::uint64_t end_ = 0;     // the round leaves out tables from here on
-  // Of the table that is being read; null: none.
+  // The file of the table that is being read, or null.
   std::unique_ptr<DeviceFile> file_;
   BlockIndex index_;
   std::size_t block_ = 0;  // to read next

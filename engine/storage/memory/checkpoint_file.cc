@@ -270,7 +270,7 @@ absl::StatusOr<bool> CheckpointScrub::Step(std::uint64_t budget,
     offset_ = kHeaderBytes;
   }
   while (*read < budget) {
-    // One byte more than the footer shows that the file ends there.
+    // Read one byte more than a footer, to check that the file ends after it.
     WR_ASSIGN_OR_RETURN(const Slice head,
                         Read(offset_, kFooterBytes + 1, read));
     Reader r(head);

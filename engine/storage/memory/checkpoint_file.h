@@ -51,7 +51,7 @@ class CheckpointWriter {
       std::unique_ptr<env::File> file, const CheckpointHeader& header);
   // REQUIRES: keys ascend. May yield.
   absl::Status Add(Slice key, Slice value);
-  // Writes what is left and the footer, and syncs. May yield.
+  // Writes the last block and the footer, and syncs. May yield.
   absl::Status Finish();
   std::uint64_t bytes() const { return offset_ + block_.size(); }
 
@@ -68,14 +68,15 @@ class CheckpointWriter {
   std::string block_;
 };
 
-// Parses a whole checkpoint and calls `put` for every key. kDataLoss, with the
-// place, if anything is wrong; `put` may have been called by then. Pure.
+// Parses a whole checkpoint and calls `put` for every key. Returns kDataLoss,
+// with the byte offset, if anything is wrong; `put` may already have been
+// called. Does no I/O.
 absl::StatusOr<CheckpointHeader> ParseCheckpoint(
     Slice bytes, std::uint64_t number,
     absl::FunctionRef<void(Slice key, Slice value)> put);
 
-// Reads `path` and parses it. If it seems to be damaged, does so a second time,
-// and may call `put` again for the same keys. May yield.
+// Reads and parses `path`. If the file seems damaged, reads it a second time,
+// and may then call `put` again for the same keys. May yield.
 absl::StatusOr<CheckpointHeader> ReadCheckpoint(
     env::FileSystem* files, Slice path, std::uint64_t number,
     absl::FunctionRef<void(Slice key, Slice value)> put);
@@ -91,7 +92,7 @@ class CheckpointScrub {
   absl::StatusOr<bool> Step(std::uint64_t budget, std::uint64_t* read);
 
  private:
-  // Valid until the next call. Fewer bytes mean end of file.
+  // The result is valid until the next call. A short result means end of file.
   absl::StatusOr<Slice> Read(std::uint64_t offset, std::uint64_t bytes,
                              std::uint64_t* read);
 

@@ -130,8 +130,8 @@ absl::Status MemoryEngine::LoadCheckpoint() {
                        put));
     table_->Apply(batch, checkpoint_.sequence);
     last_ = checkpoint_.sequence;
-    // The name of the file may not be durable yet. It must be before older
-    // files are removed.
+    // The name of the new file may not be durable yet. Sync the directory
+    // before older files are removed.
     WR_RETURN_IF_ERROR(env_->files->SyncDirectory(options_.directory));
   }
   for (const std::string& name : names) {
@@ -282,7 +282,8 @@ absl::Status MemoryEngine::Step(std::uint64_t budget) {
   return done;
 }
 
-// Gives a durable file its final name, and then removes what it replaces.
+// Renames a durable file to its final name. Then removes the previous
+// checkpoint and the journal before `covers`.
 absl::Status MemoryEngine::Publish(const CheckpointHeader& header,
                                    const std::string& temporary, Lsn covers) {
   const std::uint64_t former = checkpoint_.number;
@@ -366,7 +367,7 @@ absl::Status MemoryEngine::WriteImage(const CheckpointHeader& header,
   return absl::OkStatus();
 }
 
-// Reads need no file, but the next boot needs the checkpoint.
+// Checks the checkpoint file. Reads do not use it, but the next boot does.
 absl::StatusOr<Verified> MemoryEngine::Verify(std::uint64_t budget) {
   const std::uint64_t number = checkpoint_.number;
   if (scrub_ == nullptr && number > 0) {
@@ -381,7 +382,7 @@ absl::StatusOr<Verified> MemoryEngine::Verify(std::uint64_t budget) {
     }
   }
   Verified verified;
-  // A newer checkpoint makes the rest of an older one useless.
+  // Stop checking an old checkpoint once a newer one has replaced it.
   verified.round_done =
       scrub_ == nullptr || scrub_->number() != checkpoint_.number;
   if (!verified.round_done) {

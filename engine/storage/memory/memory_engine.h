@@ -72,7 +72,7 @@ class MemoryEngine : public StorageEngine {
     std::unique_ptr<CheckpointWriter> writer;
     std::unique_ptr<ReadView> view;
     std::optional<Table::Cursor> cursor;
-    Lsn covers;  // journal before this is not needed after the checkpoint
+    Lsn covers;  // journal before this LSN is dropped after the checkpoint
   };
 
   absl::Status LoadCheckpoint();
@@ -89,7 +89,7 @@ class MemoryEngine : public StorageEngine {
                        const std::string& temporary, Lsn covers);
   void Abandon();
 
-  // False if the trace is off: then no text must be built for it.
+  // False if tracing is off. Callers check it before they build a message.
   bool Traced() const { return env_->trace->on(env::Component::kStorage); }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -101,7 +101,7 @@ class MemoryEngine : public StorageEngine {
   const EngineOptions options_;
   env::Env* const env_;
   const LogBarrier barrier_;
-  // Read views and iterators share it. New contents come in a new table.
+  // Shared with read views and iterators. A replacement swaps in a new table.
   std::shared_ptr<Table> table_ = std::make_shared<Table>();
   SequenceNumber last_;
   Journal journal_;

@@ -195,7 +195,7 @@ void Table::Cursor::SeekBefore(const Slice* target) {
   if (valid_) ++it_;  // where Next begins
 }
 
-// Requests the next nodes from memory all at once: most are in no cache.
+// Prefetches the next nodes together, because most are not in the CPU cache.
 void Table::Cursor::LookAhead() {
   next_ = end_ = 0;
   for (; end_ < ahead_.size() && it_ != table_->map_.end(); ++it_) {
@@ -222,7 +222,8 @@ void Table::Cursor::Settle() {
 void Table::Cursor::Take(Slice key, const std::string& value) {
   key_ = key;
   value_ = value;
-  // A short string holds its bytes itself, and a write may move the string.
+  // Copy a short value: it is stored inside the std::string object, which a
+  // write may move.
   if (value.capacity() < sizeof(std::string)) value_ = short_ = value;
 }
 

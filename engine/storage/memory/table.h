@@ -2,9 +2,9 @@
 // time.
 //
 // Every key holds its newest value in place, so a read of the newest state is
-// one look-up in a hash index; the order is for iterators. Older versions are
-// kept, newest first, only while a pinned point in time can see them. Pure: it
-// never yields.
+// one lookup in a hash index. Only iterators use the ordered map. Older
+// versions are kept, newest first, only while they are visible at a pinned
+// sequence number. No function does I/O or yields.
 #ifndef WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 #define WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 
@@ -44,7 +44,7 @@ struct Node {
   std::string value;
   std::unique_ptr<Version> older;
   SequenceNumber seq;
-  bool live = false;  // false: a tombstone; a pin can see an older version
+  bool live = false;  // false: a tombstone, kept for pinned readers
 };
 
 class Table {
@@ -58,7 +58,8 @@ class Table {
     WriteBatch copy = batch;
     Consume(&copy, seq);
   }
-  // Like Apply, but moves the values out of `batch`, which may get old ones.
+  // Like Apply, but takes the values out of `batch`. Afterwards `batch` may
+  // hold the overwritten values.
   void Consume(WriteBatch* batch, SequenceNumber seq);
 
   // The newest value, or null.
@@ -79,7 +80,7 @@ class Table {
   std::uint64_t old_versions() const { return old_versions_; }
 
   // Visits the keys visible at one point in time, even if the table changes
-  // meanwhile. REQUIRES: the same as GetAt.
+  // meanwhile. REQUIRES: `at` is pinned, or nothing newer has been applied.
   class Cursor {
    public:
     Cursor(const Table* table, SequenceNumber at) : table_(table), at_(at) {}
@@ -106,8 +107,8 @@ class Table {
     Slice key_;
     Slice value_;
     std::string short_;  // the bytes of a short value
-    // The next nodes in order, from next_ up to end_, and the position after
-    // them. Valid while the table's shape_ equals this one.
+    // The prefetched nodes, from next_ up to end_, and the position after them.
+    // Valid while shape_ equals the table's shape_.
     std::array<Place, 8> ahead_;
     std::size_t next_ = 0;
     std::size_t end_ = 0;

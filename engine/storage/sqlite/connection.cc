@@ -94,12 +94,12 @@ Connection::~Connection() {
   WR_CHECK(sqlite3_close(db_) == SQLITE_OK);
 }
 
-// Turns off what SQLite would do by itself inside of commits: the engine makes
-// checkpoints in Work, and keeps the batches of a transaction in memory anyway.
+// Turns off SQLite's automatic checkpoints and cache spills. The engine makes
+// checkpoints in Work, and keeps a transaction's batches in memory anyway.
 absl::Status Connection::Configure() {
-  // The cache is given in pages. In bytes it would hold more pages where
-  // SQLite's own structures are smaller. The reserved bytes take effect when
-  // the database is created.
+  // The cache size is given in pages. With a size in bytes, the number of pages
+  // would depend on the platform's size of SQLite's own structures. The
+  // reserved bytes take effect when the database is created.
   int reserved = kPageChecksumBytes;
   sqlite3_file_control(db_, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
   WR_RETURN_IF_ERROR(Execute(absl::StrCat(
@@ -260,8 +260,8 @@ absl::Status Connection::SwitchToStage() {
 
 // ---- reading ----
 
-// All statements of a connection see one state while any of them is active. A
-// transaction begun with BEGIN would not do: SQLite ends it when a read fails,
+// While one statement is active, all statements of the connection see the same
+// state. BEGIN is not enough: SQLite ends that transaction when a read fails,
 // and the next read would see the newest state.
 absl::StatusOr<sqlite3_stmt*> Connection::StartReadState() {
   WR_ASSIGN_OR_RETURN(sqlite3_stmt* const statement, Prepare(kReadState));
@@ -338,14 +338,14 @@ absl::Status Connection::ReadRows(sqlite3_stmt* statement,
   return status;
 }
 
-// ---- upkeep ----
+// ---- maintenance ----
 
 absl::Status Connection::CopyLogBack() {
   int frames = 0;
   int copied = 0;
   int code = sqlite3_wal_checkpoint_v2(db_, nullptr, SQLITE_CHECKPOINT_PASSIVE,
                                        &frames, &copied);
-  // SQLite does not sync the log if an old reader lets it copy nothing.
+  // SQLite does not sync the log if an old reader prevents all copying.
   const bool syncs = options_.synchronous != Synchronous::kOff;
   if (code == SQLITE_OK && copied < frames && syncs) {
     sqlite3_file* log = nullptr;
@@ -359,9 +359,9 @@ absl::Status Connection::LimitLog(std::uint64_t bytes) {
   return Execute(absl::StrCat("PRAGMA journal_size_limit = ", bytes));
 }
 
-// While it copies, SQLite frees pages and uses them again. A free page that the
-// cache evicts is not written, but it is read again, and what was never written
-// has no valid checksum. With secure_delete SQLite writes such pages, too.
+// During the copy, SQLite frees pages and reuses them. A free page that the
+// cache evicts is not written, but it is read again later, and then has no
+// valid checksum. With secure_delete, SQLite writes such pages too.
 //
 // The next boot removes the copy, so it needs no syncs.
 absl::Status Connection::CopyTo(const std::string& path) {

@@ -4,9 +4,10 @@
 //   state(sequence, keys)                                      one row
 //   staged                                                     new contents
 //
-// `state` changes in the same transaction as the entries. It holds the last
-// sequence number that they contain, and their number. `staged` has the columns
-// of `entries`, and is renamed to `entries` when a replacement is committed.
+// `state` changes in the same transaction as `entries`. It holds the sequence
+// number of the last applied batch and the number of keys. `staged` has the
+// columns of `entries`, and is renamed to `entries` when a replacement is
+// committed.
 //
 // Every function must be called inside Vfs::Run; only the destructor may also
 // be called once the Vfs is fenced. Errors are those of the storage contract.
@@ -52,12 +53,12 @@ class Connection {
 
   // ---- transactions ----
   absl::Status CreateTables();
-  // If `synced`, Commit returns only when the transaction is durable, as far as
-  // the options ask SQLite for that.
+  // If `synced`, Commit returns only when the transaction is durable, unless
+  // the options tell SQLite to sync less.
   absl::Status BeginWrite(bool synced);
   absl::Status Commit(const DatabaseState& state);
   absl::Status End() { return Execute("COMMIT"); }
-  // Never fails: SQLite may have rolled back already. It does so by itself if
+  // Never fails, because SQLite may have rolled back already. SQLite does so if
   // any statement in the transaction fails with an I/O error, even a SELECT.
   void Rollback();
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }
@@ -72,23 +73,23 @@ class Connection {
   absl::Status SwitchToStage();
 
   // ---- reading ----
-  // Fixes the state that later reads of this connection see, until EndRead.
-  // It stays fixed if one of these reads fails.
+  // Starts a snapshot: until EndRead, all reads of this connection see the same
+  // state, even if one of them fails.
   absl::Status BeginRead() { return StartReadState().status(); }
   void EndRead() { sqlite3_reset(statements_[kReadState]); }
   absl::StatusOr<DatabaseState> ReadState();
   absl::Status Get(Slice key, std::string* value, bool* found);
   // Reads some rows from key `from` on. Sets `*end` if no rows follow them.
   absl::Status Scan(Slice from, std::vector<Row>* rows, bool* end);
-  // Reads some rows before key `*before`, or the last ones if it is null. They
-  // ascend too, and the last of them is the last one before the key.
+  // Reads some rows directly before key `*before`, or the last rows if it is
+  // null. The rows are returned in ascending order.
   absl::Status ScanBack(const Slice* before, std::vector<Row>* rows);
 
-  // ---- upkeep, outside of transactions ----
+  // ---- maintenance, outside of transactions ----
   // Copies the write-ahead log into the database, as far as readers allow.
   // All commits are durable afterwards, also those that were not copied.
   absl::Status CopyLogBack();
-  // After a checkpoint, the log file is cut to `bytes` at most.
+  // After a checkpoint, the log file is truncated to at most `bytes`.
   absl::Status LimitLog(std::uint64_t bytes);
   // Writes a copy of the database as it is now.
   absl::Status CopyTo(const std::string& path);
@@ -122,7 +123,8 @@ class Connection {
   // Runs a statement that returns keys and values, up to some number of rows.
   absl::Status ReadRows(sqlite3_stmt* statement, std::vector<Row>* rows,
                         bool* end);
-  // Returns the statement at the row of `state`. It must be reset.
+  // Returns the statement positioned on the row of `state`. The caller must
+  // reset it.
   absl::StatusOr<sqlite3_stmt*> StartReadState();
   absl::Status Error(int code) const;
 
@@ -130,7 +132,7 @@ class Connection {
   const Options options_;
   sqlite3* db_ = nullptr;
   std::array<sqlite3_stmt*, kQueries> statements_{};
-  std::optional<bool> synced_;  // what `PRAGMA synchronous` was set for
+  std::optional<bool> synced_;  // last `PRAGMA synchronous` setting
 };
 
 }  // namespace wringer::storage::sqlite

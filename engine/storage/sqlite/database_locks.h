@@ -1,5 +1,5 @@
-// What the connections of one process share for a database: its locks, and the
-// memory for the index of the write-ahead log.
+// State that the connections of one process share for a database: its locks,
+// and the memory for the index of the write-ahead log.
 //
 // The rules are those of SQLite's own VFS for Unix, for one process: a file
 // lock rises from shared to reserved, pending and exclusive; the index has
@@ -50,7 +50,7 @@ class LockHolder {
   DatabaseLocks* const locks_;
   int level_ = 0;
   bool uses_index_ = false;
-  std::uint32_t index_shared_ = 0;  // one bit a lock
+  std::uint32_t index_shared_ = 0;  // one bit per lock
   std::uint32_t index_exclusive_ = 0;
 };
 

@@ -23,7 +23,7 @@ absl::StatusOr<std::set<std::uint64_t>> ReadFreePages(DeviceFile* file,
   if (page.size() < page_bytes) return free;
   std::uint32_t next = BigEndian(page, kFirstInHeader);
   std::uint32_t left = BigEndian(page, kCountInHeader);
-  // A damaged list must not lead in a circle: each step takes one off `left`.
+  // `left` bounds the loop, because a damaged list may contain a cycle.
   while (next != 0 && left > 0) {
     --left;
     WR_RETURN_IF_ERROR(

@@ -1,7 +1,7 @@
-// The pages of a database that are free and hold nothing.
+// Finds the free (unused) pages of a database.
 //
 // SQLite neither writes a page when it becomes free, nor restores it after a
-// crash. So a torn write may leave anything there, and that is no damage.
+// crash. So a torn write may leave garbage there, which is not damage.
 #ifndef WR_ENGINE_STORAGE_SQLITE_FREE_PAGES_H_
 #define WR_ENGINE_STORAGE_SQLITE_FREE_PAGES_H_
 
@@ -14,8 +14,8 @@
 
 namespace wringer::storage::sqlite {
 
-// The offsets of the free pages in the file. The pages with the list of them
-// are not among them. May yield. REQUIRES: no transaction is open, and the log
+// Returns the file offsets of the free pages, without the pages that store the
+// free list itself. May yield. REQUIRES: no transaction is open, and the log
 // has been copied back. Format:
 // https://www.sqlite.org/fileformat2.html#the_freelist
 absl::StatusOr<std::set<std::uint64_t>> ReadFreePages(DeviceFile* file,

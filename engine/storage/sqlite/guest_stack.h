@@ -33,7 +33,8 @@ class GuestStack {
   // REQUIRES: inside Run, or fenced.
   bool Outside(absl::FunctionRef<void()> work);
 
-  // From now on Outside fails at once. For destructors, which must not wait.
+  // Makes all later Outside calls fail at once. For destructors, which must not
+  // wait.
   void Fence() { fenced_ = true; }
 
  private:

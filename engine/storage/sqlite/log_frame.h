@@ -33,8 +33,8 @@ std::uint32_t BigEndian(Slice bytes, std::size_t at);
 // The running checksum of a log.
 class LogChecksum {
  public:
-  // `big_endian`: how the words of the contents are read. The log's magic
-  // number says it.
+  // `big_endian` is the byte order in which words are read. The log's magic
+  // number determines it.
   explicit LogChecksum(bool big_endian) : big_endian_(big_endian) {}
   // Continues after the checksum that is stored in the 8 bytes `stored`.
   LogChecksum(bool big_endian, Slice stored)
@@ -59,10 +59,10 @@ class LogChecksum {
   std::uint32_t second_ = 0;
 };
 
-// Whether SQLite reads the page of a frame if it reads `n` bytes at `offset`.
+// True if a read of `n` bytes at `offset` is exactly the page of one frame.
 bool IsPageOfLog(std::uint64_t offset, std::size_t n);
-// Reads such a page, and checks its frame. `salt` is that of the log. May
-// yield. kDataLoss if the frame is damaged.
+// Reads the page of a frame, and checks the frame. `salt` is the log's salt.
+// May yield. Returns kDataLoss if the frame is damaged.
 absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
                            std::size_t n, std::string* out);
 

@@ -75,7 +75,7 @@ absl::Status LogSeal::Load() {
   file_ = *std::move(file);
   std::string bytes;
   const absl::Status read = file_->ReadAt(0, kSealBytes, &bytes);
-  if (absl::IsDataLoss(read)) return absl::OkStatus();  // the same as no seal
+  if (absl::IsDataLoss(read)) return absl::OkStatus();  // treat as no seal
   WR_RETURN_IF_ERROR(read);
   Reader reader(bytes);
   const Slice salt = reader.Raw(kLogSaltBytes);
@@ -108,7 +108,7 @@ absl::Status LogSeal::Check() {
   absl::Status checked = CheckLog(log->get(), log_path_, salt_, sealed_, &rest);
   const std::uint64_t end =
       rest.bytes.empty() ? sealed_ : rest.offset + rest.bytes.size();
-  // A wrong read can also look like the end of the log.
+  // A read error can also look like the end of the log, so read again.
   if (absl::IsDataLoss(checked) || end < (*log)->Size()) {
     (*log)->Advise(env::Advice::kDontNeed);
     rest = {};
@@ -177,7 +177,7 @@ absl::Status LogSeal::Sync(absl::FunctionRef<absl::Status()> sync) {
   sync_failed_ |= !synced.ok();
   if (sync_failed_ || end <= sealed_) return synced;
   sealed_ = end;
-  // If one of these fails, an older seal stays, which covers less.
+  // Errors can be ignored: the older seal stays, and it only covers less.
   if (Write(end).ok()) SyncIfDue().IgnoreError();
   return synced;
 }

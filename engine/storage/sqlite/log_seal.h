@@ -9,12 +9,13 @@
 // The file `<log>-seal`:
 //   salt (8 bytes, as in the header of the log), length (u64), CRC-32C (u32)
 //
-// Invariant: a readable seal is true. It is written after the sync that it
-// records. Before bytes that it covers are overwritten, a seal with a smaller
-// length is written and synced. Otherwise an older seal, or none, covers less.
-// So most seals need no sync, which would slow down commits. One seal in each
-// kSealSyncPeriod is synced. After a power loss, damage to the commits after
-// that seal looks like the torn end of the log.
+// Invariant: a readable seal never covers bytes that are not durable. It is
+// written after the sync that it records. Before bytes that it covers are
+// overwritten, a seal with a smaller length is written and synced. Losing any
+// other seal is safe, because the older seal covers less. So, to keep commits
+// fast, only one of those is synced per kSealSyncPeriod. After a power loss,
+// damage to the commits after the last synced seal looks like the torn end of
+// the log.
 #ifndef WR_ENGINE_STORAGE_SQLITE_LOG_SEAL_H_
 #define WR_ENGINE_STORAGE_SQLITE_LOG_SEAL_H_
 
@@ -49,7 +50,7 @@ class LogSeal {
   // Call if that write failed: the log may end with half a frame, and the sync
   // of a checkpoint must not seal it. Does not yield.
   void OnWriteFailed() { end_ = sealed_; }
-  // Call before the log is cut to `size`, or removed (0).
+  // Call before the log is truncated to `size`, or removed (`size` is 0).
   absl::Status BeforeTruncate(std::uint64_t size);
   // The salt of the log's present header. Does not yield.
   const std::string& salt() const { return salt_; }

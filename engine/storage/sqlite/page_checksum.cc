@@ -14,7 +14,7 @@ namespace {
 
 // The first bytes of every database.
 constexpr Slice kDatabaseMagic("SQLite format 3", 16);
-// Earlier versions did not include the file.
+// Seed of earlier versions, whose checksums did not include the path.
 constexpr FileSeed kNoFile{0};
 constexpr std::size_t kPageSizeInHeader = 16;  // u16, big-endian; 1: 64 KiB
 
@@ -81,7 +81,8 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes) {
       absl::StrCat("the page at ", offset, " has a wrong checksum"));
 }
 
-// Headers begin at sectors, and a record is 8 bytes longer than a page.
+// Headers begin at sector boundaries, and a record is a 4-byte number, the
+// page, and a 4-byte checksum. So only a page begins at offset % 8 == 4.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes) {
   return offset % 8 == 4 && bytes >= kSmallestPage &&
          std::has_single_bit(bytes);

@@ -27,7 +27,7 @@
 
 namespace wringer::storage::sqlite {
 
-// A connection that reads, for one snapshot at a time.
+// A read-only connection that serves one snapshot at a time.
 struct Reader {
   explicit Reader(env::Fibers* fibers) : mutex(fibers) {}
   std::unique_ptr<Connection> connection;
@@ -65,14 +65,14 @@ class SnapshotPool {
   // Whether Pin copies the database.
   bool copies() const { return options_.journal_mode != JournalMode::kWal; }
 
-  // The state after `seq`, which is the newest one. Does not yield.
+  // Returns a snapshot at `seq`, the newest sequence number. Does not yield.
   std::shared_ptr<Snapshot> At(SequenceNumber seq);
   // The oldest snapshot that is in use and not pinned, or null.
   std::shared_ptr<Snapshot> NextToPin();
   // Call if the newest batch failed. Snapshots that would have shown it now
   // show the state after `seq`.
   void FallBackTo(SequenceNumber seq);
-  // Call before sequence numbers start again. REQUIRES: NextToPin() is null.
+  // Call before sequence numbers are reused. REQUIRES: NextToPin() is null.
   void Forget() { newest_.reset(); }
 
   // REQUIRES: `writer` has committed exactly the state that the snapshot shows,
@@ -97,7 +97,7 @@ class SnapshotPool {
   std::vector<std::unique_ptr<Reader>> readers_;
   std::vector<Reader*> idle_;
   std::shared_ptr<Snapshot::Released> released_;
-  std::uint64_t last_copy_ = 0;  // its number
+  std::uint64_t last_copy_ = 0;  // number of the last copy
   int unsynced_removals_ = 0;
 };
 

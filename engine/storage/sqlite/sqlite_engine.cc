@@ -191,8 +191,9 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   for (const Write& write : batch->writes()) {
     bytes_since_checkpoint_ += write.key.size() + write.value.size();
   }
-  // Lock before others can see the batch. Otherwise a reader could commit it
-  // without a sync, and the commit here would have nothing to write and sync.
+  // Lock before other fibers can see the batch. Otherwise a reader could commit
+  // it without a sync, and the commit here would have nothing to write and
+  // sync.
   const bool commits = options_.journal && durability != Durability::kMemory;
   std::optional<env::MutexLock> lock;
   if (commits) lock.emplace(&writer_mutex_);
@@ -206,7 +207,7 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   return absl::OkStatus();
 }
 
-// Commits all batches up to the newest one, or removes that one again.
+// Commits all batches up to `seq`, the newest. On failure, drops batch `seq`.
 absl::Status SqliteEngine::CommitBatch(SequenceNumber seq, bool synced) {
   absl::Status status = ExecuteUpTo(seq, synced);
   if (status.ok()) status = Commit(synced);
@@ -231,7 +232,7 @@ absl::Status SqliteEngine::ExecuteUpTo(SequenceNumber seq, bool synced) {
 
 absl::Status SqliteEngine::EnsureTransaction(bool synced) {
   if (writer_->in_transaction()) return absl::OkStatus();
-  WR_CHECK(executed_ == 0);  // else SQLite rolled back batches unnoticed
+  WR_CHECK(executed_ == 0);  // else SQLite rolled back unnoticed
   return writer_->BeginWrite(synced);
 }
 
@@ -340,8 +341,9 @@ absl::Status SqliteEngine::EnsurePinned(Snapshot* snapshot) {
   return Pin(snapshot);
 }
 
-// No batch beyond a snapshot is executed before the snapshot is pinned. A batch
-// beyond last_ may still fail, and then a view of it shows the state before.
+// No batch after a snapshot is executed before the snapshot is pinned. A batch
+// after last_ may still fail; a view that includes it then shows the state
+// before that batch.
 bool SqliteEngine::WriterShows(const Snapshot& snapshot) const {
   return snapshots_.copies() && snapshot.reader == nullptr &&
          snapshot.sequence <= last_;
@@ -383,8 +385,8 @@ absl::Status SqliteEngine::CopyLogBack() {
   bytes_since_checkpoint_ = 0;
   written_at_checkpoint_ = vfs_.stats().bytes_written;
   WR_RETURN_IF_ERROR(ExecuteUpTo(newest_, /*synced=*/true));
-  // A commit without changes writes no page, so it syncs nothing: what earlier
-  // commits left unsynced is durable once the log has been copied back.
+  // A commit without changes writes no page, so it syncs nothing. Earlier
+  // unsynced commits become durable when the log is copied back below.
   if (executed_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/true));
   WR_RETURN_IF_ERROR(snapshots_.Recycle());
   const SequenceNumber copied = committed_.sequence;

@@ -1,6 +1,6 @@
 // The SQLite engine: unmodified SQLite behind the storage contract.
 //
-// A design to compare with: one B-tree, one writer, page images in a journal.
+// A baseline for comparison: one B-tree, one writer, page images in a journal.
 // SQLite's own commits make batches durable, so there is no second journal. A
 // transaction of SQLite can wait for the disk, but Apply with kMemory must not.
 // So a batch is kept in memory until its transaction is committed:
@@ -12,29 +12,30 @@
 // rolls a transaction back (disk full, or a read failed), its batches are
 // executed again from pending_.
 //
-// A read view is a read transaction on a connection of its own, which SQLite
-// can only begin on committed state. So NewReadView only notes the last pending
-// batch that it sees. The read or write that executes these batches stops
-// there, commits, and begins the read transaction. With a rollback journal a
-// reader would block every commit: in those modes a view reads a copy of the
-// database. The copy is made by the first write after the view. Until then the
-// view reads through the writer's connection.
+// A read view is a read transaction on its own connection, and SQLite can begin
+// one only on committed state. So NewReadView only records the last pending
+// batch that the view must see. The next read or write that executes the
+// pending batches stops after that batch, commits, and begins the read
+// transaction. With a rollback journal a reader would block every commit, so in
+// those modes a view reads a copy of the database. The first write after the
+// view makes the copy. Until then the view reads through the writer's
+// connection.
 //
-// SQLite has no checksums of pages, and it takes a damaged write-ahead log for
-// a shorter one. The Vfs adds what is missing (vfs.h), so damage is kDataLoss.
+// SQLite has no page checksums, and it treats a damaged write-ahead log as a
+// shorter one. The Vfs adds these checks (vfs.h), so damage gives kDataLoss.
 // There is one exception: if the disk loses the write of a page, the old page
 // is still there, with a correct checksum. SQLite does not notice this, and
-// serves the old data. The other engines keep the checksum of a page apart from
-// it.
+// serves the old data. The other engines store a page's checksum outside the
+// page.
 //
 // Invariants:
 //   1. pending_[0, executed_) is in the writer's open transaction, the rest in
 //      memory only. Committed batches are not in pending_.
 //   2. The state row holds the sequence number of the last batch committed.
-//   3. Nothing is committed before the replicated log is durable that far
-//      (LogBarrier).
-//   4. Destructors do not call SQLite. Only the engine's own does, and it
-//      fences the files first, as if the process had died.
+//   3. A batch is committed only after the replicated log is durable up to that
+//      batch (LogBarrier).
+//   4. No destructor calls SQLite, except the engine's. It fences the files
+//      first, as if the process had died.
 #ifndef WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 #define WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 
@@ -96,15 +97,17 @@ class SqliteEngine final : public StorageEngine {
     WriteBatch batch;
   };
 
-  // Runs `sql` where SQLite may wait for a file.
+  // Runs `sql` inside Vfs::Run, where SQLite may wait for file I/O.
   absl::Status Run(absl::FunctionRef<absl::Status()> sql);
   absl::Status OpenDatabase();  // inside Vfs::Run
   absl::Status Latched() const;
-  // Returns the error of a write, and latches if its outcome is unknown.
+  // Returns `status`. If the outcome of the write is unknown, also stops all
+  // later writes (latched_).
   absl::Status Failed(const absl::Status& status);
 
   // ---- transactions. REQUIRES: writer_mutex_ is held ----
-  // Executes all pending batches up to `seq`, and pins the views on the way.
+  // Executes all pending batches up to `seq`, and pins each older view when its
+  // sequence number is reached.
   absl::Status ExecuteUpTo(SequenceNumber seq, bool synced);
   absl::Status ExecutePending(SequenceNumber seq, bool synced);
   // Begins a write transaction, unless one is open. Inside Vfs::Run.
@@ -123,7 +126,8 @@ class SqliteEngine final : public StorageEngine {
   std::shared_ptr<Snapshot> SnapshotNow();
   absl::Status Pin(Snapshot* snapshot);
   absl::Status EnsurePinned(Snapshot* snapshot);
-  // Whether the writer can show the snapshot, so that no copy is needed.
+  // True if the snapshot can be read through writer_, so that no copy is
+  // needed.
   bool WriterShows(const Snapshot& snapshot) const;
   absl::Status ReadFrom(Snapshot* snapshot,
                         absl::FunctionRef<absl::Status(Connection*)> read);
@@ -154,7 +158,7 @@ class SqliteEngine final : public StorageEngine {
 
   bool stage_ready_ = false;  // `staged` has only rows of this replacement
   std::uint64_t bytes_since_checkpoint_ = 0;
-  std::uint64_t written_at_checkpoint_ = 0;  // by the VFS, in all
+  std::uint64_t written_at_checkpoint_ = 0;  // VFS total at the last checkpoint
   std::uint64_t checkpoints_ = 0;
   std::uint64_t verify_at_ = 0;  // where the next Verify begins
   std::size_t verified_page_bytes_ = 0;

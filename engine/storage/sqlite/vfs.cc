@@ -60,7 +60,7 @@ class VfsFile {
   absl::Status SyncAll();
   // Reads into buffer_. kDataLoss if a checksum is wrong.
   absl::Status ReadChecked(std::uint64_t offset, std::size_t n);
-  // Of every page of a database.
+  // True if this file is a database whose pages have checksums.
   bool HasChecksums() const { return vfs_->checksums_ && locks_ != nullptr; }
   sqlite3_int64 Size() const {
     return static_cast<sqlite3_int64>(file_->Size());
@@ -83,8 +83,8 @@ class VfsFile {
   LogSeal* seal_ = nullptr;            // of a write-ahead log
   bool name_matters_;
   bool seals_journal_ = false;
-  // The last 4 bytes that were read or written alone. In a journal, they are
-  // the number of the page that follows.
+  // The data of the last 4-byte read or write. In a journal, it is the number
+  // of the page that follows.
   std::string number_;
   std::string buffer_;
 };
@@ -115,8 +115,9 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
     return CheckJournalPage(number_, buffer_);
   }
   if (HasChecksums() && offset == 0 && !BeginsLikeADatabase(buffer_)) {
-    // This is no error: a crash can leave such a file, and SQLite repairs it
-    // from its journal. But a disk may also return wrong bytes once.
+    // This is not an error: a crash can leave such a file, and SQLite repairs
+    // it from its journal. But read again, in case the disk returned wrong
+    // bytes.
     file_->Advise(env::Advice::kDontNeed);
     WR_RETURN_IF_ERROR(file_->ReadAt(offset, n, &buffer_));
   }
@@ -175,7 +176,7 @@ absl::Status VfsFile::SyncAll() {
   return absl::OkStatus();
 }
 
-// ---- the calls of SQLite, in its order ----
+// ---- SQLite's file callbacks, in the order of sqlite3_io_methods ----
 
 namespace {
 
@@ -429,7 +430,7 @@ absl::Status Vfs::Outside(absl::FunctionRef<absl::Status()> work) {
 void Vfs::Reseed() {
   const std::uint64_t key =
       RandomKey(env_->entropy, Purpose("sqlite.random"), seeds_++, 0);
-  // 0 would mean the entropy of the operating system.
+  // Avoid seed 0, which makes SQLite use the operating system's entropy.
   const int seed = static_cast<int>(key | 1);
   sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, seed, nullptr);
 }

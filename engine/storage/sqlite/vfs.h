@@ -1,5 +1,5 @@
-// The operating system of SQLite (a "VFS") for one node: files, time, and
-// random numbers.
+// SQLite's interface to the operating system (a "VFS") for one node: files,
+// time, and random numbers.
 //
 //   Vfs vfs(env);
 //   vfs.Run([&] { sqlite3_open_v2(path, &db, flags, vfs.name()); ... });

@@ -8,8 +8,8 @@
 namespace wringer::reports {
 namespace {
 
-// An answered operation called at or after `reader` that saw, or replaced,
-// the version.
+// Finds another operation that saw or replaced version `tag`, and did not
+// return before `reader`. Returns kNoOp if there is none.
 OpIndex SeenLater(const HistoryIndex& index, OpIndex reader, Tag tag) {
   const History& history = index.history();
   const Operation& late = history.op(reader);
@@ -36,7 +36,8 @@ const FinalReplica* HeldAtTheEnd(const History& history, KeyId key, Tag tag) {
   return nullptr;
 }
 
-// Two nodes that both were leader at `ns`; by name and term.
+// Names and terms of the nodes that were leader at `ns`, if there were at least
+// two. Otherwise empty.
 std::string TwoLeaders(const History& history, std::int64_t ns) {
   std::vector<NameId> nodes;
   for (const NodeEvent& event : history.node_events()) {
@@ -67,9 +68,9 @@ bool SplitBrain(const History& history, const Operation& reader,
     *leaders = TwoLeaders(history, ns);
     if (!leaders->empty()) return true;
   }
-  // The newer leader may have been down at that moment, so that no two leaders
-  // are found by time. The terms then still show that the older one was
-  // deposed.
+  // The newer leader may have been down at those moments, so the check above
+  // finds only one leader. The terms still show that the older leader was
+  // replaced.
   const bool deposed = reader.witness.present() && victim.witness.present() &&
                        reader.witness.term < victim.witness.term;
   if (!deposed) return false;
@@ -123,7 +124,7 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
             absl::StrCat("The answer claims level ",
                          ReadLevelName(late.read_given), " only.")};
   }
-  // A follower may answer strong reads: it asks the leader first.
+  // A follower may answer strong reads, because it asks the leader first.
   const bool needs_leader = late.read_given != ReadLevel::kStrong &&
                             late.read_given != ReadLevel::kQuorum;
   if (needs_leader && AnsweredByFollower(history, late)) {
@@ -143,8 +144,8 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
 bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim) {
   const Operation& late = history.op(reader);
   if (WeakRead(late) || AnsweredByFollower(history, late)) return false;
-  // The node events do not say who led the group of the key, if there are
-  // several. So a read by lease may come from a leader that was replaced.
+  // With several groups, the node events do not say which node led the key's
+  // group. So a lease read may come from a leader that was replaced.
   const bool grouped =
       std::any_of(history.group_roles().begin(), history.group_roles().end(),
                   [](const GroupRole& role) { return role.group > 1; });

@@ -1,6 +1,6 @@
-// A client saw an old version after a newer one. Classify() decides why: was
-// the newer write lost, did the replica that answered lag behind, or were
-// there two leaders? It decides by evidence in the history, and names it.
+// When a client saw an old version after a newer one, Classify() decides why:
+// the newer write was lost, the replica that answered was lagging, or there
+// were two leaders. It also returns the evidence from the history.
 #ifndef WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 #define WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 
@@ -15,8 +15,8 @@ struct Damage {
   std::string evidence;  // one sentence
 };
 
-// `reader` saw a version older than that of `victim`, a write of the same key
-// known to be done before `reader` was called.
+// `reader` saw a version older than the one written by `victim`, a write of the
+// same key that had taken effect before `reader` was called.
 Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 
 // True if the read shows the state of the whole store, and not only that of a

@@ -18,9 +18,9 @@ class NewerVersions {
  public:
   explicit NewerVersions(const HistoryIndex& index);
 
-  // True if a version that OlderVersion() finds newer than that of the write
-  // `seen` (kNoOp: the initial one) was acknowledged or seen before event
-  // `before`.
+  // True if a version newer than that of write `seen` (kNoOp: the initial
+  // version) was acknowledged or seen before event `before`. "Newer" is defined
+  // by OlderVersion().
   bool Any(KeyId key, OpIndex seen, std::uint64_t before) const;
 
  private:

@@ -1,4 +1,4 @@
-// A string that is put, appended to and read whole.
+// Models a string with put, append and get of the whole string.
 #ifndef WR_REPORTS_CHECK_SEARCH_APPEND_MODEL_H_
 #define WR_REPORTS_CHECK_SEARCH_APPEND_MODEL_H_
 
@@ -57,7 +57,7 @@ class AppendModel final : public SequentialModel {
   std::size_t bytes_ = 0;
   std::vector<Action> actions_;
   absl::flat_hash_map<Action, ActionId> action_ids_;
-  // Result of an append, so that strings are joined once.
+  // Caches the results of appends, so that strings are concatenated only once.
   absl::flat_hash_map<std::pair<StateId, ActionId>, StateId> joined_;
 };
 

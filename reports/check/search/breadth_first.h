@@ -47,9 +47,9 @@ class BreadthFirst {
   }
 
  private:
-  // Replaces frontier_ by every configuration in which the returning operation
-  // has taken effect, with its slot free again. If there is none, frontier_
-  // stays as it was.
+  // Replaces frontier_ with all configurations in which the returning operation
+  // has taken effect, and frees its slot. If there are none, frontier_ is
+  // unchanged.
   SearchVerdict Return() {
     const Timeline::Event& event = space_.cursor.Now();
     const std::uint32_t slot = space_.timeline.ops()[event.op].slot;
@@ -125,8 +125,8 @@ class BreadthFirst {
 
   SearchSpace<kWords> space_;
   std::vector<Config> frontier_;  // before the current event
-  std::vector<Config> work_;      // reached at it, in order of discovery
-  std::vector<Config> next_;      // after it
+  std::vector<Config> work_;      // reached at the current event, in order
+  std::vector<Config> next_;      // after the current event
   absl::flat_hash_set<Config> seen_;
   std::uint32_t forgotten_to_ = 0;
   const char* stopped_ = nullptr;

@@ -1,7 +1,7 @@
-// A configuration is what the search knows between two events: the object's
-// state, which pending operations have taken effect, and how many operations
-// of unknown outcome have. SearchSpace has the steps from one configuration to
-// the next, which both search engines use.
+// A configuration is the search state between two events: the object's state,
+// which pending operations have taken effect, and how many operations of
+// unknown outcome have taken effect. SearchSpace computes the steps between
+// configurations for both search engines.
 #ifndef WR_REPORTS_CHECK_SEARCH_CONFIGURATION_H_
 #define WR_REPORTS_CHECK_SEARCH_CONFIGURATION_H_
 
@@ -65,8 +65,9 @@ class SearchSpace {
     return model.Step(state, action);
   }
 
-  // Lets every pending pure operation take effect that can. This is always
-  // right, because a pure operation does not change the state.
+  // Applies every pending pure operation that is possible in this state. This
+  // excludes no legal order, because a pure operation does not change the
+  // state.
   void TakePure(Config* config) {
     for (std::uint32_t slot = 0; slot < timeline.slots(); ++slot) {
       if (!cursor.Pending(slot) || config->Done(slot)) continue;
@@ -90,8 +91,8 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Like TakePending, for one more operation of an unknown class. False also
-  // if it would not change the state, because it may be needed later.
+  // Like TakePending, for one more operation of an unknown class. Also false if
+  // the operation would not change the state: it is saved for later.
   bool TakeUnknown(const Config& config, std::uint32_t unknown, Config* next) {
     if (cursor.Dead(unknown) ||
         counts.Count(config.counts, unknown) >= cursor.Available(unknown)) {
@@ -106,8 +107,8 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Clears the counts of unknown classes that can no longer be observed since
-  // an event in (from, cursor.event()].
+  // Clears the counts of the unknown classes that became unobservable at an
+  // event in (from, cursor.event()].
   void ForgetDead(std::uint32_t from, Config* config) {
     if (config->counts == 0) return;
     const auto& deaths = timeline.deaths();
@@ -152,7 +153,7 @@ class SearchSpace {
            });
   }
 
-  // True if a pending change for which `wanted` is true has not taken effect.
+  // True if some pending change matches `wanted` and has not yet taken effect.
   template <typename Wanted>
   bool AnyPending(const Config& config, Wanted wanted) {
     ++steps_;

@@ -1,9 +1,9 @@
-// Depth-first search over configurations. It remembers those already tried.
+// Depth-first search over configurations. It skips those already visited.
 //
-// When an operation returns, the search tries to let these take effect, in
-// this order: pending operations that need the current state; the returning
-// operation; a pending operation that makes the state which the returning one
-// needs; the other pending operations; operations of unknown outcome.
+// When an operation returns, the search tries to apply operations in this
+// order: pending operations that need the current state; the returning
+// operation; a pending operation that produces the state the returning
+// operation needs; the other pending operations; operations of unknown outcome.
 #ifndef WR_REPORTS_CHECK_SEARCH_DEPTH_FIRST_H_
 #define WR_REPORTS_CHECK_SEARCH_DEPTH_FIRST_H_
 
@@ -91,9 +91,9 @@ class DepthFirst {
     return SearchVerdict::kIllegal;
   }
 
-  // Goes on from `config`, reached at event `from` and valid at the cursor, to
-  // the next return that needs a choice. True if the end was reached: a legal
-  // order exists.
+  // Advances `config`, which was reached at event `from` and is valid at the
+  // cursor, to the next return that needs a choice. True if the end was
+  // reached, which means that a legal order exists.
   bool Descend(Config config, std::uint32_t from) {
     Cursor& cursor = space_.cursor;
     std::uint32_t forgotten_to = from;
@@ -169,7 +169,7 @@ class DepthFirst {
     return false;
   }
 
-  // A pending compare-and-set that fits the state now.
+  // Applies the next pending compare-and-set that expects the current state.
   bool NextLastChance(Frame* frame, Config* next) {
     while (frame->next < space_.timeline.slots()) {
       const std::uint32_t slot = frame->next++;

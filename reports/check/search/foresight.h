@@ -26,7 +26,7 @@ class Foresight {
   // An operation that has to return and needs one state.
   struct Demand {
     StateId state = kNoState;
-    std::uint32_t call = 0;  // events
+    std::uint32_t call = 0;  // `call` and `ret` are event indexes
     std::uint32_t ret = 0;
   };
 
@@ -42,10 +42,10 @@ class Foresight {
   // Of the operations called at `event` or later that need a state, the one
   // that returns first; null if there is none. OfString() only.
   const Demand* NextDemand(std::uint32_t event) const;
-  // Event at which the operation of a slot returns.
+  // The event at which operation `op` returns.
   std::uint32_t ReturnOf(std::uint32_t op) const { return returns_[op]; }
   // True if an operation called in events [from, to) replaces the whole string
-  // by one that appends can turn into `wanted`.
+  // with a prefix of `wanted`.
   bool RestoredBetween(std::uint32_t from, std::uint32_t to,
                        StateId wanted) const;
 
@@ -60,8 +60,8 @@ class Foresight {
   Kind kind_ = Kind::kUnknown;
   std::vector<std::uint32_t> returns_;  // by operation
   std::vector<Demand> demands_;  // register: by state and call; string: by call
-  // By index in demands_: the one that returns first, of this demand and those
-  // after it (register: only those of the same state).
+  // For each index i of demands_, the index of the demand that returns first
+  // among those from i on (register: only demands for the same state).
   std::vector<std::uint32_t> first_return_;
   std::vector<Supply>
       supplies_;  // register: by state and call; string: by call

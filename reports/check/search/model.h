@@ -31,8 +31,8 @@ class SequentialModel {
   // it writes the current value: it may be needed later to restore it.
   virtual bool Pure(ActionId action) const = 0;
 
-  // What the action depends on. kBlind: possible in every state. kOne: only
-  // in state Needs(). kAny: something else; every state matters to it.
+  // In which states the action is possible. kBlind: in every state. kOne: only
+  // in state Needs(). kAny: any other dependence on the state.
   enum class Guard : std::uint8_t { kBlind, kOne, kAny };
   virtual Guard GuardOf(ActionId action) const = 0;
   // REQUIRES: GuardOf(action) == kOne.
@@ -47,8 +47,8 @@ class SequentialModel {
   // True if appends alone can turn the first string into the second. REQUIRES:
   // Grows().
   virtual bool GrowsInto(StateId, StateId) const { return true; }
-  // True if `text` contains what the action appends. False if the action is no
-  // append. REQUIRES: Grows().
+  // True if `text` contains the string that the action appends. False if the
+  // action is not an append. REQUIRES: Grows().
   virtual bool Appended(ActionId, StateId /*text*/) const { return false; }
 
   virtual std::string StateText(StateId state) const = 0;

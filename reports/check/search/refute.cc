@@ -8,16 +8,15 @@ namespace wringer::reports {
 namespace {
 
 using Guard = SequentialModel::Guard;
-using Time =
-    std::uint64_t;  // time in the history plus one; 0: before its begin
+using Time = std::uint64_t;  // history time plus one; 0: before the history
 
 // A change that leads to `state`.
 struct Maker {
   StateId state = kNoState;
   Time call = 0;
   Time ret = 0;
-  // Of this maker and those of the same state before it, the one that returned
-  // last.
+  // The maker that returned last, among this one and the earlier makers of the
+  // same state.
   const SearchOp* last = nullptr;  // null: the initial state
   Time last_ret = 0;
 };
@@ -69,8 +68,8 @@ class Refuter {
     return earliest;
   }
 
-  // Sets reader, maker (null: the initial state) and replacer of the earliest
-  // operation that saw a state after it was replaced for good.
+  // Finds the earliest operation that saw a state after it was permanently
+  // replaced. Sets reader, maker (null: the initial state) and replacer.
   bool Overtaken(const SearchOp** reader, const SearchOp** maker,
                  const SearchOp** replacer) {
     std::sort(readers_.begin(), readers_.end(),
@@ -104,8 +103,8 @@ class Refuter {
   }
 
  private:
-  // Of the changes that made the state which `op` saw, and were called before
-  // `op` returned, the one that returned last. Null if there is none.
+  // Among the changes that produced the state `op` saw and were called before
+  // `op` returned, finds the one that returned last. Null if there is none.
   const Maker* LastMaker(const SearchOp& op) const {
     const auto key = std::tuple(model_.Needs(op.action), After(op.ret));
     const auto after =
@@ -139,18 +138,18 @@ class Refuter {
   const SequentialModel& model_;
   const std::vector<SearchOp>& ops_;
   std::vector<Maker> makers_;               // by state and call
-  std::vector<const SearchOp*> readers_;    // that need one state
-  std::vector<const SearchOp*> replacers_;  // that certainly changed the state
+  std::vector<const SearchOp*> readers_;    // operations that need one state
+  std::vector<const SearchOp*> replacers_;  // certain changes of the state
   const SearchOp* newest_ = nullptr;
   const SearchOp* newest_of_another_state_ = nullptr;
 };
 
-// Reads of a string that is put and appended to.
+// Refutes reads of a string that is put and appended to.
 //
-// What a read saw begins with the string of some put, or with the initial
-// string. These are the puts that the read may have seen. A change that was
-// called after all of them had returned, and answered before the read was
-// called, must be visible in what the read saw.
+// The result of a read begins with the string of some put, or with the initial
+// string. Call these puts the candidates. A change that was called after all
+// candidates had returned, and was answered before the read was called, must be
+// visible in the result.
 class StringRefuter {
  public:
   StringRefuter(const SequentialModel& model, const std::vector<SearchOp>& ops,
@@ -174,7 +173,7 @@ class StringRefuter {
               });
   }
 
-  // Sets the read that returned first, and the change that it lacks.
+  // Finds the earliest-returning read that lacks a change, and sets both.
   bool Run(const SearchOp** reader, const SearchOp** missing) {
     const std::uint64_t most = steps_ + kMostSteps;
     for (const SearchOp* read : reads_) {
@@ -210,8 +209,8 @@ class StringRefuter {
       if (After(op->call) <= put) break;
       if (op->ret >= read.call) continue;
       ++steps_;
-      // A put that was called this late is none of those that the read may have
-      // seen.
+      // A put that was called this late is not a candidate, so the read missed
+      // it.
       const bool is_put = model_.Makes(op->action) != kNoState;
       if (is_put || !model_.Appended(op->action, seen)) return op;
     }

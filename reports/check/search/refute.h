@@ -1,6 +1,6 @@
-// Finds violations that need no search: an operation saw a state that no
-// operation made, or that was certainly replaced before the operation was
-// called, or a string without a change that was answered before.
+// Finds violations that need no search. An operation saw a state that no
+// operation produced, or a state that was certainly replaced before the
+// operation was called, or a string that lacks an already answered change.
 //
 // These are the most common violations, and the most expensive ones for a
 // search, which must try every order of the pending operations. O(n log n),
@@ -16,9 +16,10 @@
 
 namespace wringer::reports {
 
-// True, and `*result` tells why, if such an operation was found. False for
-// models in which a change can lead anywhere (several registers). Strings are
-// compared up to a limit of steps, which are added to `result->steps`.
+// Returns true if it finds such an operation, with the reason in `*result`.
+// Returns false for models in which the result of a change depends on the old
+// state (several registers). Strings are compared up to a limit of steps, which
+// are added to `result->steps`.
 bool Refute(const SequentialModel& model, const std::vector<SearchOp>& ops,
             const std::vector<StateId>& initial, SearchResult* result);
 

@@ -1,5 +1,5 @@
-// Register, compare-and-set register and mutex: every action is a guard on
-// the value and perhaps an assignment.
+// Models a register, a compare-and-set register or a mutex. Every action is an
+// optional test of the value and an optional assignment.
 #ifndef WR_REPORTS_CHECK_SEARCH_REGISTER_MODEL_H_
 #define WR_REPORTS_CHECK_SEARCH_REGISTER_MODEL_H_
 

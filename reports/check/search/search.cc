@@ -15,9 +15,10 @@ namespace {
 
 constexpr char kForesightName[] = "foresight";
 
-// The fixed pattern of kBoth, in sixteenths of the steps. Depth first begins,
-// because it is faster if a legal order exists. It runs again at the end, from
-// the start and with more steps.
+// The order in which kBoth runs the engines, and their shares of the step
+// budget in sixteenths. Depth-first search runs first, because it is faster if
+// a legal order exists. It runs again at the end, from the start and with more
+// steps.
 struct Turn {
   SearchEngine engine;
   std::uint64_t sixteenths;
@@ -37,7 +38,7 @@ SearchResult RunOne(SequentialModel* model, const Timeline& timeline,
     const Foresight foresight(*model, timeline);
     SearchResult result =
         DepthFirst<kWords>(model, timeline, budget, &foresight).Run(initial);
-    result.states.clear();  // foresight skips some, so they are incomplete
+    result.states.clear();  // incomplete: foresight skips some states
     result.engine = kForesightName;
     return result;
   }
@@ -78,9 +79,9 @@ SearchResult Decide(SequentialModel* model, const std::vector<SearchOp>& ops,
   return result;
 }
 
-// The search with foresight stops before the return that cannot be ordered.
-// This finds that return: the first one whose prefix is illegal. An undecided
-// prefix counts as legal, so the prefix found is certainly illegal.
+// The search with foresight may stop before the return that cannot be ordered.
+// This function finds that return: the first one whose prefix is illegal. An
+// undecided prefix counts as legal, so the prefix found is certainly illegal.
 void Localize(SequentialModel* model, const std::vector<SearchOp>& ops,
               const std::vector<StateId>& initial, const SearchBudget& budget,
               SearchResult* result) {
@@ -99,7 +100,7 @@ void Localize(SequentialModel* model, const std::vector<SearchOp>& ops,
     result->steps += found.steps;
     return found.verdict == SearchVerdict::kIllegal;
   };
-  // It is usually close behind the return where the search stopped.
+  // That return is usually soon after the one where the search stopped.
   std::size_t low = 0;  // the first candidate
   for (; low < returns.size(); ++low) {
     if (returns[low]->ret >= result->failed_time) break;

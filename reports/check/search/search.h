@@ -1,11 +1,11 @@
 // Just-in-time linearization: does an order of the operations exist that
 // respects real time and the model?
 //
-// Events are taken in time order. Between them lives a set of configurations:
-// (state, which pending operations already took effect). At the return of an
-// operation that has not, pending ones take effect one after another until it
-// has; no operation takes effect before that is necessary (Lowe, "Testing for
-// linearizability", 2017). What makes it fast here:
+// Events are processed in time order. Between events the search keeps a set of
+// configurations: (state, which pending operations already took effect). When
+// an operation returns that has not taken effect, pending operations are
+// applied one by one until it has. No operation is applied earlier than
+// necessary (Lowe, "Testing for linearizability", 2017). Optimizations:
 //   - a configuration names pending operations by slot, not the whole history
 //     by an n-bit set, so it is 16 bytes and independent of length;
 //   - pure operations take effect as soon as they can, which excludes no
@@ -13,9 +13,10 @@
 //   - equal operations of unknown outcome are counted, not distinguished, and
 //     dropped when no operation can observe them any more;
 //   - a state that a later operation must see is not left (foresight.h).
-// Depth first finds a legal order quickly; breadth first bounds memory and
-// ends at the shortest illegal prefix. They take turns in a fixed pattern, so
-// the verdict does not depend on the machine: budgets are steps and bytes.
+// Depth-first search finds a legal order quickly; breadth-first search bounds
+// memory and ends at the shortest illegal prefix. They alternate in a fixed
+// pattern and budgets are steps and bytes, so the verdict does not depend on
+// the machine.
 //
 // Cost O(n * 2^c * states) for c operations pending at once.
 #ifndef WR_REPORTS_CHECK_SEARCH_SEARCH_H_
@@ -56,11 +57,11 @@ enum class SearchEngine : std::uint8_t {
   kForesight,
 };
 
-// Why an operation cannot have returned, if that was clear without a search.
+// Why an operation's answer is impossible, if that was found without a search.
 enum class Refutation : std::uint8_t {
   kNone,
-  kNeverMade,  // nothing called before its return makes the state it needs
-  kOvertaken,  // that state was replaced for good before it was called
+  kNeverMade,  // no change called before its return makes its state
+  kOvertaken,  // its state was permanently replaced before its call
   kMissing,    // a string lacks a change that was answered before its read
 };
 
@@ -75,15 +76,15 @@ struct SearchResult {
   // furthest return reached.
   std::uint32_t failed_source = 0;
   std::uint64_t failed_time = 0;
-  // States the object could be in just before, sorted; at most 16 of them.
-  // Empty if kForesight decided. kLegal, breadth first: the states it could be
-  // in at the end.
+  // The states the object could be in just before that return, sorted; at most
+  // 16. Empty if kForesight decided. For kLegal by breadth-first search: the
+  // possible final states.
   std::vector<StateId> states{};
   bool states_complete = true;  // false: there were more than 16
-  // kIllegal, found before any search; `states` is empty then. `proof` names
-  // the operations that contradict each other by themselves, the failing one
-  // first, then what replaced the state it needs (or the change that it lacks),
-  // then what made that last.
+  // Set if kIllegal was found without a search; `states` is then empty. `proof`
+  // lists the contradicting operations: the failing one, then the one that
+  // replaced the state it needs (or the change it lacks), then the last one
+  // that produced that state.
   Refutation refutation = Refutation::kNone;
   std::vector<std::uint32_t> proof{};
   std::string stopped{};  // kUndecided: which limit, and where

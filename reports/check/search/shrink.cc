@@ -21,8 +21,8 @@ class Shrinker {
   Shrinker(SequentialModel* model, const SearchBudget& budget, Shrunk* shrunk)
       : model_(*model), budget_(budget), left_(budget.steps), out_(*shrunk) {}
 
-  // Keeps what was called before the failing return. This is still illegal,
-  // because that return is the first one that cannot be ordered.
+  // Keeps the operations called before the failing return. They are still
+  // illegal, because that return is the first one that cannot be ordered.
   void Truncate() {
     const std::uint64_t end = out_.failure.failed_time;
     std::vector<SearchOp> kept = PrefixOf(out_.ops, end);
@@ -32,8 +32,8 @@ class Shrinker {
     out_.ops = std::move(kept);
   }
 
-  // Replaces the operations before a moment by the states that they can have
-  // left. The moment is as late as possible.
+  // Replaces the operations before some moment by the states that they may have
+  // left. Chooses that moment as late as possible.
   void CutPast() {
     std::vector<std::uint64_t> calls;
     for (const SearchOp& op : out_.ops) {
@@ -89,7 +89,7 @@ class Shrinker {
   }
 
  private:
-  // Keeps `ops` if they fail, too.
+  // Replaces the counterexample by `ops` if they are illegal too.
   bool Try(std::vector<SearchOp> ops, const std::vector<StateId>& initial) {
     SearchBudget share = budget_;
     share.steps = std::min(left_, budget_.steps / 8 + 1);
@@ -102,9 +102,10 @@ class Shrinker {
     return true;
   }
 
-  // Leaves out what returned before `moment`. A change that was pending then
-  // becomes optional, because it may have taken effect before. A read that was
-  // pending then is dropped, because it may have seen an earlier state.
+  // Removes the operations that returned before `moment`. A write that was
+  // pending then becomes optional, because it may have taken effect before. A
+  // read that was pending then is dropped, because it may have seen an earlier
+  // state.
   bool CutAt(std::uint64_t moment) {
     std::vector<StateId> states;
     std::vector<std::uint32_t> makers;
@@ -126,13 +127,13 @@ class Shrinker {
     return true;
   }
 
-  // The states in which the object can be just before `moment`, going by its
-  // changes alone: those that no later change has certainly replaced. False
-  // unless every change leads to one known state.
+  // Computes the possible states just before `moment` from the writes alone. A
+  // state is possible unless a later write has certainly replaced it. Returns
+  // false unless every write leads to one known state.
   bool StatesAt(std::uint64_t moment, std::vector<StateId>* states,
                 std::vector<std::uint32_t>* makers) const {
     const SearchOp* newest =
-        nullptr;  // of the changes that had returned, the one called last
+        nullptr;  // the last-called write that returned before `moment`
     for (const SearchOp& op : out_.ops) {
       if (model_.Pure(op.action)) continue;
       if (model_.Makes(op.action) == kNoState) return false;
@@ -150,8 +151,8 @@ class Shrinker {
     for (const SearchOp* op : last) states->push_back(model_.Makes(op->action));
     std::sort(states->begin(), states->end());
     states->erase(std::unique(states->begin(), states->end()), states->end());
-    // Changes that had returned are cut from the result, so they are named as
-    // the origin of the states.
+    // Writes that had returned are removed from the result, so report them in
+    // `makers` as the origin of the states.
     std::erase_if(last, [moment](const SearchOp* op) {
       return op->optional || op->ret >= moment;
     });

@@ -2,14 +2,17 @@
 // step is sound: if the operations that are left are illegal, so is the whole
 // history.
 //
-// Sound: dropping what was called after the failing return; letting what is
-// pending then be optional; replacing the past by the states that its changes
-// can have left; dropping pure operations; dropping all that makes or sees a
-// value nothing else depends on. Not sound, so not done: dropping a lone write,
-// widening intervals, making an unknown operation fail.
+// These steps are sound:
+// - Drop the operations that were called after the failing return.
+// - Make the operations that are pending at that return optional.
+// - Replace early operations by the states that their writes may have left.
+// - Drop pure (read-only) operations.
+// - Drop all writes and reads of a value on which nothing else depends.
+// These are not sound, so they are not used: dropping a write without its
+// reads, widening intervals, treating an unknown operation as failed.
 //
-// The states left by the past are computed from its changes only, never from
-// answers to reads. So an operation with a wrong answer is never cut away.
+// The states left by early operations are computed from writes only, never from
+// the results of reads. So an operation with a wrong result is never removed.
 #ifndef WR_REPORTS_CHECK_SEARCH_SHRINK_H_
 #define WR_REPORTS_CHECK_SEARCH_SHRINK_H_
 
@@ -23,15 +26,15 @@ namespace wringer::reports {
 
 struct Shrunk {
   std::vector<SearchOp> ops{};     // in order of call
-  std::vector<StateId> initial{};  // states at their beginning
-  bool past_cut = false;           // `initial` stands for a past left out
-  // Operations of that past that made one of the states `initial`, by source;
-  // at most two, the latest.
+  std::vector<StateId> initial{};  // possible states before `ops`
+  bool past_cut = false;           // `initial` replaces early operations
+  // The `source` of the removed operations that wrote a state in `initial`.
+  // Holds only the latest two.
   std::vector<std::uint32_t> made_initial{};
   SearchResult failure;  // of `ops`
 };
 
-// What an explanation may cost: about as much as the verdict, `found`, did.
+// The budget for explaining a failure: about as many steps as `found` took.
 SearchBudget BudgetToExplain(const SearchResult& found);
 
 // REQUIRES: failure is Search's kIllegal for `ops` from `initial`.
@@ -39,7 +42,7 @@ Shrunk ShrinkFailure(SequentialModel* model, const std::vector<SearchOp>& ops,
                      const std::vector<StateId>& initial,
                      const SearchResult& failure, const SearchBudget& budget);
 
-// "a or b or c", for explanations; of many states only some.
+// "a or b or c", for explanations. A long list is cut short.
 std::string StatesText(const SequentialModel& model,
                        const std::vector<StateId>& states);
 

@@ -45,8 +45,8 @@ void Timeline::AddOps(const SequentialModel& model,
 }
 
 void Timeline::SortEvents() {
-  // At equal times calls come before returns, so that operations which only
-  // touch are concurrent.
+  // At equal times calls come before returns. So an operation that is called
+  // exactly when another one returns is concurrent with it.
   std::sort(events_.begin(), events_.end(), [](const Event& a, const Event& b) {
     return std::tie(a.time, a.is_return, a.op) <
            std::tie(b.time, b.is_return, b.op);

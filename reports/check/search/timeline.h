@@ -26,9 +26,9 @@ class Timeline {
     std::uint32_t slot = kNone;
     std::uint32_t previous = kNone;  // operation that had the slot before
     std::uint32_t unknown_class = kNone;
-    // The operation of the same action that returns next before this one.
-    // While both are pending, the twin takes effect first: they can be swapped
-    // in any legal order.
+    // The operation with the same action that returns last before this one.
+    // While both are pending, the search lets the twin take effect first. This
+    // is safe, because the two can be swapped in any legal order.
     std::uint32_t twin = kNone;
     std::uint32_t source = 0;
     std::uint64_t ret = 0;
@@ -69,7 +69,7 @@ class Timeline {
 };
 
 // The position of the search in the timeline. It moves in both directions and
-// knows which operations are pending there.
+// tracks which operations are pending there.
 class Cursor {
  public:
   explicit Cursor(const Timeline& timeline)
@@ -99,7 +99,7 @@ class Cursor {
     const std::uint32_t slot = timeline_.ops()[op].slot;
     return pending_[slot] && occupant_[slot] == op;
   }
-  // Unknown operations of the class called so far.
+  // The number of unknown operations of the class called so far.
   std::uint32_t Available(std::uint32_t unknown_class) const {
     return available_[unknown_class];
   }

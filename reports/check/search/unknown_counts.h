@@ -26,8 +26,8 @@ class UnknownCounts {
   }
   // The counts with one more operation of the class.
   CountsId Add(CountsId id, std::uint32_t unknown_class);
-  // The counts with none of the class. Used when its effect can no longer be
-  // observed.
+  // The counts with the class set to zero. Used when the effect of the class
+  // can no longer be observed.
   CountsId Forget(CountsId id, std::uint32_t unknown_class);
 
   std::size_t bytes() const { return bytes_; }

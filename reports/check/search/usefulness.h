@@ -1,9 +1,9 @@
 // Computes until when an operation of unknown outcome can matter.
 //
-// An unknown write matters only while something can still observe its value:
-// an operation that needs it and is not yet over, or an unknown one that needs
-// it and itself matters. Computed backwards from the operations that did
-// return, as a least fixed point.
+// An unknown write matters only while an operation can still observe its value.
+// Such an observer needs the value, and either has not returned yet or is an
+// unknown operation that matters itself. The times are computed backwards from
+// the operations that did return, as a least fixed point.
 #ifndef WR_REPORTS_CHECK_SEARCH_USEFULNESS_H_
 #define WR_REPORTS_CHECK_SEARCH_USEFULNESS_H_
 
@@ -24,8 +24,8 @@ class Usefulness {
   // observed; 0 if it never can, SearchOp::kNever if it always can.
   std::uint64_t Until(ActionId action) const;
 
-  // Whether the unknown operation can matter at all. An operation called at
-  // the very moment its observer returns is concurrent with it, so it can.
+  // Whether the unknown operation can matter at all. It does if it is called
+  // exactly when its observer returns, because the two are then concurrent.
   bool Matters(const SearchOp& op) const {
     return !model_.Pure(op.action) && op.call < Until(op.action);
   }

@@ -7,7 +7,7 @@ export interface Measure {
   unit: 'ns' | 'ppm' | 'count' | 'per-second' | 'bytes' | 'thousandths';
   more: boolean; relative: boolean;
   worst: boolean;  // the worst run counts, not the median
-  blur: number;    // differences up to this many per mille mean nothing
+  blur: number;  // differences up to this many per mille are ignored
 }
 export interface Design {
   name: string; labels: string[]; command: string; eligible: boolean;
@@ -30,7 +30,7 @@ export interface Comparison {
 // Uses order statistics, as reports/compare/statistics.h does.
 export interface Spread {
   low: number; quarter: number; median: number; threeQuarters: number; high: number;
-  figure: number;  // what the design is judged by
+  figure: number;  // the value used to rank the design
 }
 export function spread(design: Design, measure: Measure): Spread | null {
   const sorted = design.values[measure.id].filter((v) => v !== null).sort((a, b) => a - b);
@@ -44,7 +44,7 @@ export function spread(design: Design, measure: Measure): Spread | null {
   };
 }
 
-// An outage below 50 ms is an operation that took a little longer.
+// An outage below 50 ms is only an operation that took a little longer.
 function blurred(measure: Measure, a: number, b: number): boolean {
   const larger = Math.max(Math.abs(a), Math.abs(b));
   return (measure.worst && measure.unit === 'ns' && larger < 50e6) || Math.abs(a - b) * 1000 <= larger * measure.blur;

@@ -25,7 +25,8 @@ function ofNodes(lines: NodeLine[], scale: number): Curve[] {
     { name, values: values.map((n) => n / scale), colour: nodeColours[i], width: 1.5 }));
 }
 
-// Without the plots in which every value is 0: one node, or disks that take no time.
+// Leaves out plots that are all 0, as with one node or with disks that take no
+// time.
 function plotsOfNodes(doc: Document): Plot[] {
   const plots: Plot[] = [{
     title: `Replication lag, in ${doc.lag_unit}`, log: false, high: 30, nodes: true,
@@ -99,7 +100,7 @@ function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
   }, [times, ...plot.curves.map((curve) => curve.values)], place);
 }
 
-// Returns a function that draws them again, with the colours and the width of now.
+// Returns a function that redraws the plots with the current colours and width.
 export function drawCurves(stage: Stage) {
   const section = document.getElementById('curves')!;
   const places = plotsOf(stage.doc).map((plot) => {

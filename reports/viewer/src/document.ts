@@ -18,7 +18,7 @@ export interface Story {
 export interface Evidence {
   text: string; detail: string; view: [number, number]; command: string;
 }
-// `groups`: those that the node leads, if the cluster has several.
+// `groups`: the groups that the node leads, if the cluster has several.
 export type Role = [
   node: number, from: number, to: number, role: string, term: number, groups?: string];
 
@@ -42,15 +42,15 @@ export interface Document {
   disk_queue: NodeLine[];  // in thousandths
   whole: [number, number][];
   scene: [number, number];  // the part that can be played
-  unsure: boolean;          // nobody waits for a sync
+  unsure: boolean;  // nodes do not wait for syncs
   sent: number;             // messages in the whole run
   groups: [number, string[]][];  // none if there is only one
   shards: [at: number, group: number, [string, string, number][]][];
   ops: Table; msgs: Table; logs: Table;
 }
 
-// The times in which any fault lasted, without overlaps: a hundred faults are no
-// darker than one.
+// The times in which any fault was active. Overlaps are merged, so that many
+// faults are not shaded darker than one.
 export function faultyTimes(doc: Document): [number, number][] {
   const out: [number, number][] = [];
   for (const fault of doc.faults.filter((f) => f.fired).sort((a, b) => a.from - b.from)) {
@@ -88,7 +88,7 @@ const textOf = (id: string, page: Page) => page.getElementById(id)?.textContent 
 
 const longQueue = 4000;  // requests that wait for a disk, in thousandths
 
-// Times in which many requests waited for the disk of a node, as its work.
+// Turns the times with a long disk queue into Work items of the node.
 function queuesOf(doc: Document): Work[] {
   const out: Work[] = [];
   for (const [name, values] of doc.disk_queue) {
@@ -163,7 +163,8 @@ export async function readOperations(table: Table, page: Page = document): Promi
   };
 }
 
-// Numbers that are stored as the difference from the last one of the same kind.
+// Decodes values that are stored as differences from the previous one of the
+// same kind.
 function addNear(values: Float64Array, kind: Float64Array) {
   const last: number[] = [];
   values.forEach((value, i) => { last[kind[i]] = values[i] = (last[kind[i]] ?? 0) + unzigzag(value); });

@@ -11,7 +11,7 @@ function note(g: Pen, s: Scene, text: string, x: number, y: number, ink: string)
   if (x + g.measureText(text).width < s.width) haloed(g, text, x, y + 0.5, ink, s.colours.bg);
 }
 
-// Leaves room for a text in what is drawn until `restore`.
+// Clips later drawing so that it leaves a gap for `text`, until `g.restore()`.
 function cutOut(g: Pen, s: Scene, text: string, x: number, y: number) {
   g.font = font(11);
   const width = g.measureText(text).width;
@@ -180,8 +180,8 @@ export function drawDuty(g: Pen, s: Scene) {
     Math.max(s.layout.gutter + 4, (x0 + x1) / 2 - 50), low - 3, c.mark);
 }
 
-// Marks an operation that is under the pointer or was found by the search, if it
-// is not a step of the explanation.
+// Marks the selected operation, such as a search result, unless it was selected
+// as a step of the explanation.
 export function drawFound(g: Pen, s: Scene) {
   const thing = target(s, s.selected);
   if (s.selected?.kind !== 'op' || thing?.kind !== 'op') return;

@@ -56,8 +56,8 @@ export function drawFaults(g: Pen, s: Scene) {
 }
 
 // Draws operations that are less than a pixel apart as one rectangle, and skips
-// operations that end within a pixel that is drawn. So the cost depends on the
-// width of the picture and not on the number of operations.
+// operations that end within a pixel that is already drawn. So the cost depends
+// on the width of the picture and not on the number of operations.
 function drawOperations(g: Pen, s: Scene, lane: ClientLane, colour: string, only: Uint8Array | null) {
   const { rows, reach } = s.lanes.byClient[lane.client];
   const { call, end, kind } = s.ops;
@@ -218,8 +218,8 @@ export function drawNodes(g: Pen, s: Scene) {
   }
 }
 
-// Draws what a node did beside the requests, below its role: it may have made
-// clients wait.
+// Draws the background work of a node below its role, because such work may
+// have delayed clients.
 export function drawWorks(g: Pen, s: Scene) {
   const c = s.colours;
   const lanes = new Map(s.layout.nodes.filter((lane) => lane.works > 0).map((lane) => [lane.node, lane]));

@@ -5,7 +5,7 @@ import type { Lanes } from './lanes';
 
 export interface FaultBar { fault: number; y: number }
 export interface ClientLane { client: number; y: number; h: number; tall: boolean }
-// `works`: where its work beside the requests is drawn; 0: it had none.
+// `works`: the y offset at which its background work is drawn; 0: it had none.
 export interface NodeLane { node: number; y: number; h: number; works: number }
 export interface Layout {
   gutter: number;  // names of the lanes, left of the picture
@@ -15,7 +15,7 @@ export interface Layout {
   nodes: NodeLane[];
   nodesTop: number;
   height: number;
-  hidden: string;  // what has no lane, in words
+  hidden: string;  // a sentence on the clients and nodes without a lane
 }
 
 export const axisHeight = 22;

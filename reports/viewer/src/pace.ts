@@ -1,11 +1,11 @@
-// How fast the film of a real run passes. Its messages take a fraction of a
-// millisecond, and between its moments nothing happens for long.
-const tripTakes = 550;  // ms of real time that a message is seen
-const gapTakes = 1200;  // and the time between two moments, at most
-export const kNear = 2.5;  // trips around a moment that are shown slowly
+// The playback speed of a run. It varies, because a message takes a fraction of
+// a millisecond, but the important moments are far apart.
+const tripTakes = 550;  // ms of real time in which a message travels
+const gapTakes = 1200;  // ms of real time between two moments, at most
+export const kNear = 2.5;  // message trips around a moment that play slowly
 export const kSpeeds: [number, string][] = [[0.3, 'very slow'], [1, 'slow'], [4, 'fast']];
 
-// What happens between two moments passes faster.
+// The time between two moments is played faster.
 export function paceFor(moments: number[], end: number, trip: number) {
   const usual = trip / tripTakes;
   return (time: number) => {

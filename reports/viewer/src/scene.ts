@@ -29,7 +29,8 @@ export const xOf = (s: Scene, t: number) =>
 export const timeAt = (s: Scene, x: number) =>
   s.from + (x - s.layout.gutter) / (s.width - s.layout.gutter) * (s.to - s.from);
 
-// Returns the operation, fault or role that a step or a reason refers to.
+// For a step, returns the operation, fault or role that it refers to. Returns
+// any other thing unchanged.
 export function target(s: Scene, thing: Thing | null): Thing | null {
   if (thing?.kind !== 'step') return thing;
   const step = s.story!.steps[thing.at];

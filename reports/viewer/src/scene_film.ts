@@ -8,15 +8,16 @@ const nodesMost = 7;
 
 type Log = [number, number, number, number, number];
 
-// Kinds of SceneEvent and SceneMessage whose first number is a place in the log.
+// Kinds of SceneEvent and SceneMessage whose first number is a log index.
 const inLog = { events: [1, 2, 3, 4], messages: [2, 3] };
 const appended = 1;
 const held = 7;
 
 const groupsMost = 2;
 
-// The groups between which keys moved last, or the first ones. A node that is in
-// two groups has one place in the picture, so only the first group is seen then.
+// The groups to show: those between which keys moved last, or else the first
+// ones. A node is drawn only once, so if groups share a node, only the first
+// group is shown.
 function groupsOf(doc: Document): Document['groups'] {
   const members = doc.groups.flatMap(([, nodes]) => nodes);
   if (new Set(members).size < members.length) return doc.groups.slice(0, 1);
@@ -27,8 +28,8 @@ function groupsOf(doc: Document): Document['groups'] {
   return doc.groups.filter(([group]) => shown.includes(group));
 }
 
-// In a large cluster, the nodes that matter: the ones of the faults and the ones
-// that led.
+// The nodes to show. In a large cluster, prefers leaders and nodes hit by a
+// fault.
 function nodesOf(doc: Document, logs: Log[]): number[] {
   if (doc.groups.length > 1) {
     const names = groupsOf(doc).flatMap(([, nodes]) => nodes);
@@ -64,7 +65,8 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   const parties = [...nodes.map((node) => doc.nodes[node]), ...clients.map((client) => `c${client}`)];
   const places = new Map([...nodes.map((node) => node + 1), ...clients.map((client) => firstClient + client)]
     .map((party, i) => [party, i]));
-  // The film knows the logs from here on. Counting from there keeps them short.
+  // Renumber log indexes from each group's first append in the film, to keep
+  // the logs short.
   const groupOf = new Map(groupsOf(doc).toReversed().flatMap(([group, names]) => names.map((name) => [doc.nodes.indexOf(name) + 1, group])));
   const first = new Map<number, number>();
   for (const [, node, kind, index] of logs) {
@@ -108,8 +110,8 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   return new Film(data);
 }
 
-// The write to follow: the one of the explanation, else the first one that was
-// answered after a fault.
+// The write to follow: the subject of the explanation, or else the first write
+// that was answered after a fault.
 export function writeOf(film: Film, ops: Operations, story: Story | null): number {
   if (story && story.subject >= 0) return ops.id[story.subject];
   const first = Math.min(...film.faults.map((fault) => fault.from).filter((from) => from >= film.from), film.load);
@@ -117,7 +119,7 @@ export function writeOf(film: Film, ops: Operations, story: Story | null): numbe
   return (writes.find((op) => op.end > first) ?? writes.at(-1))?.id ?? 0;
 }
 
-// The moments that a person would name, in ms.
+// The important moments of the film, in ms.
 export function momentsOf(film: Film, write: number, story: Story | null): number[] {
   const times = (story?.steps ?? []).map((step) => step.t / 1000);
   const followed = film.byId.get(write);

@@ -35,7 +35,7 @@ export class Stage {
     this.home(true);
   }
 
-  // Returns a function that ends it.
+  // Returns a function that removes the listener.
   listen(listener: () => void) {
     this.listeners.push(listener);
     return () => { this.listeners = this.listeners.filter((other) => other !== listener); };
@@ -157,8 +157,8 @@ export class Stage {
     const span = Math.max(to - from, (extent[1] - extent[0]) * 1.5);
     this.go(extent[0] - span * 0.3, extent[0] + span * 0.7);
   }
-  // Goes through the steps of the explanation; in a run without a failure, through
-  // the reasons to trust it.
+  // Selects the next step of the explanation. In a run without a failure,
+  // selects the next piece of evidence.
   nextStep(by: number) {
     const kind = this.scene.story ? 'step' : 'evidence';
     const count = this.scene.story?.steps.length ?? this.doc.evidence.length;

@@ -29,14 +29,14 @@ export function action(doc: Document, ops: Operations, i: number): string {
 export const client = (doc: Document, number: number) =>
   number > doc.clients ? 'last check' : `client ${number}`;
 
-// What a node does beside the requests, by WorkKind.
+// Names of a node's background work, by WorkKind.
 export const workNames = ['writes tables', 'merges tables', 'writes a checkpoint', 'writes wait for merges',
   'installs a snapshot', 'disk queue'];
 
 const roles: Record<string, string> = {
   candidate: 'asks for votes', paused: 'stands still', peer: 'serves',
 };
-// The longest name that may fit comes first.
+// Names for a role, longest first. The caller uses the first that fits.
 export const roleNames = (role: Role) => [roleName(role), ...(role[3] === 'leader' ? ['leads'] : [])];
 export const roleName = ([, , , role, term, groups]: Role) =>
   groups ? `leads group${groups.includes(',') ? 's' : ''} ${groups}`

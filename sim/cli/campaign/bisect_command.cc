@@ -2,11 +2,11 @@
 // checks out every revision in a separate worktree, builds it and runs the
 // scenario.
 //
-// A revision is bad iff it shows the violation that the capsule names or,
-// without a capsule, that the bad revision shows. If the file expects a
-// violation, a revision is bad iff that violation appears. Revisions that do
-// not build, cannot read the scenario or fail in another way are skipped (exit
-// code 125).
+// A revision is bad if it shows the violation that the capsule names. Without a
+// capsule, the violation of the given bad revision is used. If the file expects
+// a violation, a revision is bad exactly when that violation appears. Revisions
+// that do not build, cannot read the scenario or fail in another way are
+// skipped (exit code 125).
 #include <signal.h>
 
 #include <cstdlib>
@@ -196,7 +196,7 @@ class Search {
 
   int Run() {
     if (const int code = Prepare(); code != kHeld) return code;
-    // Check both ends first, so that wrong ones are reported and not bisected.
+    // Test the good and the bad revision first, to report a wrong choice early.
     if (const int code = TryEnd(true); code != kHeld) return code;
     if (const int code = TryEnd(false); code != kHeld) return code;
     Ended told = Git(workshop_.tree(),
@@ -300,8 +300,8 @@ class Search {
     return kInterrupted;
   }
 
-  // `told`: the last output of git. If only skipped revisions are left, it
-  // lists them.
+  // `told` is the last output of git. If only skipped revisions are left, that
+  // output lists them.
   int Conclude(const std::string& told) const {
     const std::string first = FirstBad(workshop_.tree());
     std::vector<std::string> left;

@@ -22,7 +22,7 @@ using reports::JsonWriter;
 using sim::CorpusSeed;
 using sim::RunVerdict;
 
-// One document of this format for each verb.
+// Starts a JSON document. All verbs use the same format name.
 JsonWriter& Open(JsonWriter& json) {
   return json.Object().Field("format", "wringer-corpus-1");
 }
@@ -211,7 +211,7 @@ int Add(const CommonOptions& common, const CorpusOptions& options) {
   return kHeld;
 }
 
-// How a regression ended. `run`: null if it did not run.
+// The result of one regression. `run` is null if it did not run.
 struct Verified {
   std::string path;
   const sim::RunRecord* run = nullptr;
@@ -221,7 +221,7 @@ struct Verified {
   bool failed() const {
     return run != nullptr && run->verdict == RunVerdict::kFailed;
   }
-  // Why it neither held nor failed.
+  // Why the regression neither passed nor failed.
   std::string gap() const {
     return run == nullptr ? "it did not run" : run->summary;
   }
@@ -281,8 +281,8 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
     const auto run = runs->find({SourceOf(seed), seed.seed});
     if (run != runs->end() && StillShows(seed, run->second)) ++showing;
   }
-  // If there was nothing to verify, do not report success. A folder that was
-  // named must contain a regression.
+  // If there was nothing to verify, do not report success. If the user gave a
+  // folder, it must contain a regression.
   const bool named = options.folder != CorpusOptions().folder;
   const bool idle = runs->empty() || (named && corpus->regressions.empty());
   const int code = failed > 0         ? kFinding

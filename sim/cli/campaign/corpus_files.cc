@@ -55,7 +55,7 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   return true;
 }
 
-// Nothing if the scenario no longer exists or does not accept the flags.
+// Returns nothing if the scenario no longer exists or rejects the seed's flags.
 std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
   SeedSource source;
   if (!ReadRunWords(seed.flags, &source.swarm, &source.settings)) {

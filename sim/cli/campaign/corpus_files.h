@@ -43,10 +43,10 @@ std::optional<Corpus> LoadCorpus(const CommonOptions& common,
 using CorpusRuns = std::map<std::pair<std::string, std::uint64_t>,
                             sim::RunRecord>;  // by path or source, and seed
 
-// Runs regressions and seeds in workers. kUnavailable.
+// Runs regressions and seeds in worker processes. May return kUnavailable.
 absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only);
 
-// Whether the run shows what the seed was kept for.
+// Whether the run still shows the violation or mark in `seed.why`.
 bool StillShows(const sim::CorpusSeed& seed, const sim::RunRecord& record);
 
 absl::Status WriteSeeds(const std::string& path,

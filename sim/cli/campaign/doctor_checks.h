@@ -30,14 +30,14 @@ Diagnosis BuildFacts();
 std::vector<Diagnosis> MachineFacts();
 // Two runs of one seed have the same digest.
 Diagnosis CheckRepeat();
-// Every kind of fault has an effect, and the ledger reports none if it is
-// disabled.
+// Each kind of fault has an effect, and the ledger reports no effect when the
+// fault is disabled.
 std::vector<Diagnosis> CheckBites();
 // A mutant is detected, and the same scenario passes without it.
 Diagnosis CheckCanary();
 // Crashes, hangs and excessive memory use of a worker are distinguished.
 Diagnosis CheckWorkers();
-// The digests of scenarios are those stored in the checkout.
+// The digests of scenarios equal those in tests/golden/digests.txt.
 Diagnosis CheckStoredDigests();
 // Runs scripts/determinism-matrix: every compiler, and without FMA. Takes
 // minutes.

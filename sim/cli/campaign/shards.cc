@@ -27,8 +27,8 @@ std::string QuotedWords(const std::vector<std::string>& words) {
   return absl::StrJoin(quoted, " ");
 }
 
-// The command line of a shard for a shell. `number`: the text that stands for
-// its number.
+// The shell command that runs a shard. `number` is inserted as the shard's
+// number.
 std::string CommandOf(const ShardFlags& flags, const ShardedCampaign& sharded,
                       const std::string& number, int workers) {
   std::error_code error;
@@ -39,8 +39,8 @@ std::string CommandOf(const ShardFlags& flags, const ShardedCampaign& sharded,
                       flags.shards);
 }
 
-// The last lines that the shard has printed, or else the program that should
-// have started it.
+// The last lines of the shard's log. If that log is missing or empty, uses the
+// log of the runner, which starts the shards.
 std::string EndOfLog(const sim::ResultsDir& results, const sim::Shard& shard) {
   for (const std::string& name :
        {absl::StrCat(shard.number), std::string("runner")}) {

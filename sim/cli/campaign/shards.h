@@ -1,8 +1,9 @@
 // The flags that spread the runs of a campaign over processes: --runner,
 // --shards, --shard.
 //
-// A shard is `wringer sweep|compare ... --resume RESULTS --shard K/N`. --runner
-// only decides who starts it (sim/explore/shards/shard_runner.h).
+// Here a shard is one such process: `wringer sweep|compare ... --resume RESULTS
+// --shard K/N`. --runner only selects how the shards are started
+// (sim/explore/shards/shard_runner.h).
 #ifndef WR_SIM_CLI_CAMPAIGN_SHARDS_H_
 #define WR_SIM_CLI_CAMPAIGN_SHARDS_H_
 
@@ -24,30 +25,30 @@ namespace wringer::cli {
 int CheckShardFlags(const ShardFlags& flags, bool resumes);
 
 // Opens the results for --resume, or to add the records of one shard.
-// kNotFound, kFailedPrecondition.
+// Errors: kNotFound, kFailedPrecondition.
 absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
                                             const ShardFlags& flags);
 
-// The shard that this process makes, if --shard was given.
+// The shard that this process runs, if --shard was given.
 std::optional<sim::Shard> ShardOf(const ShardFlags& flags);
 
 // Makes the runs of one shard, and returns the exit code. Findings do not
-// matter here: the collector judges the campaign.
+// affect the code, because the process that collects the shards judges them.
 int RunOneShard(const CommonOptions& common, const ShardFlags& flags,
                 sim::Campaign* campaign);
 
 struct ShardedCampaign {
-  sim::Campaign* campaign = nullptr;  // Resume was called
+  sim::Campaign* campaign = nullptr;  // Resume must have been called
   const sim::ResultsDir* results = nullptr;
   // Arguments with which `wringer` makes the runs of a shard, without --shard.
   std::vector<std::string> words;
   std::string collect;  // the command that collects the results again
-  int workers = 0;      // -j; 0: the usual number
+  int workers = 0;      // -j; 0 means the default
 };
 
-// Starts all shards and collects their records, until they have ended or the
-// user interrupts it. Returns the shards that have not ended. kUnavailable;
-// kFailedPrecondition if another build made a shard.
+// Starts all shards and collects their records until all have ended or the user
+// interrupts. Returns the shards that have not ended. Errors: kUnavailable, or
+// kFailedPrecondition if a different build ran a shard.
 absl::StatusOr<std::vector<sim::Shard>> RunShards(
     const ShardFlags& flags, const ShardedCampaign& sharded,
     const sim::Campaign::OnRecord& on_record,

@@ -32,7 +32,8 @@
 namespace wringer::cli {
 namespace {
 
-// The number of kinds whose run is repeated to verify the printed replay line.
+// For at most this many kinds of failure, one run is repeated to verify the
+// printed replay command.
 constexpr std::size_t kVerifiedKinds = 16;
 
 // Errors in the arguments are reported as wrong usage, all others as failures
@@ -338,7 +339,8 @@ class Sweep {
     outcome->baseline = baseline.place;
     outcome->kinds = sim::CompareKinds(outcome->tally->kinds, baseline.kinds);
     WR_RETURN_IF_ERROR(KeepFindings(options_, results, outcome));
-    // The seeds of the corpus are part of the plan, which missing shards need.
+    // The corpus seeds are part of the plan. Do not change them while shards
+    // are missing, because those shards still need the same plan.
     if (!options_.corpus.empty() && missing_.empty()) {
       WR_RETURN_IF_ERROR(UpdateCorpus(options_, *outcome));
     }
@@ -352,7 +354,7 @@ class Sweep {
   SweepBaseline baseline_;                 // given by --baseline
   std::unique_ptr<sim::SeedGuide> guide_;  // --guided
   std::unique_ptr<sim::Campaign> campaign_;
-  std::vector<sim::Shard> missing_;  // did not end
+  std::vector<sim::Shard> missing_;  // shards that did not end
   fiber::StackReserve stacks_;       // used in workers
 };
 

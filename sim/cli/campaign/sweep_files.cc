@@ -23,8 +23,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The number of kinds for which a capsule is saved; each capsule takes two
-// runs.
+// A capsule is saved for at most this many kinds of failure, because each
+// capsule takes two runs.
 constexpr std::size_t kCapsulesMost = 16;
 
 using sim::ComparedKind;

@@ -20,7 +20,7 @@ struct SweepBaseline {
 };
 
 // Reads the findings from a results folder, results/latest or a findings.json.
-// kNotFound, kInvalidArgument.
+// Errors: kNotFound, kInvalidArgument.
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
 // The newest results next to `folder` that come from the same scenarios and
 // options.

@@ -11,8 +11,8 @@
 namespace wringer::cli {
 namespace {
 
-// Marks of a replication model, "raft.elected", are reached under that model
-// only.
+// A mark of a replication model, such as "raft.elected", can be reached only if
+// the plan uses that model.
 bool Possible(const sim::SeedPlan& plan, Slice mark) {
   for (const sim::ReplicationModel model : sim::AllModels()) {
     if (!absl::StartsWith(mark, absl::StrCat(settings::NameOf(model), "."))) {

@@ -32,13 +32,13 @@ struct SweepOutcome {
   std::string command;   // repeats the sweep
   std::string folder;    // results folder; empty: nothing was saved
   std::string baseline;  // the results compared with; empty: none
-  // The baseline was given by the user. Then kinds that it contains do not
-  // fail this sweep.
+  // True if the user gave the baseline. Then the kinds of failure in the
+  // baseline do not fail this sweep.
   bool baseline_asked = false;
   std::vector<sim::ComparedKind> kinds;
   // Replay commands, by ComparedKind::Id().
   std::map<std::string, std::string> replays;
-  // The same for Tally::undecided, in its order.
+  // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;
   // Pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;

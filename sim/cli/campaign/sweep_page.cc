@@ -1,5 +1,5 @@
-// Writes the result of a sweep as an HTML page: the kinds of failure, what they
-// need to be found, and which faults and rare paths the runs reached.
+// Writes the result of a sweep as an HTML page: the kinds of failure, how many
+// runs it takes to find each, and which faults and marks the runs reached.
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -36,8 +36,8 @@ std::string ScenariosOf(const SweepOutcome& o) {
   return text;
 }
 
-// The headline of a sweep that passed. Runs that must show a violation passed
-// because they did.
+// The headline of a sweep that passed. If all scenarios expect the same
+// violation, the headline says that every run showed it.
 std::string PassHead(const SweepOutcome& o) {
   const std::vector<sim::PlannedScenario>& all = o.plan->scenarios();
   const auto expected = [](const sim::PlannedScenario& planned) {
@@ -184,7 +184,7 @@ std::string Faults(const SweepOutcome& o) {
   return absl::StrCat(out, "</tbody></table></section>\n");
 }
 
-// The rarest first, because they show what the sweep hardly tests.
+// Lists the rarest marks first, because the sweep tests their code least.
 std::string RarePaths(const SweepOutcome& o) {
   std::vector<std::pair<std::uint64_t, std::string>> marks;
   for (const auto& [mark, runs] : o.tally->marks)

@@ -29,8 +29,8 @@ using sim::PlannedScenario;
 constexpr char kPlanFormat[] = "wringer-sweep-invocation-1";
 constexpr std::uint64_t kDefaultSeeds = 100;
 
-// The scenario contains the settings already. Only the swarm applies them
-// later, so then they are added to the identity.
+// Normally the scenario already includes the settings. The swarm applies them
+// later, so with --swarm they are appended to the identity.
 std::string IdentityOf(const sim::Scenario& scenario,
                        const SweepOptions& options) {
   std::string identity = sim::IdentityOf(scenario);
@@ -225,8 +225,8 @@ absl::StatusOr<std::uint64_t> SeedOfCommit() {
     return absl::FailedPreconditionError(
         "--seeds-from commit: this is not a git checkout");
   }
-  // 48 bits: short to print, and a range that starts here never exceeds 64
-  // bits.
+  // Keep 48 bits: the seed is short to print, and a range of seeds that starts
+  // here does not overflow 64 bits.
   return Hash64(commit) & 0xffff'ffff'ffff;
 }
 

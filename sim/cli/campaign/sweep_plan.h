@@ -26,9 +26,9 @@ std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
 std::string InvocationJson(const SweepOptions& options,
                            const sim::SeedPlan& plan);
 // Copies scenarios, seeds and settings from the file into `options`. If the
-// sweep had no last seed, it was limited by a budget, so that is copied, too,
-// unless `options` has one. A budget of runs includes the runs already made; a
-// budget of time starts again. kNotFound, kInvalidArgument.
+// sweep had no last seed, also copies its budget, unless `options` has a
+// budget. A budget of runs includes the runs already made; a budget of time
+// starts again. Errors: kNotFound, kInvalidArgument.
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options);
 
 // --seeds-from commit: derives the first seed from the current commit.

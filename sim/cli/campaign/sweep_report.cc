@@ -21,8 +21,8 @@ using sim::Tally;
 
 constexpr std::size_t kNamesShown = 3;
 constexpr std::int64_t kSecond = 1'000'000'000;
-// The target speed of a campaign on one core, at about a hundred operations
-// per simulated second: 8 runs of 60 simulated seconds each, per second.
+// The target speed on one core: 8 runs per real second, each of 60 simulated
+// seconds with about 100 operations per simulated second.
 constexpr std::int64_t kGoalSimulatedSeconds = 60;
 constexpr int kGoalRuns = 8;
 
@@ -106,8 +106,8 @@ std::string ChecksLine(const SweepOutcome& o) {
   return line + "\n";
 }
 
-// The share of answers that would have failed their run if they had been wrong
-// and no fault had explained it.
+// The share of answers that were really judged: a wrong one would have failed
+// its run, because no fault excuses it.
 std::string JudgedLine(const SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {

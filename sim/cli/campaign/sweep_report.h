@@ -21,18 +21,18 @@ std::string SweepMarkdown(const SweepOutcome& outcome);
 std::string SweepPage(const SweepOutcome& outcome, const std::string& folder);
 // JUnit XML with one test case per scenario, not per seed.
 std::string SweepJUnit(const SweepOutcome& outcome);
-// Annotations for GitHub Actions: one per kind that fails the sweep, and one
-// for a failed self-test.
+// Annotations for GitHub Actions: one per kind of failure that was seen, and
+// one for a failed self-test.
 std::string SweepAnnotations(const SweepOutcome& outcome);
 
 // "2,901 runs/s, ... on 8 workers". Divides all runs by the real time they
 // took, so the speed is right for a resumed campaign as well.
 std::string SweepSpeed(const SweepOutcome& outcome);
 
-// "3 runs: 1 passed, 0 failed, 0 inconclusive, 2 untested" without its start.
+// "1 passed, 0 failed, 0 inconclusive, 2 untested".
 std::string SweepCounts(const SweepOutcome& outcome);
-// What the sweep did not test although nothing failed: scenarios whose runs
-// prove nothing, planted bugs that were never executed.
+// Lists the gaps in testing that are not failures: scenarios whose runs prove
+// nothing, and planted bugs that were never executed.
 std::vector<std::string> NotTested(const SweepOutcome& outcome);
 
 // "FAIL   2 kinds of failure, 1 of them new".

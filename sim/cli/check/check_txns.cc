@@ -41,7 +41,7 @@ std::string GuessTxnModel(Slice text) {
   const auto has = [start](Slice edn, Slice json) {
     return absl::StrContains(start, edn) || absl::StrContains(start, json);
   };
-  // `:f :append` is an operation of the string store.
+  // Require the bracket, because `:f :append` is an operation of the kv model.
   if (has("[:append ", "[\"append\"") || has("[ :append ", "[ \"append\"")) {
     return "list-append";
   }

@@ -12,12 +12,12 @@
 
 namespace wringer::cli {
 
-// The model that a Jepsen file seems to have, if it is one of transactions:
-// "list-append" or "rw-register". Empty if it is not.
+// Guesses the transaction model of a Jepsen file: "list-append" or
+// "rw-register". Returns "" if the file seems to have no transactions.
 std::string GuessTxnModel(Slice text);
 bool IsTxnModel(Slice model);
 
-// What options.isolation names; the strictest level if it is empty.
+// Parses options.isolation. Returns the strictest level if it is empty.
 absl::StatusOr<reports::TxnLevel> TxnLevelOf(const CheckOptionsCli& options);
 
 // REQUIRES: IsTxnModel(model). InvalidArgument if the text is malformed, or if

@@ -14,7 +14,7 @@ namespace {
 
 using Axis = sim::MatrixSpec::Axis;
 
-// A limit for the size of a comparison that people can read.
+// A comparison of more designs would be too large to read.
 constexpr std::size_t kCellsMost = 200;
 
 // Adds quotes to plain words. All other values are valid TOML already.
@@ -147,8 +147,8 @@ class MatrixMaker {
   DesignMatrix matrix_;
 };
 
-// Returns kInvalidArgument if a value of an axis is a mistake: no design can
-// run with it, and neither can a scenario that says nothing else.
+// Returns kInvalidArgument if a value of an axis is invalid: no design can run
+// with it, and a scenario with only this setting is invalid, too.
 absl::Status CheckValues(const std::vector<Axis>& axes,
                          const DesignMatrix& matrix) {
   for (std::size_t i = 0; i < axes.size(); ++i) {

@@ -158,7 +158,8 @@ class Compare {
     return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
   }
 
-  // The part of a cell's name that its loads make, or the other part.
+  // The cell's name, built only from its load axes (see IsLoad) if `loads` is
+  // true, else only from its other axes.
   std::string NameOfPart(const DesignCell& cell, bool loads) const {
     std::vector<std::string> axes;
     std::vector<std::string> labels;
@@ -170,7 +171,7 @@ class Compare {
     return NameOfCell(axes, labels);
   }
 
-  // The command line wins over the file. A design that loses acknowledged
+  // The command line overrides the file. A design that loses acknowledged
   // writes, or money in transfers, is never the best one, unless a condition
   // says how many writes may be lost.
   int SetGoals(const sim::MatrixSpec& spec) {
@@ -206,7 +207,7 @@ class Compare {
     return kHeld;
   }
 
-  // Estimates what happens in a year, from what one failure did in the runs.
+  // Estimates a year of operation from the measured effects of one failure.
   void AddYears() {
     for (std::size_t i = 0; i < c_.cells.size(); ++i) {
       const sim::Scenario& scenario = matrix_.cells[i].scenario;
@@ -234,8 +235,8 @@ class Compare {
     return runs == 0 ? 0 : sum / runs;
   }
 
-  // Drops the usual conditions that no run could have broken. So a comparison
-  // that only reads is valid.
+  // Drops the conditions of kUsualNeeds that no run could have broken. This
+  // keeps a comparison with a read-only workload valid.
   void DropUntestedNeeds() {
     const auto usual = c_.needs.begin() + std::size(kUsualNeeds);
     const auto untested =
@@ -259,7 +260,7 @@ class Compare {
     return absl::StrCat("known: ", absl::StrJoin(ids, ", "));
   }
 
-  // The arguments that make this comparison, and no files.
+  // The arguments that repeat this comparison, without output options.
   std::vector<std::string> CompareWords() const {
     std::vector<std::string> words = {"compare", options_.scenario};
     const auto add = [&words](const char* flag,
@@ -297,9 +298,9 @@ class Compare {
         ": the same requests and planned faults for each design\n"));
   }
 
-  // The plan of a sweep in which each design is a scenario. It has all designs
-  // of one seed before the next seed, so that an interrupted comparison has
-  // complete seeds.
+  // The plan of a sweep in which each design is a scenario. All designs run
+  // with one seed before the next seed starts, so that an interrupted
+  // comparison has complete seeds.
   sim::SeedPlan PlanOfDesigns() const {
     std::vector<sim::PlannedScenario> designs;
     for (std::size_t i = 0; i < matrix_.cells.size(); ++i) {
@@ -313,7 +314,7 @@ class Compare {
             options_.first_seed + seeds_ - 1};
   }
 
-  // With the number of the design, because two names may be equal.
+  // The name includes the design's number, because two names may be equal.
   std::string NumberedName(std::size_t cell) const {
     return absl::StrCat(cell + 1, " ", c_.cells[cell].name);
   }
@@ -503,12 +504,12 @@ class Compare {
   DesignMatrix matrix_;
   std::uint64_t seeds_ = 0;
   Comparison c_;
-  reports::FailureRates rates_;  // --a-year
-  bool usual_needs_ = false;  // no condition says how many writes may be lost
+  reports::FailureRates rates_;    // --a-year
+  bool usual_needs_ = false;       // kUsualNeeds were added to c_.needs
   std::vector<std::size_t> done_;  // number of designs that have run, by seed
   std::map<std::string, std::size_t> numbers_;  // of designs, by NumberedName
   std::optional<sim::ResultsDir> results_;
-  std::vector<sim::Shard> missing_;  // did not end
+  std::vector<sim::Shard> missing_;  // shards that did not end
   fiber::StackReserve stacks_;       // used in workers
 };
 

@@ -12,7 +12,7 @@ namespace wringer::cli {
 
 // The estimate adds up the remaining runs of each design, at the average speed
 // of that design, because designs differ in speed. A design without a finished
-// run counts with the mean of the others.
+// run uses the mean of all finished runs.
 class CompareScreen {
  public:
   CompareScreen(const CommonOptions& common, std::size_t cells,

@@ -143,8 +143,8 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
-// Why the cluster did not serve again, whether its design promises that or not.
-// Empty: it did.
+// Why the cluster did not serve again, whether or not its design promises that.
+// Empty if the cluster recovered.
 std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
                    const sim::Streams& streams) {
   if (result.end == sim::RunEnd::kStuck) {
@@ -159,8 +159,9 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   return verdict.lines.empty() ? "" : verdict.lines.front().text;
 }
 
-// The outage is about as long as a client's time limit, and a client that had
-// waited for this limit ended it. So the cluster may have served earlier.
+// True if a client's timeout may have set the length of the outage: the outage
+// is about as long as `timeout`, and a retry after that timeout ended it. Then
+// the cluster may have recovered earlier.
 bool ClientDecides(const sim::RunResult& result,
                    const reports::Interval& outage, Nanos timeout) {
   if (outage.length() < timeout / 2 || outage.length() > 2 * timeout) {
@@ -174,7 +175,7 @@ bool ClientDecides(const sim::RunResult& result,
   });
 }
 
-// Availability, of the group that was served worst.
+// Measures availability. With several groups, takes the worst value.
 void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
                     Nanos timeout, ComparedRun* run) {
   for (const reports::ServedStream& stream : streams.all()) {

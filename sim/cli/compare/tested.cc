@@ -76,8 +76,8 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
-// Classes of faults that no row of the timeline has. Orders of operators are no
-// faults that just happen.
+// The fault classes that the timeline does not contain. Skips kConfig, because
+// an operator's commands are not accidental faults.
 std::string NotTried(const Kinds& kinds) {
   std::vector<std::string> missing;
   for (std::size_t i = 1; i < sim::kFaultClassCount; ++i) {

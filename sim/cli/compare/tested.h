@@ -1,5 +1,5 @@
-// What a comparison tested, in words: its answer is valid for this workload,
-// this hardware, these clocks and these faults.
+// Describes in words what a comparison tested. Its result is valid only for
+// this workload, this hardware, these clocks and these faults.
 #ifndef WR_SIM_CLI_COMPARE_TESTED_H_
 #define WR_SIM_CLI_COMPARE_TESTED_H_
 
@@ -11,8 +11,8 @@
 
 namespace wringer::cli {
 
-// True if nobody can choose the value of this key: the number of clients, the
-// faults, the clocks. False for parts of a design, such as consistency levels.
+// True if the key describes the environment: the number of clients, the faults,
+// the clocks. False for design choices, such as consistency levels.
 bool IsLoad(Slice key);
 
 // One sentence each for workload, hardware, clocks and faults, and one for the

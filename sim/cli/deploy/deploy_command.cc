@@ -56,8 +56,8 @@ int ExitCodeOf(deploy::Outcome outcome) {
   return kToolFailed;
 }
 
-// The design of the scenario. What its storage engine leaves at the default of
-// a simulated node gets the default of a server.
+// The node settings for the scenario's design. Storage and WAL options that the
+// scenario leaves at the simulator's default get the default of a real server.
 daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
   daemon::NodeFile file;
   settings::CopyChanges(settings::StorageTable(), &scenario.storage,
@@ -73,7 +73,8 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
   return file;
 }
 
-// Installed, wringerd is beside wringer; in a build tree it has its own folder.
+// Looks for wringerd beside this program (an installation), then in its own
+// folder of a build tree.
 std::string FindBinary() {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -86,7 +87,7 @@ std::string FindBinary() {
   return "";
 }
 
-// Reads `add`, `replace n3` or `remove n3`. False if these are no such words.
+// Parses `add`, `replace n3` or `remove n3`. False if `words` has another form.
 bool ReadChange(const std::vector<std::string>& words,
                 std::optional<deploy::Change>* change) {
   const std::string& verb = words.front();
@@ -103,7 +104,8 @@ bool ReadChange(const std::vector<std::string>& words,
   return true;
 }
 
-// The words of a change, if the command makes or plans one.
+// The arguments for ReadChange. Empty unless the command makes or plans an
+// `add`, `replace` or `remove`.
 std::vector<std::string> ChangeIn(const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
   if (options.verb != "plan") words.insert(words.begin(), options.verb);
@@ -114,8 +116,8 @@ std::vector<std::string> ChangeIn(const DeployOptions& options) {
   return changes ? words : std::vector<std::string>{};
 }
 
-// Adds the places of the nodes with these names. Returns the first name that is
-// not one of the nodes.
+// Adds the indexes of the named nodes to `order->chosen`; no names means all
+// nodes. Returns the first unknown name, or "".
 std::string Choose(const std::vector<std::string>& names,
                    deploy::Order* order) {
   const std::vector<deploy::DeployedNode>& nodes = order->deployment.nodes;
@@ -176,7 +178,7 @@ int RunWithFolder(const Verb& verb, const DeployOptions& options,
   return ExitCodeOf(verb.run(*order));
 }
 
-// `wringer deploy task WORDS`: what another machine asks of this one.
+// `wringer deploy task WORDS`: runs a task that another machine has requested.
 int CarryOutTask(const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
   words.insert(words.begin(), options.scenario);

@@ -1,4 +1,5 @@
-// wringer deploy plan: what `up` would do, and what the result survives.
+// wringer deploy plan: shows what `up` would do, and how many node failures the
+// cluster would survive.
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"

@@ -24,7 +24,7 @@ Slice WordOf(const NodeState& state) {
   return state.options.model() == "raft" ? "no leader" : "not ready";
 }
 
-// What the node is for the others, as `leader` knows it.
+// The role of the node in the cluster, as reported by `leader`.
 Slice RoleOf(const DeployedNode& node, const NodeState& state,
              const NodeState* leader) {
   if (state.leads()) return "leader";

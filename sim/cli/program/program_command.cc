@@ -147,7 +147,7 @@ std::string AnchorScript(const std::string& from,
   return "";
 }
 
-// What people call the default profile of each file system.
+// Maps the common name of a file system to its default profile.
 std::string ProfileOf(Slice name) {
   if (name == "ext4") return "ext4-ordered";
   if (name == "xfs") return "xfs-like";
@@ -208,7 +208,7 @@ std::optional<sim::ProgramCheckOptions> Settled(
   return check;
 }
 
-// Each kind of failure has its exit code and its remedy.
+// Prints the error with a remedy, and returns the matching exit code.
 int Refuse(const absl::Status& status) {
   const std::string message(status.message());
   if (absl::IsFailedPrecondition(status)) {
@@ -230,8 +230,8 @@ int Refuse(const absl::Status& status) {
   return absl::IsInvalidArgument(status) ? kUsage : kToolFailed;
 }
 
-// Saves each explained finding in a folder of its own. Returns their folders;
-// none after an error message.
+// Saves each explained finding in its own folder, and returns the folders. On
+// an error, prints it and returns an empty list.
 std::vector<std::string> SaveFindings(const CommonOptions& common,
                                       const sim::ProgramCheckOptions& options,
                                       const sim::ProgramCheckResult& result) {
@@ -257,7 +257,7 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
   return folders;
 }
 
-// An empty `path` writes nothing. False after an error message.
+// An empty `path` writes nothing. On an error, prints it and returns false.
 bool WriteFile(const std::string& path, const std::string& text) {
   if (path.empty()) return true;
   std::ofstream file(path, std::ios::binary);

@@ -9,7 +9,7 @@
 
 namespace wringer::cli {
 
-// A page that loads nothing else. `folders`: see ProgramText.
+// A self-contained HTML page. `folders`: see FindingLines.
 std::string ProgramPage(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result,
                         const std::vector<std::string>& folders);

@@ -14,7 +14,7 @@ namespace {
 using reports::Color;
 using reports::Style;
 
-// What people call the file system of a profile.
+// The common name of a profile's file system.
 std::string FileSystemName(const std::string& profile) {
   if (profile == "ext4-ordered") return "ext4";
   if (profile == "xfs-like" || profile == "xfs") return "XFS";

@@ -12,18 +12,19 @@
 
 namespace wringer::cli {
 
-// kFinding, kInconclusive if something could not be followed, or kHeld.
+// kFinding, kHeld, or kInconclusive if the tracer could not follow an operation
+// or the verify command gave unstable results.
 int ExitCodeOf(const sim::ProgramCheckResult& result);
 
-// What was tested: operations, moments, folders.
+// Summarizes the test: the number of file operations, crash points and folders.
 std::string SummaryText(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result);
 
-// What was tested beside power losses of the run itself; may be empty.
+// Describes the additional tests of --also and --real; may be empty.
 std::string FurtherText(const sim::ProgramCheckResult& result);
 
-// "lost", "cure" and so on, each with its text. `folders`: where the first
-// findings were saved.
+// The lines that describe finding `number`, as pairs of a label ("lost",
+// "cure", ...) and a text. `folders`: where the first findings were saved.
 std::vector<std::pair<std::string, std::string>> FindingLines(
     const sim::ProgramCheckOptions& options,
     const sim::ProgramCheckResult& result, std::size_t number,
@@ -36,7 +37,7 @@ std::string ProgramText(const reports::Style& style,
 std::string ProgramJson(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result,
                         const std::vector<std::string>& folders);
-// For the folder of a finding.
+// The README text for the folder of a finding.
 std::string FindingReadme(const sim::ProgramCheckOptions& options,
                           const sim::ProgramCheckResult& result,
                           std::size_t number);

@@ -1,5 +1,4 @@
-// wringer query: runs a scenario, and asks the cluster when it has come to
-// rest.
+// wringer query: runs a scenario, and queries the cluster after it has settled.
 #include <optional>
 #include <string>
 #include <utility>

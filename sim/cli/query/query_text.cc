@@ -56,7 +56,8 @@ std::string Aligned(const std::vector<Cells>& lines) {
   return text;
 }
 
-// A column for each field that any row has; `value` if there are strings.
+// Has one column per field that any row has, and a `value` column if any row is
+// a plain string.
 std::string RowTable(const Answer& answer) {
   std::set<std::string> fields;
   bool strings = false;

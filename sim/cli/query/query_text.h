@@ -10,8 +10,8 @@
 
 namespace wringer::cli {
 
-// The table, and below it what was read and what that promises.
-// With `seed`, the same query reads the same database.
+// The table, and a footer with the keys read and the log position of each
+// group. Prints `seed`, so that the query can be repeated on the same data.
 std::string AnswerText(std::uint64_t seed, const query::Query& query,
                        const query::Answer& answer, std::int64_t took_ns);
 

@@ -24,8 +24,8 @@ constexpr Nanos kTraceBefore = 500 * kMillisecond;
 constexpr Nanos kTraceAfter = 20 * kMillisecond;
 constexpr std::size_t kTraceBytesMost = 4 << 20;
 
-// Returns the trace of a part of the run. If the limit cuts it, a last line
-// says so.
+// Collects the trace lines of a time window. If they exceed kTraceBytesMost, a
+// last line says how many were dropped.
 class TraceText {
  public:
   TraceText(Nanos from, Nanos to) : from_(from), to_(to) {}

@@ -10,8 +10,8 @@ namespace wringer::cli {
 // Returns false, after an error message, if a file cannot be written.
 bool CanWriteTo(const RunFiles& files);
 
-// Returns the exit code for a command that would return `code`: kToolFailed,
-// after an error message, if a file could not be written.
+// Writes the requested files and returns `code`. If a write fails, prints an
+// error and returns kToolFailed.
 int WriteRunFiles(const RunFiles& files, const PrintedRun& run, int code);
 
 }  // namespace wringer::cli

@@ -19,7 +19,7 @@ constexpr std::size_t kRemediesMost = 3;
 constexpr std::uint64_t kEventsMost = 2'000'000;  // of all runs
 
 struct Choice {
-  const char* model;  // the one that it belongs to; null: all
+  const char* model;  // the model that the choice applies to; null: all
   std::vector<std::string> settings;
   const char* text;
 };
@@ -52,8 +52,8 @@ const std::vector<Choice>& Choices() {
   return *choices;
 }
 
-// The scenario with that choice; nothing if it is impossible or changes
-// nothing.
+// The scenario with `choice` applied. Returns nothing if the choice is invalid
+// or changes nothing.
 std::optional<sim::Scenario> With(const sim::Scenario& scenario,
                                   const std::string& text,
                                   const Choice& choice) {

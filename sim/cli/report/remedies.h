@@ -1,5 +1,5 @@
-// What would have helped? Runs a scenario again, with the same seed and faults
-// and one other choice of its design.
+// Finds design changes that would have avoided a violation. Runs the scenario
+// again with the same seed and faults, and one changed design choice.
 #ifndef WR_SIM_CLI_REPORT_REMEDIES_H_
 #define WR_SIM_CLI_REPORT_REMEDIES_H_
 

@@ -209,7 +209,7 @@ void FillStories(const PrintedRun& run, RunReport* report) {
   }
 }
 
-// Fills in the figures of a run without a failure.
+// Summarizes the operation counts, for a run that has no story to show.
 std::string WhatWasDone(const PrintedRun& run) {
   const sim::WorkloadCounts& ops = run.result.metrics.operations;
   std::string out = absl::StrCat(
@@ -246,9 +246,9 @@ Nanos LastAnswer(const reports::History& history) {
   return last;
 }
 
-// The fault after which a run without an explanation is played: the wanted one,
-// or the first one; if the run failed, the first one after which no client got
-// an answer. Null if there is none.
+// If a run has no story, the page animates the time after this fault. It is the
+// fault `wanted`, else the first fault. If the run failed, the default is the
+// first fault after the last successful answer. Null if no fault fired.
 const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
                                Slice wanted) {
   const Nanos after =
@@ -265,9 +265,9 @@ const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
   return found;
 }
 
-// The part of the run that a page can play: the first explanation, or what
-// followed a fault, or the slowest part. Pages shall stay small, so only the
-// end of a long one.
+// The time window that the page animates: the first story, else the time after
+// a fault, else the slowest part. To keep the page small, a long window is cut
+// to its end.
 std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
                                     const RunReport& report, Slice wanted) {
   constexpr Nanos kAround = 20 * kMillisecond;
@@ -293,7 +293,7 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
 }
 
 std::string TerminalText(const PrintedRun& run) {
-  // Real time differs from run to run, and the page must not.
+  // Omit real time, so that equal runs give equal pages.
   PrintedRun still = run;
   still.real_ns = 0;
   still.ledger = true;
@@ -331,9 +331,9 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
                                    .to = report_.scene_to_ns + began});
 }
 
-// Returns the cause of a failure: what an oracle saw a node do, and where
-// copies of the write were. Without them it returns the evidence of the check,
-// which is the text before the rule.
+// Sets `report_.why` to the cause of the failure: what an oracle saw a node do,
+// and where copies of the write were. If neither is known, uses the check's
+// evidence: the sentence before the rule in its explanation.
 void Reporter::Explain() {
   if (report_.stories.empty()) return;
   const std::string seen = CauseSeen(run_.result);
@@ -363,7 +363,8 @@ RunReport Reporter::Finish(bool repeated) {
   report_.head = Headline(run_);
   if (report_.what.empty()) report_.what = WhatWasDone(run_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  // A promise that is broken is a bug; another design only hides it.
+  // Suggest remedies only for violations that the design allows. A broken
+  // promise is a bug, and another design would only hide it.
   if (passed && !report_.stories.empty() && run_.scenario.mutants.empty()) {
     report_.remedies = RemediesFor(run_);
   }

@@ -1,5 +1,5 @@
 // Fills in a whole RunReport for the HTML page of a run. Text and JSON need
-// only its first half, which BriefReportOf in sim/cli/print_run.h fills in.
+// only the part that BriefReportOf in sim/cli/print_run.h fills in.
 #ifndef WR_SIM_CLI_REPORT_RUN_REPORT_OF_H_
 #define WR_SIM_CLI_REPORT_RUN_REPORT_OF_H_
 
@@ -27,15 +27,15 @@ reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 //   report = reporter.Finish(again.digest == result.digest);
 class Reporter {
  public:
-  // The objects that `run` points to must outlive the reporter. The page of a
-  // run without a failure plays what followed the fault with the id `fault`, or
-  // the first one.
+  // The objects that `run` points to must outlive the reporter. For a run
+  // without a failure, the page animates the time after the fault with the id
+  // `fault`, or after the first fault if no id matches.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }
   void OnTrace(const sim::TraceLine& line) { look_->OnTrace(line); }
-  // `repeated`: there was a second run, and it had the digest of the first.
-  // Otherwise the report has no scene and no copies. Call once.
+  // `repeated`: a second run was made, and had the same digest as the first.
+  // Otherwise the report has no `scene` and its stories no `copies`. Call once.
   reports::RunReport Finish(bool repeated);
 
  private:

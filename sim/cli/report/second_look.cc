@@ -68,7 +68,7 @@ void SecondLook::OnAppended(const replica::EntriesAppended& appended) {
     Copy& copy = copies_[{appended.node, wanted.index}];
     const replication::LogEntry& first = appended.entries->front();
     const replication::LogEntry& last = appended.entries->back();
-    // Writing an entry truncates the log behind it.
+    // Appending an entry removes all old entries from its index on.
     if (first.index <= wanted.index) {
       Lose(&copy, world_->scenario_now(), "discarded");
     }
@@ -76,7 +76,7 @@ void SecondLook::OnAppended(const replica::EntriesAppended& appended) {
     const std::size_t at = wanted.index.value() - first.index.value();
     copy.in_log = (*appended.entries)[at].term == wanted.term;
     if (copy.in_log && copy.gone_at >= 0) {
-      copy = Copy{.in_log = true};  // it is there again
+      copy = Copy{.in_log = true};  // the entry is in the log again
     }
   }
 }

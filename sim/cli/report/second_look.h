@@ -1,7 +1,7 @@
-// Records data that a page needs and that a RunResult does not contain: the
-// times at which each disk held the writes of the explanations, and the work
-// that nodes did beside the requests. It observes a repetition of the run,
-// which also proves that the run is deterministic.
+// Records data that a page needs and that a RunResult does not contain: when
+// each disk held the writes that the stories are about, and the background work
+// of the nodes. It observes a repetition of the run, which also proves that the
+// run is deterministic.
 #ifndef WR_SIM_CLI_REPORT_SECOND_LOOK_H_
 #define WR_SIM_CLI_REPORT_SECOND_LOOK_H_
 
@@ -21,11 +21,11 @@ class SecondLook final : public sim::RunWitness {
  public:
   static constexpr std::size_t kWorksMost = 4'000;
 
-  // Copies of the log entries at `entries` are followed on all of `nodes`.
+  // Tracks the copies of the log entries at `entries` on all of `nodes`.
   SecondLook(std::vector<LogPosition> entries, std::vector<NodeId> nodes)
       : entries_(std::move(entries)), nodes_(std::move(nodes)) {}
 
-  // RunOptions::trace_sink must call this for every line of the storage.
+  // RunOptions::trace_sink must call this for every storage trace line.
   void OnTrace(const sim::TraceLine& line);
 
   // Returns one copy for each node, in the order of `nodes`. Call this after

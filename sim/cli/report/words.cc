@@ -268,9 +268,9 @@ FaultWords PartitionWords(const sim::LedgerEntry& entry) {
   return {absl::StrCat("network split: ", target), "the network was split"};
 }
 
-// Lost writes come first, because stale reads can follow from them; and among
-// them those that a client noticed during the run, because they are easier to
-// explain.
+// Ranks findings; the lowest value is shown first. Lost writes come first,
+// because they can cause stale reads. Lost writes that a client noticed during
+// the run are preferred, because they are easier to explain.
 int EffortToFollow(const PrintedRun& run, const reports::Finding& finding) {
   const std::string id = absl::StrCat("safety/", finding.kind);
   int effort = finding.kind == "lost-ack" ? 0 : 4;
@@ -336,7 +336,7 @@ ReportEvidence ClientEvidence(const PrintedRun& run) {
   return one;
 }
 
-// The work that took at least half of `time`, "n1 merged tables".
+// The background work that took at least half of `time`: "n1 merged tables".
 std::string WorkIn(const reports::RunReport& report,
                    const reports::Interval& time) {
   using Work = reports::ReportWork;
@@ -350,7 +350,7 @@ std::string WorkIn(const reports::RunReport& report,
         std::min(work.to_ns, time.to_ns) - std::max(work.from_ns, time.from_ns);
     if (both > 0) taken[{work.kind, work.node}] += both;
   }
-  // Writes that wait say more than the merge that they wait for.
+  // Check stalls first: a stall explains a delay better than its merge does.
   for (const Work::Kind kind : {Work::kStall, Work::kInstall, Work::kCheckpoint,
                                 Work::kMerge, Work::kFlush}) {
     for (const auto& [work, took] : taken) {

@@ -15,7 +15,7 @@ namespace wringer::cli {
 // The finding whose story is told first; null if the clients saw nothing wrong.
 const reports::Finding* MainFinding(const PrintedRun& run);
 
-// As the beginning of a sentence. Leaves names of nodes as they are: "n1".
+// Capitalizes the first letter, unless `text` starts with a node name: "n1".
 std::string Capital(std::string text);
 
 // "Raft lost 89 of 656 acknowledged writes."
@@ -29,20 +29,20 @@ std::string GuaranteeOf(const std::string& rule);
 // voted nevertheless."; empty if no oracle saw a cause.
 std::string CauseSeen(const sim::RunResult& result);
 
-// A fault as an event and as a cause: "n2 loses power", "n2 lost power".
+// A fault in the present and past tense: "n2 loses power", "n2 lost power".
 struct FaultWords {
   std::string title;
   std::string past;
 };
 FaultWords WordsFor(const sim::LedgerEntry& entry);
 
-// The parts of the load in which clients waited, with the reason: one item for
-// each reason, about its worst part. The worst one comes first.
+// The periods of the run in which clients waited. Returns one item per reason,
+// which describes the longest period with that reason. Longest first.
 std::vector<reports::ReportEvidence> SlowPartsOf(
     const PrintedRun& run, const reports::RunReport& report);
 
-// Reasons to trust a run that passed. `report` must be complete except for
-// them. `slow`: SlowPartsOf this run.
+// Reasons to trust a run that passed. The rest of `report` must be filled in
+// already. `slow`: the result of SlowPartsOf for this run.
 std::vector<reports::ReportEvidence> EvidenceFor(
     const PrintedRun& run, const reports::RunReport& report,
     std::vector<reports::ReportEvidence> slow, bool repeated);

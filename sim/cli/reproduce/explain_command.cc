@@ -49,8 +49,8 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   std::set<std::uint64_t> entries;
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = result.history.op(i);
-    // Only the index of a write names its own entry. The index of a read is
-    // the last one that the node had executed.
+    // Only a write's index identifies its own log entry. A read's index is just
+    // the last entry that the node had applied.
     if (question.has_log && op.witness.present() && op.Writes()) {
       entries.insert(op.witness.index);
     }
@@ -66,8 +66,8 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   return question;
 }
 
-// The first places where each rule was broken, because a broken rule tends to
-// stay broken.
+// Returns only the first violations of each rule, because a broken rule usually
+// keeps being reported.
 std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
   std::vector<ExplainedStep> rules;
   std::map<std::string, std::set<std::string>> told;  // texts, by rule
@@ -90,11 +90,11 @@ std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
   return rules;
 }
 
-// What happened on the nodes shortly before a failure: elections, views,
+// Collects the events on the nodes shortly before a failure: elections, views,
 // suspicions, recoveries. Shown if an oracle found the failure, because then
 // there are no client operations to show. Leaves out the first start of the
-// cluster and followers that only learn of a new term; equal events of several
-// nodes are one.
+// cluster and followers that only learn of a new term. Equal events on several
+// nodes are merged into one line.
 class NodesStory {
  public:
   explicit NodesStory(Nanos until) : until_(until) {}
@@ -139,7 +139,7 @@ class NodesStory {
   }
 
   const Nanos until_;
-  std::set<NodeId> first_life_;  // nodes that run since the start
+  std::set<NodeId> first_life_;  // nodes that have not restarted
   std::set<NodeId> leading_;
   std::vector<ExplainedStep> events_;
 };
@@ -270,7 +270,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   return absl::OkStatus();
 }
 
-// Fills in what the first run shows, and returns what is left to find out.
+// Fills `out` from the first run. Returns what the second run must record.
 Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
                   const sim::Verdict& verdict, const sim::Failure& failure,
                   const Style& style, Explanation* out) {

@@ -16,10 +16,10 @@ using reports::JsonWriter;
 using reports::PadRight;
 using reports::Style;
 
-// The last faults before a failure most likely have to do with it.
+// Only the last faults before a failure are shown; they are the likely cause.
 constexpr std::size_t kFaultsShown = 12;
 
-// A heading and what stands below it; nothing if that is empty.
+// A heading followed by `body`. Returns "" if `body` is empty.
 std::string Part(const Style& style, Slice heading, const std::string& body) {
   if (body.empty()) return "";
   return absl::StrCat("\n", style.Paint(Color::kBold, heading), "\n", body);
@@ -108,8 +108,8 @@ std::string EntryIn(const std::string& what) {
   return what.substr(from, end - from);
 }
 
-// What a node did at one moment is one line: "reports entry 17 as durable,
-// executes it (term 1), promises it to c5".
+// Joins the steps of one node at one moment into one line: "reports entry 17 as
+// durable, executes it (term 1), promises it to c5".
 std::string StepsText(const Explanation& e, const Style& style) {
   std::string out;
   for (std::size_t i = 0; i < e.steps.size();) {
@@ -142,7 +142,7 @@ std::string StepsText(const Explanation& e, const Style& style) {
   return out;
 }
 
-// `names`: the keys of `what` and `more`.
+// `what` and `more` are the JSON keys for the step's fields of the same names.
 void WriteSteps(Slice key, const std::vector<ExplainedStep>& steps, Slice what,
                 Slice more, JsonWriter* json) {
   json->Key(key).Array();

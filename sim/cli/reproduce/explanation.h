@@ -46,15 +46,15 @@ struct Explanation {
   std::string fingerprint;
   std::string summary;
   std::vector<ExplainedStep> slow;     // when clients waited, and why
-  std::string story;                   // of the clients' operations, drawn
+  std::string story;                   // the clients' operations, as text
   std::vector<std::string> because;    // the numbered sentences of the story
-  std::vector<ExplainedStep> rules;    // broken ones, as the oracles saw them
-  std::vector<ExplainedFault> faults;  // that had an effect
-  std::size_t idle_faults = 0;         // that fired and had none
+  std::vector<ExplainedStep> rules;    // broken rules, found by the oracles
+  std::vector<ExplainedFault> faults;  // faults that had an effect
+  std::size_t idle_faults = 0;         // faults that fired without effect
   std::vector<LostElections> elections;
-  std::vector<ExplainedStep> events;  // on the nodes, shortly before
+  std::vector<ExplainedStep> events;  // node events before the failure
   std::vector<std::string> halts;     // "n1: 2 of 3 tables are missing"
-  std::vector<std::string> nodes;     // a line each: their state at the end
+  std::vector<std::string> nodes;     // final state, one line per node
   std::vector<std::string> logs;      // sentences: where two logs differ
   std::vector<ExplainedStep> steps;   // messages and disk operations
   std::size_t steps_cut = 0;

@@ -20,7 +20,7 @@ void LogDifferences::OnInstalled(
 
 void LogDifferences::AfterEvent(const sim::EventRecord& event) {
   const Nanos now = world_->scenario_now();
-  // The clock of the scenario starts anew when the cluster is ready.
+  // The scenario clock restarts at zero when the cluster is ready.
   if (now < seen_) done_ = false;
   seen_ = now;
   if (done_ || (now < at_ && event.number != last_)) return;
@@ -32,7 +32,7 @@ void LogDifferences::Compare() {
   texts_.clear();
   NodeId newest;
   for (auto& [node, log] : logs_) {
-    // What a fault or a new leader cut off since is no part of the log.
+    // Drop the entries that a fault or a new leader has truncated.
     if (const auto view = look_(node)) log.TruncateAfter(view->log_last.index);
     const bool newer = newest == kNoNode || log.last() > logs_[newest].last();
     if (newer) newest = node;
@@ -42,7 +42,8 @@ void LogDifferences::Compare() {
   for (const auto& [node, log] : logs_) {
     const LogPosition common = log.Common(best);
     const LogIndex shorter = std::min(log.last().index, best.last().index);
-    // Nothing in common: the entries before a snapshot are not known.
+    // Skip a log that is only shorter, or has no known common entry (entries
+    // before a snapshot are not known).
     if (common == LogPosition() || common.index >= shorter) continue;
     const LogIndex at = common.index.next();
     texts_.push_back(absl::StrCat(

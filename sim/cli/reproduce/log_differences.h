@@ -14,8 +14,8 @@ namespace wringer::cli {
 
 class LogDifferences final : public sim::RunWitness {
  public:
-  // Compares the logs at `at`, a time of the scenario, or after the event
-  // `last` if the run ends before.
+  // Compares the logs at scenario time `at`, or after event number `last` if
+  // the run ends earlier.
   LogDifferences(Nanos at, std::uint64_t last) : at_(at), last_(last) {}
 
   // A sentence for each replica whose log differs from the longest one of the

@@ -139,9 +139,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   return kHeld;
 }
 
-// Whether the capsule is complete, because an incomplete one gives another
-// run. Prints an error if rows are missing, or the whole [capsule] table,
-// which is the last one in the file.
+// Whether the capsule is complete. An incomplete one would give a different
+// run. Prints an error if rows are missing, or if the [capsule] table, the last
+// one in the file, is missing.
 bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   if (options.force) return true;
   if (scenario.capsule) {

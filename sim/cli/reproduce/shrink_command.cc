@@ -115,8 +115,8 @@ class ShrinkSession {
     sim::ParallelProberOptions options;
     options.workers = Workers();
     options.budget_real_ns = options_.real_ns.value_or(kDefaultBudget);
-    // A proposal that takes much longer than the original run counts as not
-    // failing.
+    // A candidate scenario that takes much longer than the original run counts
+    // as not failing.
     options.run_real_ns =
         std::max<std::int64_t>(options.run_real_ns, 2 * first_real_ns_);
     prober_ = std::make_unique<sim::ParallelProber>(
@@ -139,7 +139,7 @@ class ShrinkSession {
   }
 
   // Runs the scenario once in a worker, because the engine may crash. Then
-  // turns the operations and faults of the run into rows.
+  // fills `starts_` with the run's operations and faults as an explicit list.
   int FindFailure();
   // The number of events before the engine crashes, found by bisection in
   // workers.
@@ -197,8 +197,8 @@ class ShrinkSession {
   }
 
   int Finish(const sim::ShrinkResult& shrunk);
-  // Explains the failure of the shrunk run and compares the digests of two
-  // runs. Does not run it here if the engine crashes.
+  // Runs the shrunk scenario twice, compares the digests, and returns the story
+  // of the failure. If the failure is an engine crash, uses a worker instead.
   std::string Verify(const sim::Scenario& scenario, bool* verified);
   std::string OutputPath() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
@@ -217,8 +217,8 @@ class ShrinkSession {
   std::unique_ptr<sim::ParallelProber> prober_;
   const sim::Shrinker* shrinker_ = nullptr;
   sim::Failure failure_;
-  // The run as a list of its operations and faults; and, in case that the list
-  // does not show the failure, with operations that are drawn.
+  // Starting points for shrinking, tried in order: the run with all operations
+  // and faults listed; with only the faults listed; the original scenario.
   std::vector<sim::Scenario> starts_;
   std::string digest_;
   std::vector<std::string> besides_;

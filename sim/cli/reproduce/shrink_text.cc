@@ -214,8 +214,8 @@ sim::Scenario RegressionScenario(const ShrinkStory& story) {
     s.tags.push_back("planted");
     s.expect.violation = story.failure.id;
     s.expect.also = story.besides;
-    // The file expects only the violation, so drop a second expectation of the
-    // same.
+    // expect.violation already expects the lost write, so drop
+    // expect.lost_acks.
     if (story.failure.id == "safety/lost-ack") s.expect.lost_acks.reset();
   } else {
     s.tags.push_back("regression");

@@ -115,7 +115,7 @@ std::string CountLine(const sim::StorageCheckResult& result) {
                       result.violation ? " violation" : " violations");
 }
 
-// How many further crashes were tried, and where only a sample was tried.
+// Reports the crashes during recoveries, and crash points that were sampled.
 std::string ScopeLines(const sim::StorageCheckOptions& check,
                        const sim::StorageCheckCount& count) {
   std::string text;

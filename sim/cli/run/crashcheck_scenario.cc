@@ -8,12 +8,13 @@
 // recovers while the load goes on, and the run is judged like any other.
 //
 // The power loss is an ordinary fault of the scenario (`power-loss` with
-// `state`), so a failing run can be replayed and shrunk like any other. What
-// the scenario expects of time and availability is not judged: the file does
-// not count on the power loss. Safety must hold, and the cluster must settle.
+// `state`), so a failing run can be replayed and shrunk like any other. The
+// scenario's timing and availability expectations are ignored, because they
+// were written without this power loss. Safety must hold, and the cluster must
+// settle.
 //
-// Half of the runs, at most, try one state at each crash point: the one that
-// loses most. A quarter cuts the power again, during the recovery from such a
+// At most half of the runs try one state per crash point: the state that loses
+// the most data. A quarter cut the power again during the recovery from such a
 // crash. The other runs try further states of these points. If there are more
 // points or states than runs, the runs are spread evenly over them.
 #include <unistd.h>
@@ -49,8 +50,8 @@ using reports::Color;
 using reports::Style;
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
-// The states that lose more have greater numbers, and a number that is too
-// great means the last state.
+// States with greater numbers lose more data. A number that is too large
+// selects the last state.
 constexpr std::uint64_t kLosesMost = sim::kMostCrashStates;
 constexpr Nanos kDownFor = 20 * kMillisecond;
 constexpr Slice kCrashId = "crashcheck";
@@ -104,19 +105,19 @@ bool HitsRecovery(const sim::RunResult& result, NodeId node) {
 struct CrashCounts {
   std::uint64_t changes = 0;          // of all disks, in a run without a crash
   std::uint64_t points = 0;           // changes after which the power failed
-  std::uint64_t recovery_points = 0;  // the same, during a recovery
+  std::uint64_t recovery_points = 0;  // like `points`, but during a recovery
   std::uint64_t states = 0;           // runs with different digests
   std::uint64_t untried = 0;          // further states of these points
   std::uint64_t runs = 0;             // with a power loss
   std::uint64_t undecided = 0;        // runs without a verdict
-  std::string undecided_because;      // the first of them
+  std::string undecided_because;      // the reason for the first such run
   std::vector<Mutant> unreached;      // planted bugs that no run executed
 
-  // True if no violation means that something was tested.
+  // True if the runs tested enough for "no violation" to count as a pass.
   bool conclusive() const { return undecided < runs && unreached.empty(); }
 };
 
-// At most `most` of the numbers below `count`, at equal distances.
+// At most `most` evenly spaced numbers below `count`.
 std::vector<std::uint64_t> Spread(std::uint64_t count, std::uint64_t most) {
   const std::uint64_t chosen = std::min(count, most);
   std::vector<std::uint64_t> numbers;
@@ -188,8 +189,8 @@ class CrashSweep {
     return run;
   }
 
-  // Counts the changes of each disk in a run without a power loss, by faults
-  // that wait for more changes than there are.
+  // Counts the changes of each disk in a run without a power loss. Adds one
+  // fault per disk whose trigger counts the changes but never fires.
   absl::Status CountChanges() {
     std::vector<sim::FaultSpec> probes;
     for (std::uint32_t i = 1; i <= scenario_.cluster.nodes; ++i) {
@@ -225,10 +226,11 @@ class CrashSweep {
     return absl::OkStatus();
   }
 
-  // Each run takes the next crash point and fails the power again after one
-  // more change of the disk than the run before, until a recovery is over
-  // before that. So a few runs reach every part of a recovery. The next pass
-  // over the points begins with a later change.
+  // Cuts the power a second time, during recovery. Each run takes the next
+  // crash point and cuts one disk change later than the previous run. When a
+  // cut misses the recovery, the delay restarts at 1. So a few runs reach every
+  // part of a recovery. Each new pass over the points starts with a longer
+  // delay.
   absl::Status TryRecoveries(const std::vector<CrashCase>& points) {
     const std::uint64_t most = options_.runs / 4;
     std::uint64_t longest = 1;  // changes of the longest recovery so far
@@ -245,8 +247,8 @@ class CrashSweep {
     return absl::OkStatus();
   }
 
-  // Fails the power again `changes` changes after the power loss at `first`.
-  // Returns whether the replica was still recovering.
+  // Cuts the power at `first`, and again `changes` disk changes later. Returns
+  // whether the replica was still recovering.
   absl::StatusOr<bool> TryAgain(const CrashCase& first, std::uint64_t changes) {
     ++second_crashes_;
     CrashCase second = first;

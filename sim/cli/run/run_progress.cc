@@ -13,7 +13,7 @@
 namespace wringer::cli {
 namespace {
 
-// A run that takes less real time shows nothing.
+// Progress is shown only after a run has taken this much real time.
 constexpr std::int64_t kLong = 1'000'000'000;
 constexpr std::int64_t kDrawEvery = 200'000'000;
 

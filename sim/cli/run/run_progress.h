@@ -13,8 +13,8 @@ namespace wringer::cli {
 
 class RunProgress {
  public:
-  // Watches the run with these options, which must end before this does. Shows
-  // nothing if stderr is no terminal, with --quiet, and while a trace is
+  // Adds a progress callback to `run`. This object must outlive the run. Shows
+  // nothing if stderr is not a terminal, with --quiet, or while a trace is
   // printed.
   RunProgress(const CommonOptions& common, const sim::Scenario& scenario,
               sim::RunOptions* run);
@@ -28,7 +28,7 @@ class RunProgress {
   void Show(Nanos elapsed);
 
   const Nanos length_;
-  const std::int64_t began_;  // real time, as all below
+  const std::int64_t began_;  // real time, like `drawn_`
   std::int64_t drawn_ = 0;    // 0: nothing is shown
 };
 

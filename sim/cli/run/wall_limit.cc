@@ -1,5 +1,6 @@
-// On a busy machine, or while the process is stopped, real time passes without
-// the run. So the database is blamed only if an event used much CPU time.
+// On a busy machine, or while the process is stopped, real time passes but the
+// run makes no progress. So the error message blames the database only if an
+// event used much CPU time.
 #include "sim/cli/run/wall_limit.h"
 
 #include <signal.h>
@@ -22,17 +23,16 @@ namespace {
 // The timer ends the process if events that began before the limit use this
 // much CPU time.
 constexpr std::int64_t kGrace = 2'000'000'000;
-// If these events use little CPU time, the machine was busy, and the database
-// is not to blame. Then the timer ends the process only after this time.
+// If these events use little CPU time, the machine is busy and the database is
+// not the cause. Then the timer ends the process only after this time.
 constexpr std::int64_t kPatience = 60'000'000'000;
 
 // The end of the allowed time, by the host's clock.
 volatile std::int64_t wall_end = 0;
-// The CPU time of the process when the run last looked at the time.
+// The CPU time of the process when the run last checked the time limit.
 volatile std::int64_t cpu_at_look = 0;
 
-// How long the last run took, in real time and in CPU time, if it passed its
-// limit; else 0.
+// The real time and CPU time of the last run if it exceeded its limit; else 0.
 std::int64_t late_real_ns = 0;
 std::int64_t late_cpu_ns = 0;
 
@@ -104,7 +104,7 @@ void EndWallLimit() {
   // A last signal may still arrive, so the handler stays. Without a handler it
   // would kill the process.
   wall_end = std::numeric_limits<std::int64_t>::max() - kGrace;
-  // The run is not to blame for time in which it could not run.
+  // Warn if the run exceeded its limit with less than half of a CPU.
   const std::int64_t real_ns = std::exchange(late_real_ns, 0);
   if (late_cpu_ns >= real_ns / 2) return;
   Err(absl::StrCat(

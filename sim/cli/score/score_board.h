@@ -63,14 +63,14 @@ class ScoreBoard {
                 sim::RunRecord record);
   void Add(std::size_t mutant, std::uint64_t seed, sim::RunRecord record);
 
-  // Whether a run failed whose clean run passed.
+  // Whether a seed fails with the mutant and passes without it.
   bool Detected(std::size_t mutant) const;
   // Evaluates the runs in the order of their seeds, not of their arrival.
   MutantScore Of(std::size_t mutant) const;
   // All zero if no mutant was detected.
   Effort EffortOfDetection() const;
-  // The number of clean runs, those that failed, and the number of those that
-  // have no verdict or tested nothing.
+  // The number of clean runs; the clean runs that failed; the number of clean
+  // runs that have no verdict or tested nothing.
   std::uint64_t clean_runs() const;
   std::vector<sim::RunRecord> FalseAlarms() const;
   std::uint64_t clean_inconclusive() const;

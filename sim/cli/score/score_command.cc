@@ -78,7 +78,8 @@ class Score {
   bool complete() const { return next_ == jobs_.size() && interrupted == 0; }
 
   void Run() {
-    // Before the workers start, so that Ctrl-C does not end them.
+    // Install the handlers before the workers start, so that Ctrl-C does not
+    // kill the workers.
     ::signal(SIGINT, OnInterrupt);
     ::signal(SIGTERM, OnInterrupt);
     sim::WorkerPoolOptions pool_options;

@@ -1,6 +1,6 @@
-// What `wringer score` shows on stderr while it runs: each planted bug when it
-// is detected, and how far the score is. On a terminal the last line is drawn
-// over and over; elsewhere a line is added now and then.
+// Shows the progress of `wringer score` on stderr, and each planted bug when it
+// is detected. On a terminal the progress line is redrawn in place; otherwise a
+// new line is printed every half minute.
 #ifndef WR_SIM_CLI_SCORE_SCORE_SCREEN_H_
 #define WR_SIM_CLI_SCORE_SCORE_SCREEN_H_
 
@@ -18,10 +18,10 @@ class ScoreScreen {
   // `board` must outlive this.
   ScoreScreen(const CommonOptions& common, const ScoreBoard* board);
 
-  // Call after each run. `seed`: of the run.
+  // Call after each run, with its seed.
   void OnRun(std::uint64_t seed);
   void OnDetected(std::size_t mutant);
-  // Draws the line if it is old. Call often.
+  // Redraws the line if it is due. Call often.
   void Tick();
   // Removes the line.
   void Clear() const;

@@ -1,4 +1,4 @@
-// Runs the check on many states, several at a time, and groups what fails.
+// Runs the check on many states, several at a time, and groups the failures.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 
@@ -14,7 +14,7 @@
 
 namespace wringer::sim {
 
-// A message without its numbers. Failures with the same one are one kind.
+// Replaces each number by '#'. Failures with equal results are of one kind.
 std::string KindOfMessage(const std::string& message);
 
 struct FailedStates {
@@ -25,7 +25,7 @@ struct FailedStates {
 struct StateVerdicts {
   std::size_t verified = 0;
   std::size_t failed = 0;
-  std::size_t flaky = 0;  // failed once and succeeded then
+  std::size_t flaky = 0;  // failed first, but passed the second check
   std::map<std::string, FailedStates> failures;  // by kind
 };
 

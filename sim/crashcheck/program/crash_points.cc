@@ -105,8 +105,8 @@ class Finder {
   }
 
  private:
-  // What to check first: a phase, how many moments like this one come earlier,
-  // and a number that spreads the others over the run.
+  // Sort key for the order of checks: phase, number of earlier similar crash
+  // points, kind of state, a hash that spreads ties over the run, and index.
   using Rank = std::tuple<int, std::size_t, int, std::uint64_t, std::size_t>;
 
   bool OverLimit() const {
@@ -130,9 +130,10 @@ class Finder {
             ranks_.size()};
   }
 
-  // btrfs commits every 30 s, at any moment. Then a name is not durable that
-  // the sync of another file would have written. It matters if something is
-  // promised after that sync, and nothing before it.
+  // On btrfs, the sync of another file can make a new name durable, but not if
+  // the periodic commit (every 30 s, at any moment) came just before the
+  // naming. This matters if the first promise after the naming follows that
+  // sync.
   absl::Status LookAfterCommit(std::size_t file_system,
                                const Replay::LoggedName& name) {
     const auto& all = recording_.operations;
@@ -216,7 +217,8 @@ class Finder {
     return noted;
   }
 
-  // Which files are empty. Nothing else stops so many programs.
+  // A hash of the set of empty files. Empty files are the most common reason
+  // why programs fail after a crash.
   static std::uint64_t EmptyFiles(const DurableImage& state) {
     std::uint64_t all = 0;
     for (const auto& [path, contents] : state.files()) {
@@ -225,7 +227,8 @@ class Finder {
     return all;
   }
 
-  // 0 and 1: nothing unsynced survives, after a promise and otherwise.
+  // Returns 2 to 5. Kinds 0 and 1 are states in which no unsynced data
+  // survives: 0 right after a promise, 1 at other moments.
   static int KindOf(const ProgramCrash& crash) {
     if (crash.lost <= 1) return 2 + int(crash.lost);
     return IsPrefix(crash.kept) ? 4 : 5;

@@ -14,14 +14,15 @@
 
 namespace wringer::sim {
 
-// One power loss and what it leaves.
+// One power loss and the disk state that it leaves.
 struct ProgramCrash {
-  // Index of the first file system that allows it, and a bit for each.
+  // The file systems that allow this state: the index of the first one, and a
+  // bit mask of all.
   std::size_t file_system = 0;
   std::uint32_t file_systems = 0;
-  std::size_t operation = 0;  // the power fails after so many operations
+  std::size_t operation = 0;  // the power fails after this many operations
   std::size_t promises = 0;   // made until then
-  // The file system committed everything by itself after so many operations;
+  // The file system committed everything by itself after this many operations;
   // 0: never. See Replay::Start.
   std::size_t commit = 0;
   std::vector<bool> kept;  // for each unsynced piece
@@ -41,9 +42,10 @@ struct CrashPointOptions {
 };
 
 struct CrashPoints {
-  // Different states only. First those right after a promise in which nothing
-  // unsynced survives; then the first with each set of empty files, states with
-  // few losses, prefixes, and draws, each kind spread over the whole run.
+  // No duplicates. In this order: states right after a promise in which no
+  // unsynced data survives; the first state with each set of empty files;
+  // states with few losses; prefixes; random states. Each kind is spread over
+  // the run.
   std::vector<ProgramCrash> crashes;
   std::size_t points = 0;    // moments at which the power was cut
   std::size_t sampled = 0;   // moments with more states than the bound

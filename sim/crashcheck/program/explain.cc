@@ -22,7 +22,7 @@ struct LostBytes {
   bool all = true;            // no bytes of the file were kept
 };
 
-// Several commands changed the folder, so it matters which one it was.
+// True if several commands changed the folder; messages then name the command.
 bool HasSeveralCommands(const Recording& recording) {
   const auto& all = recording.operations;
   return std::any_of(all.begin() + std::ptrdiff_t(recording.setup), all.end(),
@@ -85,7 +85,7 @@ class Describer {
       story_.lost.push_back(DescribeWithOrigin(recording_, CauseOf(unit)));
       return;
     }
-    // Without its new size, a file has lost the bytes behind the old one.
+    // If the new size is lost, the file loses all bytes after its old size.
     const bool size = unit.kind == Piece::kExtend;
     LostBytes& lost = bytes_[unit.inode];
     if (lost.high == 0) lost.operation = replay_.OperationOf(unit.seq);

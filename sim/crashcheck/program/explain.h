@@ -1,4 +1,4 @@
-// Says in words what a power loss took from a program, and what it left.
+// Describes in words which changes of a program a power loss lost or kept.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_EXPLAIN_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_EXPLAIN_H_
 

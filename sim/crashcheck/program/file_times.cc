@@ -13,7 +13,7 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
     const FileOperation& op = recording.operations[i];
     if (times.size() <= op.file) times.resize(op.file + 1);
     if (op.kind == FileOperation::Kind::kWrite) times[op.file] = op.modified;
-    // utime and the like.
+    // A call such as utime overrides the time of the last write.
     if (op.kind == FileOperation::Kind::kAttributes) times[op.file] = 0;
   }
   const auto set = [&](const std::string& path) {

@@ -1,5 +1,5 @@
-// Gives files the times of their last writes, by which make and rsync decide.
-// The virtual disk does not know them.
+// Sets the modification times of files, because make and rsync depend on them.
+// The virtual disk does not track these times.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_FILE_TIMES_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_FILE_TIMES_H_
 
@@ -10,8 +10,8 @@
 
 namespace wringer::sim {
 
-// `state` is what a power loss after `operation` operations leaves. A journal
-// may have the new time of a file whose new bytes are lost.
+// `state` is the result of a power loss after `operation` operations. A file
+// may get its new time although its new bytes are lost, as with a real journal.
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state);
 

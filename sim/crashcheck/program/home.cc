@@ -19,7 +19,8 @@ namespace {
 
 constexpr char kPrefix[] = "wringer-home-";
 
-// A lock that ends with the process. -1: another process has it.
+// Takes a lock that is released when the process ends. Returns -1 if another
+// process holds it.
 int Lock(const std::string& path, int flags) {
   const int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0600);
   if (file < 0 || ::flock(file, LOCK_EX | LOCK_NB) == 0) return file;
@@ -27,7 +28,7 @@ int Lock(const std::string& path, int flags) {
   return -1;
 }
 
-// Removes what processes have left that were killed.
+// Removes the folders that killed processes left behind.
 void RemoveAbandoned(const std::string& folder) {
   std::error_code error;
   std::vector<std::filesystem::path> abandoned;
@@ -57,7 +58,8 @@ absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
         absl::StrCat("cannot make ", path, ": ", std::strerror(errno)));
   }
   std::unique_ptr<Home> home(new Home(path));
-  // It gets its name when it is locked, so that nobody removes it before.
+  // Lock the file before it gets the name "lock". Otherwise RemoveAbandoned in
+  // another process could find it unlocked and remove the folder.
   home->lock_ = Lock(path + "/new", O_CREAT);
   ::rename((path + "/new").c_str(), (path + "/lock").c_str());
   // Open to other users as well: some databases refuse to run as root.

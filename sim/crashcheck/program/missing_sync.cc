@@ -34,7 +34,7 @@ std::string FolderOf(const std::string& path) {
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
-// Operations that the same code makes again and again, as far as one can see.
+// Guesses whether the same code made both operations.
 bool Similar(const Op& a, const Op& b) {
   return a.kind == b.kind && FolderOf(NameOf(a)) == FolderOf(NameOf(b)) &&
          KindOfMessage(NameOf(a)) == KindOfMessage(NameOf(b));
@@ -70,7 +70,7 @@ class SyncWriter {
   }
 
  private:
-  // Before the file gets its final name, or else before the next promise.
+  // Adds a sync before the file is renamed, or else before the next promise.
   std::string SyncContents(std::size_t lost) {
     const auto& all = recording_.operations;
     const Op& write = all[lost];
@@ -129,7 +129,8 @@ class SyncWriter {
   }
 
   const Recording& recording_;
-  // Before which operation, and a key, so that no sync is added twice.
+  // The added syncs, by the index of the next operation. The inner key prevents
+  // duplicates.
   std::map<std::size_t, std::map<std::string, Op>> added_;
 };
 

@@ -41,11 +41,11 @@ using Clock = std::chrono::steady_clock;
 
 // Messages of this many kinds are explained; the others are counted.
 constexpr std::size_t kExplained = 5;
-// States with an added sync that are checked.
+// The maximum number of states that are checked to test an added sync.
 constexpr std::size_t kCureStates = 150;
 constexpr int kCureRounds = 3;  // syncs that may be missing for one failure
-// Recoveries in which the power fails again, runs in which calls fail, and the
-// states of each that are checked.
+// Limits for the extra tests: recoveries in which the power fails again, runs
+// in which calls fail, and checked states for each of them.
 constexpr std::size_t kRecoveries = 8;
 constexpr std::size_t kFailingRuns = 16;
 constexpr std::size_t kFurtherStates = 24;
@@ -54,7 +54,7 @@ constexpr std::size_t kStepsShown = 12;
 constexpr int kSlower = 10;
 // Larger folders are not written again for each check.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
-// States of one file system that are worth finding if time is limited.
+// The target number of states per file system if time is limited.
 constexpr std::size_t kStatesWanted = 6000;
 
 std::uint64_t PagesOf(const DurableImage& state) {
@@ -148,7 +148,7 @@ std::vector<ProgramStep> StepsBefore(const Recording& recording,
   for (std::size_t i = loss.operation;
        i > recording.setup && shown.size() < kStepsShown;) {
     const FileOperation& op = recording.operations[--i];
-    // A new file is told when it gets its name.
+    // Skip the creation: a new file is shown when it gets its name.
     if (op.kind != FileOperation::Kind::kCreate) shown.insert(i);
   }
   std::vector<ProgramStep> steps;
@@ -366,8 +366,8 @@ class ProgramCheck {
     return absl::OkStatus();
   }
 
-  // The first file outside the folder that is still there: no temporary one,
-  // and no cache of Python.
+  // Returns the first file that was written outside the folder and still
+  // exists. Ignores temporary files and Python's cache.
   std::string WrittenOutside(const Recording& recording) const {
     for (const std::string& path : recording.outside) {
       if (!absl::StartsWith(path, home_->path()) &&
@@ -485,8 +485,8 @@ class ProgramCheck {
     return TestCure(run, loss, finding);
   }
 
-  // Repeats the recording with the sync that seems to be missing. If some
-  // states still fail, it looks there for another one.
+  // Replays the recording with the sync that seems to be missing. If some
+  // states still fail, searches them for another missing sync.
   absl::Status TestCure(const TestedRun& run, SmallestLoss loss,
                         ProgramFinding* finding) {
     TestedSync& cure = finding->cure;
@@ -520,15 +520,15 @@ class ProgramCheck {
     return absl::OkStatus();
   }
 
-  // True when such a part of the time for all checks has passed from now on: 4
-  // is a quarter.
+  // Returns a function that becomes true when 1/`part` of the time limit for
+  // all checks has passed, counted from now.
   std::function<bool()> OverAfterPart(std::size_t part) const {
     const std::int64_t until =
         Elapsed() + 1000 * options_.seconds / std::int64_t(part);
     return [this, until] { return options_.seconds > 0 && Elapsed() > until; };
   }
 
-  // Tests some of the states that the check has passed further.
+  // Runs a further `test` on some of the states that passed the check.
   absl::Status ForEachGood(absl::Status (ProgramCheck::*test)(
       const ProgramCrash&, std::size_t* done)) {
     const std::vector<ProgramCrash>& crashes = run_.points.crashes;
@@ -567,7 +567,7 @@ class ProgramCheck {
     return done.ok();
   }
 
-  // The program recovers, runs a second time, and the power fails there.
+  // Recovers the program, runs it again, and cuts the power in this second run.
   absl::Status CheckRepeat(const ProgramCrash& crash, std::size_t* done) {
     WR_RETURN_IF_ERROR(Restore(crash));
     const absl::Status recovered =
@@ -629,8 +629,8 @@ class ProgramCheck {
     return CheckRun(&recovery);
   }
 
-  // The operation that the program made with call number `from` when no call
-  // failed.
+  // Returns the operation that call number `from` made in the run without
+  // failing calls.
   const FileOperation* FirstToFail(bool full, std::size_t from) const {
     const Recording& recording = run_.recording;
     const auto& all = recording.operations;
@@ -638,7 +638,7 @@ class ProgramCheck {
         all.begin() + std::ptrdiff_t((full ? recording.space_calls
                                            : recording.sync_calls)[from]),
         all.end(), [full](const FileOperation& op) {
-          // A new file is told when it gets its name.
+          // Skip the creation: a new file is shown when it gets its name.
           return full ? op.kind != FileOperation::Kind::kCreate : op.is_sync();
         });
     return found == all.end() ? nullptr : &*found;
@@ -692,8 +692,7 @@ class ProgramCheck {
                         CheckStates(run->recording, run->points.crashes,
                                     run->promises, verifier_.get(), {}, {}));
     result_.further_states += run->verdicts.verified;
-    // A failure that is known already says nothing new, unless it needs another
-    // remedy.
+    // Do not report a known failure again, unless it needs different advice.
     for (const ProgramFinding& finding : result_.findings) {
       if (!finding.advice.empty() && finding.advice != run->advice) continue;
       run->verdicts.failures.erase(KindOfMessage(finding.message));

@@ -7,11 +7,11 @@
 //
 // The program runs once, under a tracer. Its file operations are repeated on
 // the virtual disk, and the check runs on the folders that a power loss may
-// leave. Before anything is said against a program:
+// leave. These steps prevent false findings:
 //   1. the replay must equal the real folder, byte for byte;
 //   2. the check must succeed twice on the undamaged folder, and a state that
 //      fails must fail twice;
-//   3. lost pieces are given back for as long as the check still fails;
+//   3. lost pieces are restored for as long as the check still fails;
 //   4. a sync is called missing only if the failures vanish with it;
 //   5. on request, power is cut on real file systems as well.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_PROGRAM_CHECK_H_
@@ -63,7 +63,7 @@ struct ProgramStep {
   bool lost = false;
 };
 
-// States that fail with the same message, and the smallest reason.
+// States that fail with the same message, and the smallest loss that causes it.
 struct ProgramFinding {
   std::string message;
   std::string during;  // of a further test: "while it recovers from ..."
@@ -100,8 +100,8 @@ struct ProgramCheckResult {
   std::size_t sampled = 0;   // moments of which only a sample was taken
   std::size_t left_out = 0;  // moments that were not tried
   std::size_t failed = 0;
-  std::size_t flaky = 0;  // failed once and succeeded then
-  bool explains = false;  // all are checked; now it looks for reasons
+  std::size_t flaky = 0;  // failed first, but passed the second check
+  bool explains = false;  // checks are done; causes are being searched
   std::vector<std::string> unfollowed;
   std::string outside;  // a file elsewhere that the program wrote; empty: none
   bool asynchronous = false;  // asked for io_uring or io_submit, was refused
@@ -113,13 +113,13 @@ struct ProgramCheckResult {
   std::size_t repeats = 0;         // of `run`, after a recovery
   std::string not_repeated;        // why `run` cannot be repeated
   std::size_t failing_runs = 0;    // in which writes or syncs failed
-  std::size_t further_states = 0;  // that these two gave
+  std::size_t further_states = 0;  // checked in these extra runs
   std::int64_t milliseconds = 0;   // of real time, for all checks
 };
 
-// kInvalidArgument: an option is wrong. kFailedPrecondition: nothing can be
-// said about the program, because a command fails without any crash, or because
-// it changes nothing. kDataLoss: the replay differs from the real folder.
+// kInvalidArgument: an option is wrong. kFailedPrecondition: the program cannot
+// be tested, because a command fails without any crash, or because the program
+// changes nothing. kDataLoss: the replay differs from the real folder.
 // `progress` is called after each check and may be empty.
 absl::StatusOr<ProgramCheckResult> CheckProgram(
     const ProgramCheckOptions& options,

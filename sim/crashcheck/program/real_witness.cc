@@ -25,8 +25,8 @@ namespace {
 constexpr std::size_t kCopiesMax = 16;
 constexpr off_t kDeviceBytes = off_t{512} << 20;  // sparse; XFS needs 300 MiB
 
-// Mounts that only this process sees, so that none is left behind, whatever
-// happens.
+// A private mount namespace, so that no mount is left behind, even if this
+// process is killed.
 class OwnMounts {
  public:
   OwnMounts()
@@ -51,7 +51,7 @@ class OwnMounts {
   const bool good_;
 };
 
-// All words are made by this file, so they need no quotes.
+// All arguments are built in this file, so they need no shell quoting.
 absl::Status Command(const std::string& line) {
   if (std::system((line + " > /dev/null 2>&1").c_str()) == 0) {
     return absl::OkStatus();
@@ -86,8 +86,8 @@ class RealDevice {
     return Command(absl::StrCat("mount --bind ", tested, " ", run_.folder));
   }
 
-  // What a disk would hold if the power failed now; and if another program had
-  // synced a file of its own before.
+  // Copies the disk twice, as a power loss would leave it: now, and after the
+  // sync of an unrelated file.
   void CutPower() {
     Copy();
     const std::string other = mounted_ + "/other";

@@ -1,10 +1,9 @@
 // Runs a program on a real file system and cuts the power there: nothing is
 // simulated. It shows that a finding is no mistake of our model.
 //
-// The file system is in a file. After each promise this file is copied: that is
-// what the disk of a computer without power would hold. Then another program
-// syncs a file of its own, which makes the journal commit, and the file is
-// copied again.
+// The file system is stored in an image file, which is copied after each
+// promise. The copy equals the disk after a power loss. Then an unrelated file
+// is synced, which makes the journal commit, and the image is copied again.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
 

@@ -198,7 +198,7 @@ void Replay::FailSync(const FileOperation& op, UnitSeq upto) {
     if (op.file == 0 || op.file == number) (void)file->SyncUpTo(upto, true);
   }
   disk().RemoveFault(id);
-  // The journal is at another place of the disk, and can be written.
+  // The journal lies elsewhere on the disk, so its write still succeeds.
   if (op.file == 0) disk().SyncAll(upto);
 }
 

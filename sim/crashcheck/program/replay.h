@@ -1,5 +1,5 @@
-// Repeats a recorded program on the virtual disk, operation by operation. After
-// each one the disk knows which states a power loss could leave.
+// Replays a recorded program on the virtual disk, operation by operation. After
+// each operation, the disk can list the states that a power loss could leave.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_REPLAY_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_REPLAY_H_
 
@@ -32,18 +32,19 @@ class Replay {
   bool at_end() const { return done_ == recording_.operations.size(); }
   // Number of operations so far.
   std::size_t done() const { return done_; }
-  // As many steps as needed.
+  // Calls Step until `done` operations are done.
   absl::Status RunUntil(std::size_t done);
 
   // A new name of a file on btrfs that the sync of another file made durable.
-  // Numbers of operations.
+  // `synced`, `named` and `written` are indexes of operations.
   struct LoggedName {
     FileNumber file = 0;
-    std::size_t synced = 0;   // the file itself, before
+    std::size_t synced = 0;   // the earlier sync of the file itself
     std::size_t named = 0;    // the new name
     std::size_t written = 0;  // the sync of the other file
   };
-  // In order. A commit between `synced` and `named` would have prevented it.
+  // In order. A commit between `synced` and `named` would have kept the name
+  // from becoming durable.
   const std::vector<LoggedName>& written_names() const {
     return written_names_;
   }
@@ -53,7 +54,7 @@ class Replay {
   const FileOperation* widened_sync() const { return widened_sync_; }
 
   SimDisk& disk() { return disk_.disk(); }
-  // The index of the operation that made a change of this number.
+  // The index of the operation that made `change`.
   std::size_t OperationOf(UnitSeq change) const;
 
  private:
@@ -76,8 +77,8 @@ class Replay {
   const FileOperation* widened_sync_ = nullptr;
   std::size_t done_ = 0;
   std::vector<UnitSeq> changes_;  // last change of each operation
-  // On btrfs: files without changes since their last sync (an operation), and
-  // their later names, which any sync writes.
+  // For btrfs: the files that are unchanged since their last sync, with the
+  // index of that sync; and their later names, which any sync makes durable.
   absl::btree_map<FileNumber, std::size_t> synced_;
   std::vector<LoggedName> logged_names_;
   std::vector<LoggedName> written_names_;

@@ -21,8 +21,9 @@ bool IsSize(const CrashUnit& unit) {
          unit.kind == CrashUnit::Kind::kTruncate;
 }
 
-// Leaves out lost pieces that had to go because an earlier one was lost. A new
-// size stays if its data was lost: it tells how much that was.
+// Removes the pieces that were lost only because an earlier piece was lost.
+// Keeps a lost size change if the file's data was lost, because it shows how
+// many bytes that was.
 void DropConsequences(const DiskProfile& profile,
                       std::vector<CrashUnit>* units) {
   std::vector<CrashUnit> lost;
@@ -130,7 +131,8 @@ bool LossReducer::IsOver() const {
   return checks_ >= kChecksMax || (is_over_ && is_over_());
 }
 
-// Many pieces at first, then fewer, as long as one more can be given back.
+// Restores lost pieces for as long as the check still fails: first in large
+// groups, then in smaller ones.
 absl::Status LossReducer::GiveBack(Lost* lost) {
   std::size_t step = std::max<std::size_t>(1, lost->size() / 2);
   for (bool again = true; again && !IsOver();) {
@@ -159,7 +161,8 @@ absl::Status LossReducer::GiveBack(Lost* lost) {
   return absl::OkStatus();
 }
 
-// Assumes that the check fails at all moments after the first one.
+// Binary search for the earliest failing moment. Assumes that the check also
+// fails at all later moments.
 absl::Status LossReducer::MoveEarlier(const Lost& lost,
                                       std::size_t* operation) {
   std::size_t low = recording_.setup;

@@ -1,5 +1,5 @@
-// Finds what a power loss must take from a program for its check to fail, and
-// nothing more.
+// Finds the smallest set of changes that a power loss must lose for the check
+// of a program to fail.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
 
@@ -21,12 +21,12 @@
 namespace wringer::sim {
 
 struct SmallestLoss {
-  std::size_t operation = 0;  // the power fails after so many operations
+  std::size_t operation = 0;  // the power fails after this many operations
   std::size_t promises = 0;   // made until then
   std::string message;
   LossStory story;
-  // The operations whose changes were lost, in order; not those that the file
-  // system could not keep without an earlier one of them. Empty: nothing was
+  // The operations whose changes were lost, in order. Omits those that were
+  // lost only because they depend on an earlier lost one. Empty: nothing was
   // lost, so a process kill at this moment is enough.
   std::vector<std::size_t> lost;
   DurableImage state;
@@ -46,8 +46,8 @@ class LossReducer {
         verifier_(*verifier),
         is_over_(std::move(is_over)) {}
 
-  // First gives lost pieces back, then moves the power loss to an earlier
-  // moment, for as long as the check fails with a message of this kind.
+  // First restores lost pieces, then moves the power loss to an earlier moment,
+  // for as long as the check fails with the same kind of `message`.
   absl::StatusOr<SmallestLoss> Reduce(const ProgramCrash& crash,
                                       const std::string& profile,
                                       const std::string& message);

@@ -56,7 +56,7 @@ absl::Status WriteContents(const PageTable& bytes, const std::string& path) {
   return result;
 }
 
-// Owners can be set only by root; everybody else already owns the files.
+// Only root can set owners. Any other user already owns the files.
 void ApplyAttributes(const FileAttributes& attributes,
                      const std::string& path) {
   (void)!::lchown(path.c_str(), attributes.user, attributes.group);
@@ -143,8 +143,8 @@ std::set<std::string> FoldersOf(const DurableImage& state) {
   return {state.directories().begin(), state.directories().end()};
 }
 
-// Files with these bytes and attributes, and no other name, need not be written
-// again.
+// Returns the files that need not be written again: their bytes and attributes
+// are unchanged, and they have only one name.
 std::set<std::string> SameFiles(const DurableImage& before,
                                 const DurableImage& state) {
   const auto count_names = [](const DurableImage& image) {

@@ -1,4 +1,4 @@
-// Between real folders and states of the virtual disk.
+// Writes states of the virtual disk to real folders, and compares the two.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_STATE_FOLDER_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_STATE_FOLDER_H_
 

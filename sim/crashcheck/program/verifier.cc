@@ -32,7 +32,7 @@ namespace {
 
 constexpr std::size_t kMessageMax = 300;
 
-// Real time: it only ends checks that hang.
+// Real time, used only for the timeout of checks that hang.
 std::int64_t NowMs() {
   timespec now{};
   ::clock_gettime(CLOCK_MONOTONIC, &now);
@@ -67,10 +67,10 @@ bool HasMountsInTmp(const std::string& home) {
   return false;
 }
 
-// Checks that run at the same time must not meet in /tmp, for instance at the
-// socket of a server. Each sees what is there, and keeps its own changes.
+// Gives the check its own overlay of /tmp, so that parallel checks do not
+// conflict there, for instance on the socket of a server.
 void MakeOwnTmp(const std::string& home) {
-  if (HasMountsInTmp(home)) return;  // an overlay would hide it
+  if (HasMountsInTmp(home)) return;  // an overlay would hide those mounts
   const std::string upper = home + "/tmp";
   const std::string work = home + "/tmp.work";
   ::mkdir(upper.c_str(), 0755);
@@ -87,8 +87,8 @@ void MakeOwnTmp(const std::string& home) {
   ::close(here);
 }
 
-// Runs in the new process. With mounts of its own, it puts an empty file system
-// in memory over `home`, which vanishes with the process.
+// Runs in the new process. If namespaces are available, it mounts an empty
+// tmpfs over `home`, which disappears when the process ends.
 std::string FillHome(const VerifierOptions& options, const DurableImage& state,
                      const std::string& promises) {
   const std::string& home = options.home;
@@ -125,8 +125,8 @@ std::string ReadAt(int file, off_t offset) {
   return std::string(absl::StripAsciiWhitespace(text));
 }
 
-// The first line of the output. Of a Python traceback the last one, because it
-// has the error.
+// Returns the first line of the output. For a Python traceback it returns the
+// last line, which has the error.
 std::string MessageOf(int file) {
   const std::string text = ReadAt(file, 0);
   if (!absl::StartsWith(text, "Traceback (most recent call last)")) {

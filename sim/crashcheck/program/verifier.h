@@ -24,8 +24,8 @@ struct VerifierOptions {
   // under the same paths as the program did.
   std::string home;
   std::vector<std::pair<std::string, std::string>> environment;
-  // Not empty: this folder has the files of `base`, and each check gets an
-  // overlay of it with what differs. For large folders.
+  // For large folders. If not empty, this folder holds the files of `base`, and
+  // each check mounts an overlay on it and writes only the differences.
   std::string base_folder;
   DurableImage base;
   int seconds_max = 30;
@@ -50,7 +50,7 @@ class Verifier {
   // newlines. REQUIRES: running() < limit().
   absl::Status Start(std::size_t id, const DurableImage& state,
                      const std::string& promises);
-  // Each check may take at least so long from now on.
+  // Raises the timeout of later checks to at least `seconds`.
   void AllowSeconds(int seconds) {
     options_.seconds_max = std::max(options_.seconds_max, seconds);
   }
@@ -65,8 +65,8 @@ class Verifier {
                                      const std::string& promises);
   std::uint64_t checks() const { return checks_; }
 
-  // Verdicts that need no further check, because repeated searches find the
-  // same states again. Null if there is none.
+  // A cache of verdicts, because repeated searches find the same states again.
+  // Known returns null if the state is not in the cache.
   const CheckOutcome* Known(const DurableImage& state,
                             const std::string& promises) const;
   void Remember(const DurableImage& state, const std::string& promises,

@@ -109,7 +109,7 @@ std::optional<long> CallFailures::ResultOfSync(
   recording_.sync_calls.push_back(mirror_.operations());
   if (fails) {
     LoseWrites(call, processes);
-    // It has no result, and no way to report an error.
+    // sync() has no result, so it cannot report an error.
     return call.number == SYS_sync ? 0 : -EIO;
   }
   if (lost_.empty() || call.number == SYS_sync) return std::nullopt;
@@ -141,7 +141,8 @@ void CallFailures::LoseWrites(const TracedCall& call,
   mirror_.NoteSync(call.file, FileOperation::Kind::kFailedSync, call.covers);
 }
 
-// 0: any file of the folder.
+// Returns the descriptors that have `file` open. File 0 means any file of the
+// folder.
 std::vector<OpenFile> CallFailures::WhoHasOpen(
     FileNumber file, const absl::btree_set<pid_t>& processes) const {
   std::vector<OpenFile> found;

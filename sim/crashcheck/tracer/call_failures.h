@@ -17,17 +17,17 @@
 namespace wringer::sim {
 
 struct FailingCalls {
-  // kDiskFull: all calls that need free space, from `from` on. kSyncFails: only
-  // sync number `from`, and what it should have written is lost.
+  // kDiskFull: all calls that need free space fail, from `from` on. kSyncFails:
+  // only sync number `from` fails, and the data that it should write is lost.
   enum class Kind : std::uint8_t { kNone, kDiskFull, kSyncFails };
   Kind kind = Kind::kNone;
   std::size_t from = 0;  // index in Recording::space_calls or sync_calls
 };
 
-// Who still has to be told that writes were lost. Linux tells each descriptor
-// that was open at that time once, when it syncs; one that was opened later
-// only if it is the first to ask (errseq in the kernel, since 4.13; 5.8 for
-// syncfs).
+// Tracks which descriptors must still get an error for lost writes. On Linux,
+// each descriptor that was open at the time of the loss gets the error once, at
+// its next sync. A descriptor opened later gets it only if no other has got it
+// yet (errseq in the kernel, since 4.13; 5.8 for syncfs).
 class LostWrites {
  public:
   struct OpenFile {

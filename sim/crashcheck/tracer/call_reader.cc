@@ -325,7 +325,7 @@ std::string CallReader::TakeLine(const TracedCall& call) {
   return line;
 }
 
-// What the program wrote through mappings until now belongs to the sync.
+// The sync also covers earlier writes through mappings, so record them first.
 void CallReader::BeginOfSync(TracedCall* call) {
   const std::vector<MirrorFile*> mapped = mirror_->ReadOnlyMappings();
   if (!mapped.empty()) {
@@ -450,7 +450,7 @@ bool CallReader::MayWait(const TracedCall& call) {
     default:
       return false;
   }
-  struct stat stat;  // to open a pipe waits for a process at its other end
+  struct stat stat;  // opening a pipe blocks until its other end is open
   return ::stat(path.c_str(), &stat) == 0 && !S_ISREG(stat.st_mode);
 }
 

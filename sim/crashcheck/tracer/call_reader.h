@@ -37,7 +37,8 @@ class CallReader {
   CallReader(const CallReader&) = delete;
   CallReader& operator=(const CallReader&) = delete;
 
-  // Before the kernel executes the call. False if nobody needs its result.
+  // Called before the kernel executes the call. False if End need not be
+  // called.
   bool Begin(TracedCall* call);
   // True if the call may last until another process does something, or until
   // the disk has written.
@@ -48,16 +49,17 @@ class CallReader {
   // Whether the call fails on a full disk: it writes, makes a new file or
   // folder, or adds a name to a folder that has no room for it.
   bool NeedsSpace(const TracedCall& call);
-  // After it succeeded with `result`. `alone`: no other traced call is under
-  // way, so files can be compared with the recording.
+  // Called after the call succeeded with `result`. `alone`: no other traced
+  // call is running, so files can be compared with the recording.
   void End(const TracedCall& call, std::int64_t result, bool alone);
-  // The thread was killed within the call: nobody knows how much of it was
+  // The thread was killed during the call, so any part of it may have been
   // done.
   void EndOfKilled(const TracedCall& call);
   // Reads acknowledgements that were written since the last call.
   void ReadAcks();
   std::size_t promises() const { return promises_; }
-  // The line of a script that told it (script_lines.h) just before this call.
+  // The source line that a script reported (script_lines.h) just before this
+  // call.
   std::string TakeLine(const TracedCall& call);
 
  private:
@@ -105,7 +107,7 @@ class CallReader {
 
   FolderMirror* mirror_;
   PrintedAcks* const printed_;
-  // By the path that the program gave to the kernel.
+  // Source lines of scripts, by the path that the program gave to the kernel.
   absl::btree_map<std::string, std::string> lines_;
   int acks_ = -1;
   FileKey acks_key_;

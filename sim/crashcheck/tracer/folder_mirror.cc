@@ -241,7 +241,8 @@ void FolderMirror::DropName(MirrorFile& folder, const std::string& name) {
   if (--file->names == 0) ForgetRemoved(*file);
 }
 
-// A program may make and remove more files than there are descriptors.
+// Closes the oldest removed file, because a program may create and remove more
+// files than this process can keep open.
 void FolderMirror::ForgetRemoved(MirrorFile& file) {
   removed_.push_back(&file);
   if (removed_.size() <= kRemovedMax) return;
@@ -266,7 +267,7 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   // Devices are not followed, but one may replace a file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
-  // A rename that nobody saw, because the thread was killed within the call.
+  // A rename that was not recorded, because the thread was killed in the call.
   if (file->type == Type::kFolder && file->names > 0) {
     return NoteRename(*file->folder, file->name, &folder, name, false);
   }
@@ -492,7 +493,7 @@ void FolderMirror::Compare(MirrorFile& file) {
   file.changed = false;
   std::string known;
   file.bytes.Read(0, file.bytes.size(), &known);
-  // One byte more than known shows a file that is longer.
+  // Read one extra byte to detect a file that is longer than recorded.
   const std::string now = ReadBytes(file, 0, file.bytes.size() + 1);
   if (now == known) return;
   const std::size_t same =

@@ -1,10 +1,10 @@
 // A copy of the traced folder that follows the program call by call, and writes
 // the recording.
 //
-// After a call that may have changed a file, the mirror asks the real file what
-// it is like now: files are known by device and inode number, not by path, and
-// the bytes of a write are read back from the file. The mirror holds a
-// descriptor for every file, so the kernel cannot use an inode number again.
+// After a call that may have changed a file, the mirror reads the state of the
+// real file. Files are identified by device and inode number, not by path, and
+// the bytes of a write are read back from the file. The mirror keeps every file
+// open, so the kernel cannot reuse an inode number.
 //
 // A difference that no recorded call explains is a mistake of the tracer. It is
 // reported (`mismatch`), because results after it would be wrong.
@@ -73,7 +73,8 @@ class FolderMirror {
   static MirrorFile* Child(const MirrorFile& folder, const std::string& name);
   static std::string PathOf(const MirrorFile& file);
 
-  // What a completed call did. Each asks the file system for the result.
+  // The Note functions record the effect of a completed call. Each reads the
+  // result from the file system.
   //
   // There is a new name: of a new file or folder, of a known file, or of one
   // that came from outside.
@@ -119,7 +120,7 @@ class FolderMirror {
   // no other call changes the file.
   void Compare(MirrorFile& file);
 
-  // Whose calls are recorded from now on.
+  // Sets the command (index in Recording::origins) of the following operations.
   void set_origin(std::uint32_t origin) { origin_ = origin; }
   void set_place(SourcePlace place) { place_ = std::move(place); }
   OutsideFiles& outside() { return outside_; }
@@ -151,7 +152,7 @@ class FolderMirror {
   std::vector<std::unique_ptr<MirrorFile>> files_;  // by number - 1
   absl::btree_map<FileKey, MirrorFile*> by_key_;
   std::vector<MirrorFile*> mapped_;
-  // Without a name, the oldest first. The program may still use them.
+  // Removed files, the oldest first. The program may still have them open.
   std::deque<MirrorFile*> removed_;
   OutsideFiles outside_;
   std::uint32_t awaiting_close_ = 0;

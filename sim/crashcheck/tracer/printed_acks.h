@@ -41,7 +41,7 @@ class PrintedAcks {
   struct stat file_{};
   regex_t pattern_{};
   std::uint64_t read_ = 0;
-  std::string line_;  // the beginning of one
+  std::string line_;  // the incomplete last line
 };
 
 }  // namespace wringer::sim

@@ -16,7 +16,7 @@ namespace wringer::sim {
 // Identifies a file or directory of a recording, also after a rename. From 1.
 using FileNumber = std::uint32_t;
 
-// A place in the code of a program: an address as it stands in the file.
+// A place in the code of a program: an address within the executable file.
 struct CodeAddress {
   std::uint32_t file = 0;  // index in Recording::code_files
   std::uint64_t offset = 0;
@@ -25,7 +25,7 @@ struct CodeAddress {
 // Where in the source a call came from, as far as that is known.
 struct SourcePlace {
   std::vector<CodeAddress> callers;  // the innermost first
-  std::string line;  // of a script, as it told it: "save save.py:9"
+  std::string line;  // as a script reported it: "save save.py:9"
 
   bool known() const { return !callers.empty() || !line.empty(); }
 };
@@ -98,9 +98,10 @@ struct Recording {
   std::size_t setup = 0;
   std::vector<std::string> origins = {""};  // command lines of the callers
   std::vector<std::string> code_files;
-  // What could not be followed, for people. Not empty: the result is no pass.
+  // What the tracer could not follow, as text. If not empty, the check cannot
+  // pass.
   std::vector<std::string> unfollowed;
-  // Files elsewhere that it opened to write them. Not all of them.
+  // Files outside the folder that the program opened for writing; at most 100.
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
@@ -127,7 +128,7 @@ struct FileAttributes {
   std::uint32_t user = 0;
   std::uint32_t group = 0;
   std::int64_t modified = 0;  // ns since 1970
-  FileNumber file = 0;        // whose they are
+  FileNumber file = 0;        // the file that has these attributes
   std::string target;         // of a symbolic link
   std::vector<std::pair<std::string, std::string>> extended;
 

@@ -1,6 +1,6 @@
-// Starts a shell command with its own processes, network and mounts, so that it
-// leaves nothing behind: servers that it forgets end with it, and fixed ports
-// and sockets do not collide with those of other commands.
+// Starts a shell command in its own process, network and mount namespaces, so
+// that it leaves nothing behind: servers that it does not stop end with it, and
+// fixed ports and sockets do not collide with those of other commands.
 #ifndef WR_SIM_CRASHCHECK_TRACER_SANDBOX_H_
 #define WR_SIM_CRASHCHECK_TRACER_SANDBOX_H_
 

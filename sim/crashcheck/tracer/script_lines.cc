@@ -99,7 +99,7 @@ for (const name of ["open", "writeFile", "appendFile", "copyFile", "rename",
 require("module").syncBuiltinESMExports();
 )js";
 
-// `first`, and what the user has set already.
+// Returns `first`, followed by the user's value of `variable`, if there is one.
 std::string Before(const std::string& first, const char* variable,
                    Slice between) {
   const char* const set = std::getenv(variable);

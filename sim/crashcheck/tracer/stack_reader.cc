@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t kStackBytes = 16 << 10;
 constexpr std::size_t kAddressesMax = 24;
-constexpr std::size_t kAddressesOfCall = 4000;  // of addr2line
+constexpr std::size_t kAddressesOfCall = 4000;  // for one call of addr2line
 
 struct CodeRange {
   std::uint64_t low = 0;
@@ -30,7 +30,7 @@ struct CodeRange {
   std::string file;
 };
 
-// Their own lines say nothing about the script that they run.
+// Interpreters are skipped: their source lines do not identify a script's line.
 bool IsInterpreter(const std::string& path) {
   const std::string name = path.substr(path.rfind('/') + 1);
   for (const char* known : {"python", "libpython", "node", "libnode", "perl",
@@ -74,7 +74,7 @@ class CodeMap {
     return nullptr;
   }
 
-  // The address as it stands in the file.
+  // Converts an address in memory to the address within the executable file.
   std::uint64_t InFile(const CodeRange& range, std::uint64_t address) const {
     const auto start = absl::c_find_if(
         starts_, [&](const CodeRange& s) { return s.file == range.file; });
@@ -162,8 +162,8 @@ std::string Shortened(std::string line) {
 using SourceLines =
     absl::btree_map<std::pair<std::string, std::uint64_t>, std::string>;
 
-// Finds all addresses of one file at once: addr2line first reads everything
-// that the compiler wrote about the program.
+// Looks up many addresses of one file in one call, because addr2line first
+// reads all debug information of the program.
 void FindLines(const std::string& file,
                const std::vector<std::uint64_t>& addresses,
                SourceLines* lines) {

@@ -1,8 +1,9 @@
-// Where in its code a stopped thread is: the return addresses on its stack.
+// Finds the place in the code of a stopped thread from the return addresses on
+// its stack.
 //
 // Most programs have no frame pointers, so the stack is searched for addresses
-// that follow a call instruction. Some may be left over from earlier calls;
-// whoever shows them says so, or shows only the first.
+// that follow a call instruction. Some may be left over from earlier calls, so
+// a report must warn about this, or show only the first address.
 #ifndef WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 #define WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 
@@ -16,8 +17,8 @@
 
 namespace wringer::sim {
 
-// At most 12, the innermost first, without those in system libraries. Adds the
-// files of code to `recording`.
+// Returns at most 24 addresses, the innermost first, without those in system
+// libraries. Adds their executable files to `recording`.
 std::vector<CodeAddress> ReadStack(pid_t thread, std::uint64_t stack_pointer,
                                    Recording* recording);
 

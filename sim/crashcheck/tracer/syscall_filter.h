@@ -1,5 +1,6 @@
-// The seccomp filter of a traced program: only calls that can change files stop
-// it, and only with such arguments. All others run at full speed.
+// The seccomp filter of a traced program. It stops the program only at calls
+// that can change files with the given arguments. All other calls run at full
+// speed.
 #ifndef WR_SIM_CRASHCHECK_TRACER_SYSCALL_FILTER_H_
 #define WR_SIM_CRASHCHECK_TRACER_SYSCALL_FILTER_H_
 

@@ -35,7 +35,8 @@ namespace {
 
 constexpr std::size_t kCommandMax = 120;  // characters of a command line
 
-// The mirror holds a descriptor for each file. Returns the limit from before.
+// The mirror keeps every file open and needs many descriptors. Returns the old
+// limit.
 std::uint64_t RaiseFileLimit() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
@@ -58,7 +59,7 @@ std::string CommandLineOf(pid_t thread) {
   return line;
 }
 
-// Calls for which the place in the source is worth the time to find it.
+// The source line is looked up only for these calls, because this is slow.
 bool ChangesNames(long call) {
   switch (call) {
     case SYS_openat:
@@ -227,7 +228,8 @@ class Tracer {
     auto resume = PTRACE_CONT;
     if (event == PTRACE_EVENT_SECCOMP) return LetCall(thread);
     if (event == PTRACE_EVENT_STOP) {
-      // A new thread, or a stop by a signal, which must last.
+      // A new thread, or a stop signal. After a stop signal, the thread must
+      // stay stopped.
       if (signal != SIGTRAP) resume = PTRACE_LISTEN;
     } else if (event == PTRACE_EVENT_EXEC) {
       origins_.erase(thread);

@@ -33,8 +33,8 @@ struct TraceOptions {
 };
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not
-// permit ptrace or seccomp. kDataLoss: the recording does not explain the
-// folder, so nothing can be said about this program.
+// permit ptrace or seccomp. kDataLoss: the recording does not match the folder,
+// so this program cannot be tested.
 absl::Status TraceProgram(const TraceOptions& options, Recording* recording);
 
 }  // namespace wringer::sim

@@ -73,8 +73,8 @@ void BackgroundProgram::Stop() {
   pid_ = -1;
 }
 
-// The jobs go on without the program that has submitted them. It has printed
-// their id: "4711" or "4711;cluster".
+// Slurm jobs keep running after sbatch ends, so cancel them. sbatch has printed
+// their id to `log`: "4711" or "4711;cluster".
 void CancelJobs(const std::string& log) {
   std::string id;
   std::ifstream file(log);
@@ -147,8 +147,9 @@ std::vector<Shard> ShardRunner::All() const {
   return all;
 }
 
-// Starts every shard again, because this campaign may have a longer budget
-// than an earlier one. A shard without missing runs ends at once.
+// Removes the end files so that every shard runs again: this campaign may have
+// a larger budget than an earlier one. A shard with no missing runs ends at
+// once.
 absl::Status ShardRunner::Prepare() const {
   std::error_code error;
   for (const Shard& shard : All()) {
@@ -174,8 +175,8 @@ std::vector<ShardRunner::Start> ShardRunner::Starts() const {
   return starts;
 }
 
-// Slurm gives a shard the processors of its workers. If a node is lost, it
-// starts the shard again on another one.
+// Slurm gives a shard one CPU per worker. If a machine fails, Slurm restarts
+// the shard on another machine.
 ShardRunner::Start ShardRunner::SlurmStart() const {
   const int workers = std::max(1, options_.workers);
   return {{"sbatch", "--wait", "--parsable", "--requeue", "--job-name=wringer",

@@ -28,9 +28,9 @@ struct ShardRunnerOptions {
   ShardStarter starter = ShardStarter::kLocal;
   std::uint64_t shards = 1;
   std::string hosts;  // a file of hosts for GNU parallel; empty: this machine
-  int workers = 0;    // processes of one shard; 0: the usual number
-  // The shell command that makes one shard. `number` is its number, or the text
-  // that the starter replaces by it.
+  int workers = 0;    // worker processes per shard; 0: the default
+  // Returns the shell command that runs one shard. `number` is the shard's
+  // number, or a placeholder that the starter replaces with the number.
   std::function<std::string(const std::string& number, int workers)> command;
 };
 
@@ -42,12 +42,12 @@ class ShardRunner {
   // ended.
   using OnShards = std::function<void(std::uint64_t ended)>;
 
-  // REQUIRES: campaign->Resume() was called. Both must outlive the runner.
+  // REQUIRES: campaign->Resume() was called. Pointers must outlive the runner.
   ShardRunner(ShardRunnerOptions options, Campaign* campaign,
               const ResultsDir* results);
 
   // Blocks until all shards have ended or `keep_going` returns false.
-  // kUnavailable; kFailedPrecondition if another build made a shard.
+  // kUnavailable; kFailedPrecondition if a shard was run by another build.
   absl::Status Run(const Campaign::OnRecord& on_record, const OnShards& tick,
                    const KeepGoing& keep_going);
 

@@ -93,7 +93,7 @@ Scenario Renumbered(const Scenario& scenario) {
   }
   next.workload.clients = static_cast<std::uint32_t>(clients.size());
   next.workload.keys.count = keys.size();
-  next.workload.script_of = 0;  // the ids are not those of the run any more
+  next.workload.script_of = 0;  // ids now differ from the original run
   return next;
 }
 

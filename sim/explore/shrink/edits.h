@@ -15,7 +15,7 @@ namespace wringer::sim {
 
 // ---- faults ----
 
-// Keeps only the faults in `kept`. Heal faults no longer name removed ones.
+// Keeps only the faults in `kept`, and drops the others from heal faults.
 Scenario WithFaults(const Scenario& scenario, const Subset& kept);
 // Weaker or simpler forms of one fault, the greatest simplification first.
 std::vector<Scenario> WeakerFaults(const Scenario& scenario, std::size_t fault);
@@ -39,9 +39,9 @@ Scenario Renumbered(const Scenario& scenario);
 
 // ---- nodes ----
 
-// Removes one replica: later nodes get lower numbers, faults lose it as a
-// victim, and quorum sizes become a majority of the remaining nodes. Nothing
-// if it cannot be removed.
+// Removes one replica: later nodes get lower numbers, faults no longer target
+// it, and quorum sizes become a majority of the remaining nodes. Returns
+// nullopt if the replica cannot be removed.
 std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node);
 
 // ---- time ----
@@ -52,7 +52,7 @@ std::vector<Nanos> MomentsOf(const Scenario& scenario);
 // Moves everything from time `from` on earlier by `by`, and shortens the run
 // by as much.
 Scenario WithShift(const Scenario& scenario, Nanos from, Nanos by);
-// Moves what happens at time `from` to time `to`.
+// Moves the operations and faults at time `from` to time `to`.
 Scenario WithMoment(const Scenario& scenario, Nanos from, Nanos to);
 // The time of the last scheduled event, including the ends of faults.
 Nanos LastMoment(const Scenario& scenario);

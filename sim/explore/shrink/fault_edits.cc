@@ -13,7 +13,7 @@ using Edit = void (*)(FaultSpec* fault);
 
 // Edits that each reset one parameter to a neutral value.
 constexpr Edit kParameterEdits[] = {
-    [](FaultSpec* f) {  // it strikes once
+    [](FaultSpec* f) {  // the fault fires only once
       f->every.reset();
       f->times.reset();
     },

@@ -47,7 +47,7 @@ class Queue {
     }
     return std::nullopt;
   }
-  // True if all proposals before the first hit have been answered.
+  // True if all proposals before the first failing one have been answered.
   bool Settled() const {
     const std::size_t end = std::min(last_, answers_.size());
     return std::all_of(answers_.begin(),

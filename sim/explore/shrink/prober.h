@@ -42,7 +42,7 @@ class Prober {
   // Whether each proposal shows the failure. After a stop, proposals that were
   // not tried count as not failing.
   virtual std::vector<bool> Failing(const std::vector<Scenario>& proposals) = 0;
-  // The budget is spent, or the user stopped the search.
+  // True if the time budget is spent or the user stopped the search.
   virtual bool stopped() const = 0;
   virtual std::uint64_t runs() const = 0;
 };

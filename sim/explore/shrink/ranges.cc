@@ -9,12 +9,11 @@
 namespace wringer::sim {
 namespace {
 
-// Distances from the written time that are tried on both sides, in increasing
-// steps.
+// Distances in milliseconds that are tried before and after the scheduled time.
 constexpr Nanos kDistances[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
 constexpr std::uint64_t kOtherSeeds = 10;
 
-// The times to try, sorted, including the written one.
+// The times to try, sorted, including `at`.
 std::vector<Nanos> MomentsAround(Nanos at, Nanos end) {
   std::vector<Nanos> moments = {at};
   for (const Nanos distance : kDistances) {

@@ -12,7 +12,7 @@
 
 namespace wringer::sim {
 
-// The range of times around the written one for which every tried time fails.
+// The range around the scheduled time in which every tried time still fails.
 struct TimeRange {
   Nanos first = 0;
   Nanos last = 0;

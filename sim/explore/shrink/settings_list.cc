@@ -47,8 +47,8 @@ void Walk(const Table& table, const void* object, const void* standard,
   }
 }
 
-// Whether a part of the run uses the option although its model or its engine is
-// not chosen.
+// Whether the run uses the option even if the model or engine that it belongs
+// to is not chosen.
 bool HasSecondUse(const Scenario& scenario, std::string_view path) {
   const ConfigServiceKind config = scenario.cluster.config_service;
   if (config != ConfigServiceKind::kNone &&

@@ -176,7 +176,8 @@ void Shrinker::KeepProofOnly() {
   Take(proposals);
 }
 
-// For operations that are drawn: those of the first clients stay as they are.
+// Reduces the number of clients if the operations are drawn at random. The
+// operations of the remaining clients do not change.
 void Shrinker::ShrinkDrawnClients() {
   TakeWhile([this] {
     std::vector<Scenario> proposals;

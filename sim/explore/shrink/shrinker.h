@@ -62,11 +62,11 @@ ShrinkSize SizeOf(const Scenario& scenario);
 struct ShrinkResult {
   // False: the given scenario does not show the failure.
   bool reproduced = false;
-  // RunFirst: which of the given scenarios was made smaller.
+  // RunFirst: index of the scenario that was shrunk.
   std::size_t start = 0;
   bool complete = false;  // false: stopped before a round changed nothing
   Scenario scenario;
-  Sight sight;  // of the scenario
+  Sight sight;  // result of running `scenario`
   ShrinkSize before;
   ShrinkSize after;
   std::uint64_t runs = 0;

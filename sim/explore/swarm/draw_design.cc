@@ -1,15 +1,15 @@
 // Draws the design of a swarm run: cluster, model, options, storage and WAL.
 //
-// Thresholds are drawn small: what happens at a checkpoint, at the end of a
-// segment or behind a snapshot happens many times in a run of seconds.
+// Thresholds are drawn small, so that checkpoints, new WAL segments and
+// snapshots occur many times in a run of a few seconds.
 #include "sim/design/design.h"
 #include "sim/explore/swarm/draws.h"
 
 namespace wringer::sim::swarm {
 namespace {
 
-// Streams of SwarmGroup::kReplication. Each model has its own, so that drawing
-// one of them changes no draw of another.
+// Random streams of SwarmGroup::kReplication. Each model has its own stream, so
+// its draws do not affect those of another model.
 constexpr std::uint64_t kDetectorStream = 4;
 constexpr std::uint64_t kExpiryStream = 100;
 constexpr std::uint64_t kKeptLogStream = 101;
@@ -91,8 +91,9 @@ void DrawBtree(std::uint64_t seed, storage::btree::Options* btree) {
   btree->direct_io = draw.Percent(25);
 }
 
-// SQLite documents that lower settings may lose commits: a deleted journal can
-// come back after a power loss unless its directory is synced.
+// The sync setting is not drawn, because SQLite documents that lower settings
+// may lose commits: a deleted journal can come back after a power loss unless
+// its directory is synced.
 void DrawSqlite(std::uint64_t seed, storage::sqlite::Options* sqlite) {
   Draw draw(seed, SwarmGroup::kStorage, 4);
   sqlite->page_bytes = draw.Doubling(512, 8 * kKiB);
@@ -103,7 +104,7 @@ void DrawSqlite(std::uint64_t seed, storage::sqlite::Options* sqlite) {
   sqlite->journal_mode = draw.Of(kModes);
 }
 
-// Fast enough to read all files several times in a short run.
+// The scrub rate is high enough to read all files several times in a short run.
 void DrawScrub(std::uint64_t seed, StorageSpec* storage) {
   Draw draw(seed, SwarmGroup::kStorage, 5);
   const std::uint64_t rate = draw.Doubling(1 * kMiB, 8 * kMiB);
@@ -135,8 +136,8 @@ void DrawCluster(std::uint64_t seed, ClusterSpec* cluster) {
   if (sessions.Percent(10)) cluster->sessions = few;
 }
 
-// How often each model is drawn. New ones come last: what a seed draws depends
-// on the order.
+// A model is listed several times to give it more weight. Append new models at
+// the end, because the model that a seed draws depends on the order.
 constexpr ReplicationModel kModels[] = {
     ReplicationModel::kRaft,          ReplicationModel::kRaft,
     ReplicationModel::kRaft,          ReplicationModel::kPrimaryBackup,

@@ -123,7 +123,7 @@ void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
   random->old_disk.weight = restores ? 1 : 0;
 }
 
-// In some runs the file calls that fail are changes of names.
+// In some runs, I/O errors hit only changes of file names and directory syncs.
 void DrawCallsThatFail(std::uint64_t seed, RandomIoError* error) {
   Draw draw(seed, SwarmGroup::kDiskFaults, 2);
   if (draw.Percent(20)) error->on = IoCalls{.names = true};
@@ -153,8 +153,8 @@ NodeId OneNode(Draw* draw, const Scenario& s) {
   return NodeId(static_cast<std::uint32_t>(draw->Between(1, s.cluster.nodes)));
 }
 
-// An operator restores an old copy of a disk, which lacks the latest answers.
-// The clients have sessions, or come through a gateway.
+// An operator restores an old copy of a disk, which lacks the latest
+// acknowledged writes. The clients use sessions, or connect through a gateway.
 void BringBackOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 103);
   const bool on = draw.Percent(40);
@@ -199,7 +199,8 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
     fault.files = bits.Of(kFiles);
     const std::uint32_t count = bits.Count(1, 8);
     fault.bits = {count, count};
-    // Some places cannot be read at all. Separate streams keep the other draws.
+    // Some damaged places become unreadable. A separate stream leaves the other
+    // draws unchanged.
     Draw kind(seed, SwarmGroup::kDamage, 110 + i);
     if (kind.Percent(25)) {
       fault.kind = FaultKind::kBadSector;
@@ -235,7 +236,7 @@ void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   lost.files = draw.Of(kFiles);
   lost.writes = draw.Count(0, 4);
   lost.misdirected = draw.Percent(30);
-  // In between, the node writes something that shows what is missing.
+  // Leave time before the power loss for later writes, which reveal the gap.
   const Nanos after = length + draw.Between(50, 800) * kMillisecond;
   FaultSpec unplugged = At("swarm-unplugged", FaultKind::kPowerLoss,
                            lost.nodes.front().node, at + after);
@@ -373,8 +374,9 @@ void ClearFaults(Scenario* s) {
   s->faults.timeline.clear();
 }
 
-// Some designs survive a lost or damaged disk only if nothing else fails. Other
-// faults are drawn for almost every run, so this case needs its own draw.
+// Removes all faults except disk damage. Some designs survive a lost or damaged
+// disk only if nothing else fails, and almost every run draws other faults, so
+// this case needs its own draw.
 void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 105);
   const Design& design = DesignOf(*s);
@@ -394,8 +396,8 @@ void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
   s->faults.timeline = std::move(damage);
 }
 
-// Old data rot that hardly any request touches, and nothing else fails. Only a
-// scrub reads them.
+// Flips bits in old data that requests rarely read, so that only a scrub finds
+// the damage. The run has no other faults.
 void DrawRotUnderScrub(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 104);
   const bool on = draw.Percent(5);

@@ -23,7 +23,7 @@ std::string NameOfMoment(std::uint32_t i) {
   return absl::StrCat(kMomentPrefix, i);
 }
 
-// Another node may lead after a fault.
+// Whether the design can choose a new leader after a fault.
 bool LeaderChanges(const Scenario& s) {
   return DesignOf(s).facts().leader_changes;
 }
@@ -192,7 +192,7 @@ void DrawBlackout(std::uint64_t seed, Scenario* s) {
   if (on) s->faults.timeline.push_back(std::move(fault));
 }
 
-// All nodes lose power right after a disk write, before a sync can follow, so
+// A node loses power right after a disk write, before a sync can follow, so
 // only a part of the write may survive. Random times seldom hit this moment.
 void DrawTornWrites(std::uint64_t seed, Scenario* s) {
   constexpr std::uint32_t kStream = 101;

@@ -1,5 +1,5 @@
-// Draws clusters with several groups, and what happens to their shards: orders
-// to split, move and merge them, and failures in the middle of a move.
+// Draws clusters with several groups, commands that split, move and merge their
+// shards, and failures in the middle of a move.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -11,7 +11,7 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// Streams of SwarmGroup::kMembership, behind those of draw_faults.cc.
+// Random streams of this file, numbered after those of draw_faults.cc.
 constexpr std::uint64_t kOrders = 300;
 constexpr std::uint64_t kFailures = 400;
 constexpr std::uint64_t kVoters = 500;
@@ -37,8 +37,8 @@ FaultSpec OrderOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   return order;
 }
 
-// Some nodes no longer vote in one group, and all others do. Two voters are
-// left at least, because no node has two replicas of a group.
+// Changes the voters of one group to all nodes except a few. At least two
+// voters remain, because no node has two replicas of a group.
 FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec change;
   change.id = absl::StrCat("swarm-group-voters-", round);
@@ -54,7 +54,8 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
     if (place < without) continue;
     change.nodes.push_back(Target::Node(NodeId(i + 1)));
   }
-  // Where any node may become a member, the group keeps its size.
+  // If the balancer replaces members, any node can join, so limit the voters to
+  // the size of the group.
   if (shard::Replaces(s.cluster.balancer)) {
     change.nodes.resize(
         std::min<std::size_t>(change.nodes.size(), s.cluster.copies));
@@ -62,8 +63,7 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   return change;
 }
 
-// A node fails when a replica stops to serve a range, or when one begins to own
-// it.
+// A node fails when a replica stops serving a range, or starts to own one.
 FaultSpec FailureInMove(Draw* draw, std::uint32_t round, const Scenario& s) {
   constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kPowerLoss,
                                   FaultKind::kPause};
@@ -83,7 +83,7 @@ FaultSpec FailureInMove(Draw* draw, std::uint32_t round, const Scenario& s) {
   return fault;
 }
 
-// A node fails for so long that others take its places. Then it returns.
+// A node is down until the balancer has replaced its replicas, then returns.
 FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
   constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kCrash,
                                   FaultKind::kPowerLoss, FaultKind::kPause};
@@ -98,7 +98,7 @@ FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
   return fault;
 }
 
-// In a cluster that replaces dead members.
+// Draws long node failures, if the balancer replaces dead members.
 void DrawAbsences(std::uint64_t seed, Scenario* s) {
   if (!shard::Replaces(s->cluster.balancer)) return;
   Draw draw(seed, SwarmGroup::kMoments, kAbsences);
@@ -144,7 +144,8 @@ void LeaveRoom(ClusterSpec* cluster) {
 
 void FitGroups(Scenario* s) {
   ClusterSpec& cluster = s->cluster;
-  // Without syncs a group may lose what it has told another one.
+  // Without syncs, a group may lose data that it has confirmed to another
+  // group.
   const bool possible = DesignOf(*s).facts().many_groups &&
                         SyncsBeforeAck(s->wal) && cluster.nodes >= 3;
   if (cluster.groups == 1 || !possible) {
@@ -167,7 +168,7 @@ void FitGroups(Scenario* s) {
 
 void DrawShards(std::uint64_t seed, Scenario* scenario) {
   if (scenario->cluster.groups == 1) return;
-  // Only here do transactions have parts in several groups.
+  // Draw transactions more often, because only here can they span groups.
   DrawTransactions(seed, /*percent=*/60, &scenario->workload);
   std::vector<FaultSpec>& timeline = scenario->faults.timeline;
   Draw draw(seed, SwarmGroup::kMembership, kOrders);
@@ -182,7 +183,7 @@ void DrawShards(std::uint64_t seed, Scenario* scenario) {
     Draw round(seed, SwarmGroup::kMoments, kFailures + i);
     timeline.push_back(FailureInMove(&round, i, *scenario));
   }
-  // Drawn last, so that seeds keep their other faults.
+  // Drawn last, so that this draw does not change the other faults of a seed.
   const std::uint32_t changes = draw.Count(0, 3);
   for (std::uint32_t i = 1; on && i <= changes; ++i) {
     Draw round(seed, SwarmGroup::kMembership, kVoters + i);

@@ -1,5 +1,5 @@
-// Situations of a swarm run that take several faults, each at the right moment.
-// Faults that are drawn one by one hardly ever make them.
+// Draws situations of a swarm run that need several faults, each at the right
+// moment. Independently drawn faults almost never produce them.
 //
 //   late      answers to a leader arrive seconds later, when it was replaced
 //             and leads again
@@ -44,7 +44,7 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// A stream for each situation, behind those of draw_moments.cc.
+// One random stream per situation, numbered after those of draw_moments.cc.
 constexpr std::uint64_t kLateStream = 2000;
 constexpr std::uint64_t kClientStream = 2001;
 constexpr std::uint64_t kQuietStream = 2002;
@@ -80,7 +80,7 @@ void StrikesAt(Nanos at, FaultSpec* fault) {
   fault->trigger.at = at;
 }
 
-// `kind`: when `first` strikes, or when it ends.
+// Triggers `fault` when `first` fires (kFault) or ends (kEnd), plus `after`.
 void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
              FaultSpec* fault) {
   fault->trigger.kind = kind;
@@ -99,7 +99,7 @@ void DrawLateAnswers(std::uint64_t seed, Scenario* s) {
   late.link.to = {Target::Of(Role::kLeader)};
   const Nanos delay = draw.Between(800, 2500) * kMillisecond;
   late.link.delay = {delay, delay + 500 * kMillisecond, 0};
-  // The leader stands still for longer than its followers wait for one.
+  // Pause the leader for so long that its followers time out and replace it.
   FaultSpec deposed = Fault("late-deposed", FaultKind::kPause,
                             draw.Between(500, 1200) * kMillisecond);
   deposed.nodes = {Target::Of(Role::kLeader)};
@@ -311,8 +311,8 @@ void DrawAmnesia(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(dark));
 }
 
-// Strikes when a replica stops to serve a range; without ranges, when a leader
-// was elected.
+// Triggers the fault when a replica stops serving a range or, with only one
+// group, when a leader was elected.
 void StrikesInChange(Draw* draw, const Scenario& s, FaultSpec* fault) {
   fault->trigger.kind = FaultTrigger::Kind::kEvent;
   fault->trigger.event = s.cluster.groups > 1 ? FaultEvent::kShardFrozen
@@ -350,7 +350,8 @@ void DrawChanges(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(*faults[which % 3]));
 }
 
-// The old owner has executed what the clients send again to the new one.
+// Replies are lost while a shard moves, so clients retry at the new owner
+// requests that the old owner has already executed.
 void DrawDeafMoves(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kMoments, kDeafMoveStream);
   const bool on = s->cluster.groups > 1 && draw.Percent(60);
@@ -443,7 +444,7 @@ void DrawLeftOut(std::uint64_t seed, Scenario* s) {
   const bool chain = facts.leader_changes && !facts.votes &&
                      replication::IsChain(s->replication.primary_backup.ship);
   if (!on || !chain) return;
-  // Only these reads go to the replicas of a chain.
+  // Only lease reads are sent to the replicas of a chain.
   s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
   s->faults.timeline.push_back(std::move(cut));
 }

@@ -30,7 +30,8 @@ void DrawIndex(std::uint64_t seed, WorkloadSpec* workload) {
   const bool on = draw.Percent(50);
   const Nanos at = draw.Between(1, 20) * 100 * kMillisecond;
   const std::uint32_t scan = draw.Count(5, 20);
-  // Building takes several steps (query::kIndexedAtOnce).
+  // With many keys, building the index takes several steps
+  // (query::kIndexedAtOnce).
   const bool many = draw.Percent(40);
   const std::uint32_t keys = draw.Count(600, 1500);
   if (!on || !workload->records) return;
@@ -44,7 +45,7 @@ void DrawIndex(std::uint64_t seed, WorkloadSpec* workload) {
 
 }  // namespace
 
-// They have draws of their own, so that other seeds keep theirs.
+// Uses a separate stream, so that it does not change the other workload draws.
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload) {
   Draw draw(seed, SwarmGroup::kWorkload, 2);
@@ -85,8 +86,8 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
                                      ClientRoute::kSticky,
                                      ClientRoute::kRandom};
   workload->route = draw.Of(kRoutes);
-  // Two round trips and some disk calls on the slowest network: if no write is
-  // answered, the run tests nothing.
+  // Allow two round trips and some disk calls on the slowest network, because
+  // the run tests nothing if every write times out.
   constexpr Nanos kWriteNeeds = 250 * kMillisecond;
   workload->timeout =
       std::max(kWriteNeeds, draw.Between(3, 20) * 50 * kMillisecond);
@@ -104,7 +105,7 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload) {
   Draw draw(seed, SwarmGroup::kWorkload, 1);
   const bool on = draw.Percent(10);
-  // A run takes the longer the more data it has, so large sizes are rare.
+  // More data makes a run slower, so large sizes are rare.
   constexpr std::uint64_t kKeys[] = {200, 200, 200, 200, 400, 600};
   constexpr std::uint64_t kLargestKiB[] = {2, 2, 2, 2, 4, 8};
   const std::uint64_t keys = draw.Of(kKeys);

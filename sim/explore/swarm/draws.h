@@ -18,12 +18,13 @@
 namespace wringer::sim::swarm {
 
 inline constexpr Nanos kQuiet = 300 * kMillisecond;  // before the first fault
-// Ids of faults that belong to SwarmGroup::kMoments begin with it.
+// Prefix of the ids of faults that belong to SwarmGroup::kMoments.
 inline constexpr char kMomentPrefix[] = "swarm-moment-";
-// A node fails for so long that others take its places (draw_shards.cc).
+// Prefix of the ids of node failures that last until the node is replaced
+// (draw_shards.cc).
 inline constexpr char kAbsencePrefix[] = "swarm-moment-absent-";
 
-// So much data that a checkpoint or a snapshot of it takes time.
+// Whether there is so much data that a checkpoint or a snapshot takes long.
 inline bool HasLargeState(const WorkloadSpec& workload) {
   return workload.preload && workload.keys.count >= 200;
 }
@@ -45,25 +46,26 @@ class Draw : public Chooser {
 void DrawRun(std::uint64_t seed, RunSpec* run);
 CoreRule DrawCore(std::uint64_t seed);
 void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);
-// Several groups, in some runs.
+// Gives the cluster several groups in some runs.
 void DrawGroups(std::uint64_t seed, ClusterSpec* cluster);
-// If dead members are replaced, a node must be left that can take their place.
+// If the balancer replaces dead members, makes sure that a spare node exists.
 void LeaveRoom(ClusterSpec* cluster);
 ReplicationModel DrawModel(std::uint64_t seed);
 void DrawReplication(std::uint64_t seed, ReplicationSpec* replication);
 void DrawStorage(std::uint64_t seed, StorageSpec* storage);
 void DrawWal(std::uint64_t seed, WalOptions* wal);
 void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload);
-// Transactions in so many of 100 runs. More of them include those of fewer.
+// Enables transactions in `percent` of the runs. A seed that has them at one
+// percentage also has them at every higher one.
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload);
 // In some runs: many keys with large values.
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload);
 void DrawLevels(std::uint64_t seed, LevelsSpec* levels);
 void DrawNetwork(std::uint64_t seed, NetworkSpec* network);
-// A large state needs a network and a disk that can carry it in time, and must
-// not be written again every few entries. Changes nothing in runs with a small
-// state.
+// If the state is large, picks a network and a disk that are fast enough, and
+// raises thresholds so that the state is not rewritten every few entries.
+// Changes nothing if the state is small.
 void FitLargeState(Scenario* scenario);
 void DrawDisk(std::uint64_t seed, DiskSpec* disk);
 void DrawClocks(std::uint64_t seed, ClockSpec* clocks);
@@ -82,7 +84,8 @@ FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s);
 // The group of a fault in the timeline.
 SwarmGroup GroupOf(const FaultSpec& fault);
 
-// One group where the design has no shards; else enough groups for all nodes.
+// Uses one group if the design has no shards; otherwise adds groups until every
+// node can hold a replica.
 void FitGroups(Scenario* scenario);
 // Makes the parts fit together, so that the scenario is valid and, unless
 // `beyond`, the design promises to survive all faults.

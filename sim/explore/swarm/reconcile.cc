@@ -54,11 +54,11 @@ void FitClients(Scenario* s) {
   }
 }
 
-// Nodes end the transactions that clients give up, so they are clients, too,
-// and also to move shards. With fewer sessions than clients, each would end the
-// session of another one before that has done anything.
+// Raises the session limit. Nodes need sessions too, to end abandoned
+// transactions and to move shards. With fewer sessions than clients, each
+// client would evict the session of another before that session is used.
 void FitSessions(Scenario* s) {
-  // The same holds for clients that do not wait for their answers.
+  // Clients that do not wait for their answers also need one session each.
   if (s->workload.pace.kind == PaceSpec::Kind::kOpen) {
     s->cluster.sessions = std::max(s->cluster.sessions, s->workload.clients);
   }
@@ -77,8 +77,8 @@ void FitLargeState(Scenario* s) {
     if (*option != 0) *option = std::max<std::uint64_t>(*option, least);
   };
   raise(&s->storage.memory.checkpoint_every, 128 * kKiB);
-  // Some dozen tables fill several levels. A thousand show nothing new, and
-  // every scan, scrub and merge has to open them.
+  // A few dozen tables are enough to fill several levels. A thousand tables
+  // test nothing more, and every scan, scrub and merge has to open them.
   constexpr std::uint64_t kTablesMost = 48;
   const WorkloadSpec& load = s->workload;
   const std::uint64_t bytes =

@@ -21,7 +21,7 @@ bool IsLostWrite(const FaultSpec& fault) {
   return fault.kind == FaultKind::kLostWrite || fault.id == "swarm-unplugged";
 }
 
-// The node has lost what it knew, or a part of it.
+// True if the fault makes the node lose all or the latest data of its disk.
 bool LosesDisk(const FaultSpec& fault) {
   return fault.kind == FaultKind::kWipe || fault.kind == FaultKind::kOldDisk;
 }
@@ -65,7 +65,7 @@ void FitOneNode(std::vector<FaultSpec>* timeline) {
   DropDependents(timeline);
 }
 
-// True if the design supports this order of an operator, or if the fault is for
+// True if the design supports this operator command, or if the fault targets
 // the config group and the scenario has one.
 bool CanChange(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
@@ -77,7 +77,7 @@ bool CanChange(const FaultSpec& change, const Scenario& s) {
                : s.cluster.config_service == ConfigServiceKind::kRaft;
 }
 
-// It strikes during the move of a shard.
+// True if the move of a shard triggers the fault.
 bool WaitsForShard(const FaultSpec& fault) {
   return fault.trigger.kind == FaultTrigger::Kind::kEvent &&
          (fault.trigger.event == FaultEvent::kShardFrozen ||
@@ -143,8 +143,8 @@ void OneNodeDown(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// Partitions at fixed times may overlap, and the limits allow one at a time.
-// These situations have one of their own.
+// Partitions at fixed times may overlap, but the limits allow only one at a
+// time. If there are several, removes the situations "return" and "left-out".
 void OnePartition(std::vector<FaultSpec>* timeline) {
   const auto cuts = std::count_if(
       timeline->begin(), timeline->end(), [](const FaultSpec& fault) {
@@ -173,7 +173,8 @@ void OneDamageOnly(Scenario* s) {
   }
 }
 
-// The checks would report what such an engine cannot prevent.
+// Removes lost writes if the storage engine cannot detect them. The checks
+// would otherwise report a failure that the engine cannot prevent.
 void LoseNoUnnoticedPages(Scenario* s) {
   if (NoticesLostWrites(s->storage)) return;
   if (s->faults.random) {
@@ -207,10 +208,10 @@ void FailAlone(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// Damage to the last entries of a log is noticed only after the WAL has written
-// a marker behind them, which it does after a timeout. While the clock stands
-// still or the disk fails, no marker is written, and the node may lose its copy
-// of a write without noticing.
+// Damage to the last entries of a log is detected only after the WAL has
+// written a marker after them, which it does on a timeout. With a frozen clock
+// or a failing disk no marker is written, and the node may silently lose its
+// copy of a write. So remove these faults if a log gets damaged.
 void LetMarkersBeWritten(Scenario* s) {
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   // Without a replicated log, the log is the journal of the storage engine.
@@ -275,8 +276,8 @@ void KeepWithinContract(const SwarmOptions& options, Scenario* s) {
 
 }  // namespace
 
-// Leaves out long failures during which another node fails at a planned time:
-// the limits of the drawn faults allow one node down in a small cluster.
+// Removes a long node failure if another node fails at a fixed time during it,
+// because the fault limits allow only one node down in a small cluster.
 void OneAbsence(std::vector<FaultSpec>* timeline) {
   const auto fails = [](const FaultSpec& fault) {
     return fault.trigger.kind == FaultTrigger::Kind::kAt &&

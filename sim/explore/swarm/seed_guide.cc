@@ -9,10 +9,10 @@
 namespace wringer::sim {
 namespace {
 
-// After a round, what earlier rounds have shown counts three quarters.
+// After each round, the results of earlier rounds keep 3/4 of their weight.
 std::uint64_t Fade(std::uint64_t yield) { return yield / 4 * 3; }
 
-// One run in so many is not chosen, so that no design is forgotten.
+// One run in kUnguided ignores the guide, so that every design still runs.
 constexpr std::uint64_t kUnguided = 4;
 
 // The id of a fault without its number: "swarm-moment-late".

@@ -1,10 +1,11 @@
-// Chooses the seeds of a campaign by what its runs have reached so far.
+// Chooses the seeds of a campaign by the marks that its runs have reached so
+// far.
 //
-// Some designs are drawn rarely, and after some thousand runs most seeds repeat
-// what others have shown. To draw the scenario of a seed costs little compared
-// with a run. So of kCandidates seeds in a row only one is run: the one with a
-// trait (a model, an engine, a situation) whose runs still reach new pairs of
-// marks. Fuzzers choose their inputs in this way (Böhme, Pham, Roychoudhury:
+// Some designs are drawn rarely, and after a few thousand runs most seeds reach
+// nothing new. Drawing the scenario of a seed is much cheaper than running it.
+// So of kCandidates consecutive seeds only one is run: the one with a trait (a
+// model, an engine, a situation) whose runs still reach new pairs of marks.
+// Fuzzers choose their inputs in this way (Böhme, Pham, Roychoudhury:
 // Coverage-based Greybox Fuzzing as Markov Chain, CCS 2016).
 //
 // The guide learns after each round, in the order of the seeds. So its choice
@@ -37,16 +38,16 @@ class SeedGuide {
   // The seeds to run next, ascending.
   const std::vector<std::uint64_t>& round() const { return round_; }
   // Reports the marks that the run of a seed reached; none if it has no result.
-  // The run may belong to a later round: a resumed campaign knows its runs from
-  // the beginning.
+  // The run may belong to a later round, because a resumed campaign reports all
+  // its earlier runs at the start.
   void Learn(std::uint64_t seed, std::vector<std::string> marks);
   // Begins the next round. Returns false and does nothing while runs of the
   // present one are missing.
   bool Advance();
 
  private:
-  // What the runs with a trait have led to, in units of 1/kOne. Older rounds
-  // count less.
+  // Yield holds the results of the runs with one trait, in fixed-point units of
+  // 1/kOne. Older rounds count less.
   static constexpr std::uint64_t kOne = 1 << 16;
   struct Yield {
     std::uint64_t runs = 0;
@@ -66,8 +67,8 @@ class SeedGuide {
   std::set<std::pair<std::string, std::string>> pairs_;
 };
 
-// What is special about a scenario, in a few words each: "raft", "lsm",
-// "several groups", "swarm-moment-late".
+// Short labels for the features of a scenario: "raft", "lsm", "several groups",
+// "swarm-moment-late".
 std::vector<std::string> TraitsOf(const Scenario& scenario);
 
 }  // namespace wringer::sim

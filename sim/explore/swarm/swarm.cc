@@ -17,8 +17,8 @@ class Restorer {
   Restorer(const Scenario& base, const SwarmOptions& options)
       : base_(base), options_(options) {}
 
-  // Keeps a part of the base if its group is not drawn, or if it differs from
-  // `unset`, which is what a scenario has that does not state it.
+  // Keeps a part of the base if its group is not drawn, or if the part differs
+  // from `unset`, its default value.
   template <typename Part>
   void Keep(SwarmGroup group, const Part& base, Part* drawn,
             const Part& unset = Part{}) const {
@@ -29,7 +29,7 @@ class Restorer {
     Keep(SwarmGroup::kWal, base_.wal, drawn, settings::DefaultWal());
   }
 
-  // A balancer is drawn also for groups that the base states.
+  // The balancer is drawn even if the base sets other cluster options.
   void KeepCluster(ClusterSpec* drawn) const {
     const shard::BalancerOptions balancer = drawn->balancer;
     Keep(SwarmGroup::kCluster, base_.cluster, drawn);
@@ -123,8 +123,8 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   const Restorer restorer(base, options);
   Scenario s = base;
   s.seed = seed;
-  // The expectations of a file belong to its own design. The drawn design is
-  // checked against its own promises.
+  // The expectations in the base file apply only to its own design. The drawn
+  // design is checked against its own guarantees.
   s.expect = {};
   // The nemesis may cause more faults than the design survives.
   s.expect.survives = false;
@@ -173,7 +173,7 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   swarm::FitGroups(&s);
   if (base.faults == FaultsSpec{}) {
     swarm::DrawFaults(seed, options, &s);
-    // Situations choose options, too.
+    // DrawFaults may change options too, so restore those of the base again.
     restorer.KeepReplication(&s.replication);
     restorer.KeepStorage(&s.storage);
     restorer.KeepWal(&s.wal);

@@ -51,9 +51,9 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
     if (waits()) CheckVotes(node);
   }
 
-  // A node has lost its disk, and its votes must still be checked.
+  // Whether a node has lost its disk and its votes must still be checked.
   bool waits() const { return !lost_.empty(); }
-  // Votes checked of nodes that had lost a disk.
+  // Number of checked votes of nodes that had lost a disk.
   std::uint64_t checked() const { return checked_; }
 
  private:

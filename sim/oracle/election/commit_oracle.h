@@ -14,8 +14,8 @@
 // correction of single-server changes, raft-dev, 10 July 2015).
 //
 // Replicas that are down count neither as candidates nor as voters, because
-// their state after the restart is not known. A vote does not count if the
-// voter would refuse it, had a damaged disk not lost entries silently
+// their state after the restart is not known. A vote does not count if it is
+// given only because a damaged disk has silently lost entries
 // (silent_losses.h).
 #ifndef WR_SIM_ORACLE_ELECTION_COMMIT_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_COMMIT_ORACLE_H_
@@ -41,7 +41,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   };
   using Look = std::function<Elector(NodeId)>;
 
-  // `nodes`: the voting group. `losses` must be told of each event first.
+  // `nodes`: the voting group. `losses` must get each event before this oracle.
   CommitOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
                Look look, const SilentLosses* losses, FindingLog* log)
       : holds_(promises.synced),
@@ -73,8 +73,8 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   // Nodes are given as positions in nodes_ and electors_.
   using VotesOf = absl::FunctionRef<bool(std::size_t voter)>;
   bool VotesFor(std::size_t voter, std::size_t candidate) const;
-  // A damaged disk lost the committed entry without a trace, and the node has
-  // not received it again.
+  // Whether the voter's damaged disk silently lost the committed entry, and the
+  // voter has not received it again.
   bool Lost(std::size_t voter) const;
   // Bit i is set if nodes_[i] would vote for nodes_[candidate].
   std::uint64_t VotersFor(std::size_t candidate) const;

@@ -50,7 +50,7 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
   const auto counted = [&] {
     return Majority(voters, entry) || Majority(before, entry);
   };
-  logs_.LookAt(node);  // it sends itself no message that shows its log
+  logs_.LookAt(node);  // a leader sends no acknowledgement to itself
   if (!counted()) logs_.LookAround();
   if (counted()) {
     if (witness_ != kNoNode) CheckWitness(node, entry, leader);

@@ -11,9 +11,10 @@
 // A leader may commit and then change the membership within one event, so the
 // voters at its last commit are accepted, too.
 //
-// A witness has no data. So a leader may count it only after it has noticed
-// that too few other voters are in step (Mark::kRaftWitnessNeeded). Judged if
-// the missing ones have everything else, and the entry is new.
+// A witness stores no data. So a leader may count it only after detecting that
+// too few other voters keep up (Mark::kRaftWitnessNeeded). This is checked only
+// if the entry is recent and the voters that lack it hold all entries committed
+// before.
 #ifndef WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 
@@ -75,8 +76,8 @@ class MajorityOracle final : public Oracle, public StatusWatcher {
     std::vector<NodeId> now;
     std::vector<NodeId> next;
   };
-  // With a witness: the end of a leader's log, when it came, and how often the
-  // witness had been needed until then.
+  // Used with a witness: the last index of a leader's log, the time when it was
+  // appended, and WitnessNeeded() at that time.
   struct Append {
     LogIndex last;
     Nanos at = 0;

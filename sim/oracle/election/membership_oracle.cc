@@ -64,9 +64,9 @@ auto MembershipOracle::VotersBy(const replication::LogView& log) const
   return first_;
 }
 
-// A change that no replica has executed yet may be committed, or may have been
-// cut off. If one of these is without the node, the node may have left. What
-// came before the last executed change does not count.
+// A change that no replica has executed yet may be committed or truncated. If
+// such a change removes the node, the node may have left. Changes before the
+// last executed one do not count.
 bool MembershipOracle::CountsOn(NodeId node) const {
   const auto votes = [node](const Voters& voters) {
     const auto in = [node](const std::vector<NodeId>& nodes) {
@@ -106,7 +106,7 @@ void MembershipOracle::AfterEvent(NodeId node,
   ++checked_;
   seen = {status->last, status->voters_version};
   const Voters& voters = changes_.empty() ? first_ : VotersBy(*log_of_(node));
-  // Another replica of the node begins with the members of that time.
+  // A node that joins again starts with the members of that time, not first_.
   if (&voters == &first_ && returned_.contains(node)) return;
   if (voters.now == status->voters && voters.next == status->voters_next) {
     return;

@@ -1,16 +1,16 @@
-// The voters that a replica counts are those of the last membership entry in
-// its own log: a change is in force from the moment it is appended, and is
-// undone when its entry is cut off (Ongaro, Consensus: Bridging Theory and
-// Practice, 2014, section 4.1).
+// Checks that a replica uses the voters of the last membership entry in its own
+// log: a change is in force as soon as it is appended, and is undone when its
+// entry is truncated (Ongaro, Consensus: Bridging Theory and Practice, 2014,
+// section 4.1).
 //
 //   voters  after each event of a replica, the voters it counts in elections
 //           and commits are what its log says
 //   departure  a node deletes its replica only after the group has committed
 //              members without it
 //
-// The oracle knows the membership entries that anybody appended, and looks in
-// the replica's log for the last of them. Of what a snapshot has replaced, only
-// entries that were executed count.
+// The oracle records the membership entries that any replica appended, and
+// searches the replica's log for the last of them. In the part of the log that
+// a snapshot has replaced, only executed entries count.
 #ifndef WR_SIM_ORACLE_ELECTION_MEMBERSHIP_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_MEMBERSHIP_ORACLE_H_
 
@@ -30,7 +30,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   // The log that the replica's model works with. REQUIRES: it is up.
   using LogOf = std::function<const replication::LogView*(NodeId)>;
 
-  // `nodes` vote at first, in ascending order.
+  // `nodes`: the initial voters, ascending.
   MembershipOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
                    LogOf log_of, FindingLog* log)
       : holds_(promises.synced && promises.one_leader),
@@ -51,14 +51,14 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
     std::vector<NodeId> next;  // while joint
     bool executed = false;
   };
-  // At the last check of a replica.
+  // The state of a replica at its last check.
   struct Seen {
     LogPosition last;
     std::uint64_t voters_version = 0;
   };
 
   const Voters& VotersBy(const replication::LogView& log) const;
-  // False if a committed membership does without `node`, as far as known.
+  // False if a membership without `node` may have been committed.
   bool CountsOn(NodeId node) const;
 
   const bool holds_;
@@ -67,7 +67,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   FindingLog* const log_;
   std::map<std::pair<LogIndex, Term>, Voters> changes_;
   std::vector<Seen> seen_;     // by node number
-  std::set<NodeId> returned_;  // they deleted their first replica
+  std::set<NodeId> returned_;  // nodes that deleted a replica
   LogIndex committed_;         // the greatest commit index of any replica
   std::uint64_t checked_ = 0;
 };

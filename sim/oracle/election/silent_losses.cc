@@ -25,8 +25,8 @@ void SilentLosses::OnDiskDamaged(NodeId node) {
 void SilentLosses::OnServing(const replica::ReplicaView& view) {
   Disk& disk = DiskOf(view.id);
   const LogPosition found = std::max(view.log_last, view.log_base);
-  // The node may have reported damage to earlier entries. It then knows of no
-  // promise behind them.
+  // The loss is silent even if the node has reported damage to earlier entries,
+  // because it does not know that it had promised later ones.
   const bool silent =
       disk.damaged && found < disk.durable && found >= disk.proven;
   if (silent) disk.lost = std::max(disk.lost, disk.durable);

@@ -1,11 +1,10 @@
 // Log entries that a damaged disk lost without a trace.
 //
-// Recovery detects damage to an entry only if a later record says that the
-// entry was durable (LogStore::proven). Damage to the entries after these
-// looks like a write that a crash interrupted. The node then comes back with a
-// shorter log, and votes for candidates that lack the lost entries. No design
-// with such a log can prevent this, so the commit oracle does not count these
-// votes.
+// Recovery detects damage to an entry only if a later record proves that the
+// entry was durable (LogStore::proven). Damage to later entries looks like a
+// write that a crash interrupted. The node then restarts with a shorter log,
+// and votes for candidates that lack the lost entries. No design with such a
+// log can prevent this, so the commit oracle does not count these votes.
 //
 // A loss counts as silent only if all of this is true: a fault damaged the
 // disk, the node did not report the loss, and no entry up to LogStore::proven
@@ -34,8 +33,8 @@ class SilentLosses final : public Oracle {
   void OnServing(const replica::ReplicaView& view) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override;
-  // After each event in which the node's log may have changed: how far it is
-  // durable and proven.
+  // Reports how far the node's log is durable and proven. Call it after each
+  // event in which the log may have changed.
   void OnLog(NodeId node, LogPosition durable, LogPosition proven);
 
   // How far the log of `node` reached before its greatest silent loss; 0/0 if

@@ -1,12 +1,12 @@
-// A new leader was elected by votes that are on disk.
+// Checks that a new leader was elected by votes that are on disk.
 //
 //   election  a majority of each voting set of a new leader has stored its
 //             term and the vote for it, and so cannot vote again in that term
 //   election  no node votes for two candidates in one term
 //
-// Two leaders in one term appear only after a crash at the wrong moment. A
-// vote that was counted too early, or not stored durably, can be found in
-// every election.
+// Two leaders in one term appear only after a crash at the wrong moment. This
+// oracle needs no crash: it finds a vote that was counted too early, or not
+// stored durably, in every election.
 #ifndef WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 

@@ -16,7 +16,7 @@ bool IsMerged(Slice key) { return key.find('/') != Slice::npos; }
 
 }  // namespace
 
-// The boot reports all that the store holds.
+// Forget the node's registers, because the boot reports the whole store again.
 void ConflictOracle::OnBoot(NodeId node, Incarnation) {
   for (auto& [name, key] : keys_) key.came.erase(node);
 }
@@ -38,7 +38,8 @@ void ConflictOracle::OnStoreChanged(const replica::StoreChanged& change) {
   }
   held.version = version;
   if (!change.held->dots.empty()) {
-    // Before the boot, a power loss may have taken what it held.
+    // Compare only within one boot, because a power loss may have erased
+    // `held`.
     const bool same_boot = key.came.contains(change.node);
     if (same_boot && !damaged_.contains(change.node)) {
       NoteDropped(held, *change.held, &key);

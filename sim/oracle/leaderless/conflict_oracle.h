@@ -1,18 +1,19 @@
-// Counts the acknowledged writes that conflicts have cost: another write took
-// their place, and the node that coordinated it did not know them.
+// Counts the acknowledged writes that were lost in conflicts: another write
+// replaced them although its coordinator had not seen them.
 //
-// A write knows the one that the store of its coordinator held before it, and
-// what that one knew. Values with dots (engine/replication/dotted.h) say
-// themselves what they know. A write of which no value at the end knows is
-// lost.
+// A write has "seen" the value that its coordinator's store held before it, and
+// everything that this value had seen. Values with dots
+// (engine/replication/dotted.h) carry this information themselves. A write is
+// lost if no value at the end of the run has seen it.
 //
-// A store must never replace a value with dots by one that does not know it. No
-// fault of a disk excuses that. The oracle checks it at each change, because a
+// A store must never replace a value with dots by a value that has not seen it,
+// even after a disk fault. The oracle checks this at each change, because a
 // later write of the same node would hide the loss from a check at the end.
 //
-// The opposite is wrong as well: a value with dots comes back although a write
-// replaced it that was called when its coordinator held the value. Values whose
-// deletion was removed after its time may come back from a node that was away.
+// The opposite is also an error: a value with dots comes back after a write
+// replaced it, although the write's coordinator held the value when the write
+// was called. Exception: after a tombstone has expired and was removed, a node
+// that was down may bring the deleted value back.
 //
 // Counters and sets ("counter/0") are not judged by versions. CompareMerges in
 // sim/workload compares their values at the end with what clients did.
@@ -34,12 +35,12 @@
 namespace wringer::sim {
 
 struct WriteConflicts {
-  std::uint64_t answered = 0;  // acknowledged writes
-  std::uint64_t lost = 0;      // of these
-  std::uint64_t dropped = 0;   // values, for others that did not know them
-  std::uint64_t revived = 0;   // values that came back
-  std::uint64_t changes = 0;   // of counters and sets, acknowledged
-  std::uint64_t changes_missing = 0;  // at the end
+  std::uint64_t answered = 0;         // acknowledged writes
+  std::uint64_t lost = 0;             // acknowledged writes that were lost
+  std::uint64_t dropped = 0;          // values replaced without being seen
+  std::uint64_t revived = 0;          // values that came back
+  std::uint64_t changes = 0;          // acknowledged counter and set updates
+  std::uint64_t changes_missing = 0;  // updates missing at the end
   std::uint64_t changes_doubled = 0;  // additions that took effect twice
 
   std::uint64_t changes_wrong() const {
@@ -67,7 +68,7 @@ class ConflictOracle final : public Oracle {
   std::map<std::string, std::string> Merged() const;
 
  private:
-  // The newest time that is known from each node.
+  // For each node, the time of its newest write that a value has seen.
   using Known = std::map<NodeId, std::uint64_t>;
   struct Held {
     replication::Version version;
@@ -79,17 +80,18 @@ class ConflictOracle final : public Oracle {
     // For each write without dots, what its coordinator held before it.
     absl::btree_map<replication::Version, replication::Version> before;
     std::vector<replication::Version> answered;
-    // By store: registers that it held, and when they came.
+    // By store: the registers that it held, and the event in which each
+    // arrived.
     absl::btree_map<NodeId, std::map<replication::Version, std::uint64_t>> came;
     std::vector<Held> collected;  // removed tombstones
     std::set<replication::Version> dropped;
   };
 
   static Known KnownAtEnd(const Key& key);
-  // A store replaces `held` by `next`.
+  // Called when a store replaces `held` by `next`.
   static void NoteDropped(const Held& held, const replication::Versioned& next,
                           Key* key);
-  // What all stores will hold when they have met.
+  // The value that all stores will hold after they have exchanged their data.
   static replication::Versioned ValueAtEnd(const Key& key);
   std::uint64_t CountRevived(const Key& key, const CalledAt& called) const;
 

@@ -56,7 +56,7 @@ class HintOracle final : public Oracle {
     StoreMirror::Items before;  // the store's contents at the last death
     bool died = false;
     bool damaged = false;     // the store may have lost data
-    bool may_forget = false;  // if it says so
+    bool may_forget = false;  // may lose data if it reports the loss
   };
   struct Hint {
     replication::Version version;

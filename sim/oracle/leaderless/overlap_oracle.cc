@@ -66,7 +66,7 @@ void OverlapOracle::Forget(NodeId node) {
   }
 }
 
-// Of n owners, r are asked. So they meet the r-th oldest copy or a newer one.
+// A read asks r of n owners, so it sees the r-th oldest copy or a newer one.
 void OverlapOracle::Note(Copies* copies) const {
   absl::InlinedVector<Version, 8> versions;
   for (const Copy& copy : copies->held) versions.push_back(copy.version);

@@ -8,14 +8,14 @@
 //   store    a store never replaces a version by an older one, and removes only
 //            tombstones, after their time
 //
-// So a stale answer is explained only if the copies were really missing, and an
-// acknowledged write can only be lost with the disks of its owners: HintOracle
-// checks that there were copies at the acknowledgement.
+// So a stale answer is accepted only if the copies were really missing, and an
+// acknowledged write can only be lost together with the disks of its owners:
+// HintOracle checks that there were copies at the acknowledgement.
 //
-// A node that is down keeps its copies. They are taken away if the disk loses
-// data: when it is erased, and without syncs at a power loss or by damage. With
-// syncs, a node with a damaged or restored disk says at its next boot what is
-// left; HintOracle judges whether it may serve with that.
+// The copies of a node that is down still count. They are dropped if the disk
+// loses data: at a wipe and, without syncs, at a power loss or by damage. With
+// syncs, a node with a damaged or restored disk reports its remaining data at
+// the next boot; HintOracle checks whether it may serve with that data.
 #ifndef WR_SIM_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
 #define WR_SIM_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
 
@@ -45,8 +45,8 @@ class OverlapOracle final : public Oracle {
     OpId seen{};  // reads: the write whose version came back; 0: none
   };
 
-  // `mirror` says who owns a key. By the clock of its node, a tombstone is
-  // kept for `keeps_tombstones` after the deletion; 0: nothing is promised.
+  // `mirror` gives the owners of a key. A node keeps a tombstone for
+  // `keeps_tombstones` after the deletion, by its own clock; 0: no guarantee.
   // Pointers must outlive the oracle.
   OverlapOracle(const CopyPromises& promises, Nanos keeps_tombstones,
                 StoreMirror* mirror, const World* world, FindingLog* log)
@@ -72,8 +72,9 @@ class OverlapOracle final : public Oracle {
   }
   void OnSilentLoss(NodeId node) override { Forget(node); }
 
-  // Call these after the load, once for each answer. True if any answer that
-  // lacked an acknowledged write would have been a finding.
+  // Call these after the load, once for each answer. JudgeRead returns true if
+  // the check was strict enough to catch a read that misses an acknowledged
+  // write.
   bool JudgeRead(const Answer& read);
   // True if the write is newer than all that were acknowledged before it was
   // called, and some owner holds it or a newer one.
@@ -92,9 +93,9 @@ class OverlapOracle final : public Oracle {
   };
   struct Copies {
     std::vector<Copy> held;
-    std::vector<Since> met;           // by every read, from then on
-    std::vector<Since> acknowledged;  // the newest, from then on
-    bool removed = false;             // a tombstone was, with what it hid
+    std::vector<Since> met;           // oldest version a read may return
+    std::vector<Since> acknowledged;  // newest acknowledged version
+    bool removed = false;             // a tombstone was garbage collected
   };
 
   Copies& Of(Slice key);

@@ -2,11 +2,11 @@
 // before its data is rebuilt.
 //
 // The oracle remembers the versions that the node held when its disk was lost,
-// as far as enough other nodes hold them for the rebuild to find them. A later
-// read from the node must return these versions or newer ones. An older answer
-// would count toward a read quorum, and R owners would no longer overlap with
-// W. Once the node has stored and garbage collected a tombstone of the key,
-// nothing is expected for it: others may still hold what the tombstone deleted.
+// if enough other nodes hold them for the rebuild to find them. A later read
+// from the node must return these versions or newer ones. An older answer would
+// count toward a read quorum, and R owners would no longer overlap with W. Once
+// the node has stored and garbage collected a tombstone of the key, the key is
+// not checked, because other nodes may still hold the deleted value.
 //
 // Only one lost disk is tracked at a time: if a second disk is lost or
 // damaged, the rebuild of the first may no longer find its data, so nothing is
@@ -46,8 +46,8 @@ class RebuildOracle final : public Oracle {
     bool deleted = false;  // the node now holds a tombstone that is newer
   };
 
-  // Whether so many other nodes hold the version that every set of nodes which
-  // the rebuild may ask contains one of them.
+  // Whether enough other nodes hold the version that the rebuild is sure to ask
+  // one of them.
   bool Rebuilds(NodeId node, Slice key, const replication::Version& version);
 
   const std::size_t w_;

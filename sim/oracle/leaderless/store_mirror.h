@@ -54,9 +54,9 @@ class StoreMirror final : public Oracle {
   // Agree() and HintsDelivered() for the nodes in `nodes` only: their data,
   // and the hints that one of them keeps for another. Visits all keys.
   bool AgreeAmong(const std::set<NodeId>& nodes) const;
-  // The acknowledged writes of which none of `nodes` holds the version, or a
-  // newer one of that key. A tombstone that was removed after its time counts
-  // as held.
+  // The acknowledged writes for which none of `nodes` holds that version of the
+  // key or a newer one. A tombstone that expired and was removed counts as
+  // held.
   std::vector<OpId> LostWrites(const std::set<NodeId>& nodes) const;
   const std::vector<NodeId>& Owners(Slice key) { return Key(key).owners; }
   // Null if the node holds no version of the key.

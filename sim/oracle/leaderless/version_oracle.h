@@ -32,7 +32,7 @@ class VersionOracle final : public Oracle, public StatusWatcher {
   struct Clock {
     // Greatest version known before the current event.
     std::uint64_t known = 0;
-    std::uint64_t heard = 0;     // the same, including the current event
+    std::uint64_t heard = 0;     // like `known`, with the current event
     std::uint64_t numbered = 0;  // the last version it gave since its boot
   };
 

@@ -4,8 +4,8 @@
 //   admission  when an epoch adds a backup to the in-sync set of a primary that
 //              stays, the backup has held all that was acknowledged by then
 //
-// Holds where a write waits for every backup that is in sync. A copy that a
-// fault has destroyed since counts (held_logs.h).
+// Applies to designs in which a write waits for every in-sync backup. A copy
+// counts even if a fault has destroyed it since (held_logs.h).
 #ifndef WR_SIM_ORACLE_LOG_ADMISSION_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_ADMISSION_ORACLE_H_
 

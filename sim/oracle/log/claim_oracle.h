@@ -1,5 +1,5 @@
-// Where a log is replicated, a reply to a write claims no more durable copies
-// than there are.
+// Checks, for designs with a replicated log, that a reply to a write claims no
+// more durable copies than exist.
 //
 //   claim  when a write is acknowledged, at least as many replicas as its
 //          level names have held the log durably up to that write
@@ -56,7 +56,7 @@ class ClaimOracle final : public Oracle, public WorldObserver {
   const std::size_t quorum_;
   FindingLog* const log_;
   HeldLogs logs_;
-  // Claims of the current event that need a closer look.
+  // Claims of the current event that the copies known so far do not support.
   std::vector<Claim> doubtful_;
   std::uint64_t checked_ = 0;
 };

@@ -10,8 +10,8 @@
 namespace wringer::sim {
 namespace {
 
-// A pin (engine/txn/pin.h) writes nothing. If a group did not hear that it was
-// released, a leader ends it later, as an aborted transaction.
+// A pin (engine/txn/pin.h) writes nothing. If a group misses the release of a
+// pin, a leader later ends the pin as an aborted transaction.
 bool IsPin(const txn::Step& step) {
   const auto& expects = step.part.expects;
   return std::any_of(expects.begin(), expects.end(),

@@ -30,7 +30,8 @@ class DecisionOracle final : public Oracle {
   std::uint64_t transactions_checked() const { return decisions_.size(); }
 
  private:
-  // Groups may have the same position for other entries, with other data.
+  // Identifies an entry across groups. The position is not enough, because two
+  // groups may have different entries at the same position.
   struct Effect {
     LogPosition position;
     std::uint64_t state_digest = 0;
@@ -47,7 +48,8 @@ class DecisionOracle final : public Oracle {
   // of a hash table is undefined.
   absl::flat_hash_map<std::uint64_t, bool> decisions_;
   absl::flat_hash_set<std::uint64_t> pins_;
-  // By operation: requests have other numbers in each group. Never iterated.
+  // Keyed by operation id, because a request has a different number in each
+  // group. Never iterated.
   absl::flat_hash_map<std::uint64_t, Effect> effects_;
 };
 

@@ -27,7 +27,8 @@ void HeldLogs::Held(NodeId node, LogPosition upto) {
   } else {
     const auto [it, first] = copy->durable.emplace(upto.term, upto.index);
     it->second = std::max(it->second, upto.index);
-    // What lies before the first entry of a term never changes.
+    // The earlier terms were recorded at the first call for this term, and they
+    // never change.
     if (!first) return;
   }
   copy->log.ForEachBefore(upto, [&](LogPosition last) {

@@ -1,9 +1,9 @@
 // Which log entries each replica ever held durably, as far as is known.
 //
-// An entry is a term and an index: a replica that holds another entry at the
-// index has no copy. When a replica cuts the end of its log, what it appends
-// there counts only when it is durable, too. A copy that a fault has destroyed
-// since still counts: a leader that counted it did nothing wrong.
+// An entry is identified by term and index: a replica that holds another entry
+// at the index has no copy. Entries appended after a truncation count only once
+// they are durable. A copy counts even if a fault has destroyed it since,
+// because the leader was right to count it.
 #ifndef WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 #define WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 
@@ -21,7 +21,7 @@ namespace wringer::sim {
 
 class HeldLogs {
  public:
-  // A look at a replica between events; nothing if it is down.
+  // Returns the state of a replica between events; nothing if it is down.
   using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
   // `replicas` in ascending order.
@@ -30,12 +30,12 @@ class HeldLogs {
     if (!replicas_.empty()) copies_.resize(replicas_.back().value() + 1);
   }
 
-  // The replica has given entries to its log; they need not be durable yet.
+  // The replica has appended entries; they need not be durable yet.
   void Appended(const replica::EntriesAppended& appended);
   // Its log is durable up to this entry.
   void Held(NodeId node, LogPosition upto);
   void Held(const replica::ReplicaView& view);
-  // A snapshot replaced its log. What the snapshot covers is held.
+  // A snapshot replaced the log. The entries that it covers count as held.
   void Installed(const replica::SnapshotInstalledAt& installed);
   // Looks at every replica, because one may hold entries that it has not
   // acknowledged yet.
@@ -58,7 +58,7 @@ class HeldLogs {
     LogPosition newest;                       // durable, of the greatest term
     LogIndex covered;                         // by the last snapshot installed
   };
-  // Null for a node that is none of the replicas.
+  // Null if the node is not a replica.
   Copy* Find(NodeId node) {
     return node.value() < copies_.size() ? &copies_[node.value()] : nullptr;
   }

@@ -4,7 +4,8 @@ namespace wringer::sim {
 
 void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
   Log& log = Of(appended.node);
-  // A leader may append while it boots. Recovery found no more than this.
+  // A leader may append while it boots. The recovered log ends before the first
+  // appended entry.
   if (log.boots) {
     log.entries.TruncateAfter(appended.entries->front().index.prev());
   }

@@ -1,14 +1,14 @@
-// What was in the log of each leader when its term began.
+// Records the log that each leader had when its term began.
 //
-// A leader goes on from the log that it has. So an entry that the leader did
-// not have is dropped by every replica that follows it, and a failover explains
-// the loss. An entry that it had must stay.
+// A leader continues its own log. So every replica that follows it drops the
+// entries that the leader lacks, and the failover explains their loss. Entries
+// that the leader had must stay.
 //
-// The first replica that appends an entry of a term leads that term: a leader
-// appends before it sends. After a power loss it may have neither that entry
-// nor the term on disk, and may begin the same term again with another log. It
-// does not begin the term again if another leader sends it old entries of that
-// term.
+// The first replica that appends an entry of a term leads that term, because a
+// leader appends before it sends. After a power loss it may have neither that
+// entry nor the term on disk, and may begin the same term again with another
+// log. Receiving old entries of the term from another leader does not count as
+// beginning it again.
 #ifndef WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 #define WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 
@@ -40,7 +40,7 @@ class LeaderLogs final : public Oracle {
  private:
   struct Log {
     TermRuns entries;    // durable or not
-    bool boots = false;  // recovery has not reported yet what it found
+    bool boots = false;  // recovery has not reported its result yet
     // When the term of the last entry changed: the new term, and the log before
     // that entry was appended.
     Term newest;

@@ -26,7 +26,7 @@ namespace wringer::sim {
 
 class LineageOracle final : public Oracle {
  public:
-  // A `witness` has executed entries without their contents.
+  // `witness` is ignored, because it executes entries without their contents.
   explicit LineageOracle(NodeId witness = {}) : witness_(witness) {}
 
   // Replicas, each with the last index that it has executed.
@@ -42,12 +42,11 @@ class LineageOracle final : public Oracle {
   // executed its entry. Writes whose entry is not known are left out.
   absl::flat_hash_map<OpId, bool> Kept(const Survivors& survivors) const;
 
-  // An operation in an entry that some replica has executed, and none of the
-  // survivors.
+  // An operation in an entry that some replica has executed, but no survivor.
   struct Dropped {
     OpId op;
     LogPosition entry;
-    // Of the first entry that the survivors have instead; 0: there is none.
+    // Term of the survivors' first entry after the fork; 0: there is none.
     Term instead;
     // The survivors have executed the operation in another entry, and this one
     // had no effect.
@@ -88,10 +87,10 @@ class LineageOracle final : public Oracle {
  private:
   struct Entry {
     Place parent = 0;
-    Place next_here = 0;  // another one at this index
+    Place next_here = 0;  // next entry with the same index
     std::uint32_t index = 0;
     std::uint32_t term = 0;
-    std::uint64_t state_digest = 0;  // after it
+    std::uint64_t state_digest = 0;  // after executing the entry
   };
   // The entries that the survivors have executed.
   struct Line {
@@ -99,18 +98,19 @@ class LineageOracle final : public Oracle {
     // Entries up to this index are not judged, because a survivor's history
     // before it is not known.
     std::uint64_t known_from = 0;
-    Place last = 0;  // of the survivor that has executed most
+    Place last = 0;  // last entry of the most advanced survivor
   };
 
-  // The replica's data is that after the entry `at`.
+  // Records that the replica's state is now the state after the entry `at`.
   void Stand(NodeId node, LogPosition at, std::uint64_t state_digest);
   bool IsAt(Place place, LogPosition at, std::uint64_t state_digest) const;
   // Adds the operations of the entry at `place`: one, or those of a batch.
   void AddOps(Place place, const replica::EntryApplied& applied);
   Line LineOf(const Survivors& survivors) const;
-  // For each entry, the last one before it, or itself, that is kept.
+  // For each entry, its nearest kept ancestor, or the entry itself if it is
+  // kept.
   std::vector<Place> ForksOf(const Line& line) const;
-  // Terms with executed entries, none of which is kept.
+  // The terms of the kept entries.
   std::vector<Term> TermsOf(const Line& line) const;
   // The entry at `index` on the way from `place` back to the first.
   Place Ancestor(Place place, std::uint64_t index) const;

@@ -7,9 +7,9 @@
 // under the same index and term. By induction over the index this covers the
 // whole log. Valid in every design with one leader per term or epoch.
 //
-// An entry that only its leader held when it died is forgotten: a primary that
-// had not stored its epoch yet may lead the same epoch again and append other
-// entries.
+// When a leader dies, the oracle forgets the entries that only this leader
+// held: a primary that had not stored its epoch yet may lead the same epoch
+// again and append other entries.
 #ifndef WR_SIM_ORACLE_LOG_LOG_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_LOG_ORACLE_H_
 

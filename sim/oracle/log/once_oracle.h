@@ -5,8 +5,8 @@
 //   once  no replica executes a second entry of one (client, request) with an
 //         effect, behind a first one that had an effect
 //
-// A request may take effect again where a replica has never executed the first
-// entry: a primary that was replaced kept it for itself. So the entries are
+// A request may take effect again on a replica that never executed the first
+// entry, because an old primary did not replicate it. So the entries are
 // compared along each replica's own history (lineage_oracle.h).
 #ifndef WR_SIM_ORACLE_LOG_ONCE_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_ONCE_ORACLE_H_

@@ -18,7 +18,7 @@ using deploy::AddressOfNode;
 using deploy::IsPublic;
 using deploy::PublicAddressOf;
 
-// A real node may be down for much longer.
+// A gc_grace below this is too short: a real node may be down for much longer.
 constexpr Nanos kShortOutage = 3600 * kSecond;
 
 void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
@@ -93,7 +93,7 @@ void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// What would harm real nodes, or what they do not have.
+// Reports options that would harm real nodes, or that they do not support.
 void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const QuorumOptions& quorum = s.replication.quorum;
   if (!quorum.observe_clocks) {

@@ -84,8 +84,9 @@ bool Varies(const Scenario& s, Slice key) {
                         [key](const auto& axis) { return axis.key == key; });
 }
 
-// Warns of options of parts that are not chosen: they have no effect. `key`
-// chooses between `parts`, which have a table each beside it.
+// Warns about options of parts that are not chosen, because they have no
+// effect. `key` chooses one of `parts`; each part has its own table next to
+// `key`.
 //
 // There is no warning if the parts are meant to be exchanged: if the file has
 // options for every one of them, or varies the key, or if --set chose another
@@ -103,7 +104,8 @@ void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
     if (part != chosen && !exchanged) idle.push_back(path);
   }
   if (idle.size() + 1 >= parts.size() || Varies(s, key)) return;
-  // Its one option also says when the other engines make a checkpoint.
+  // The only option of storage.memory also tells other engines when to
+  // checkpoint.
   std::erase(idle, "storage.memory");
   // A replicated config service is a Raft group with these options.
   if (s.cluster.config_service == ConfigServiceKind::kRaft) {

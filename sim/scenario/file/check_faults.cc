@@ -322,7 +322,7 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// A fault that strikes again does so at fixed times, and is over before.
+// A repeating fault must have a fixed time, and must end before it repeats.
 void CheckStrikes(const FaultSpec& fault, const std::string& path,
                   DiagnosticsByPath* diagnostics) {
   if (!fault.every) {
@@ -351,7 +351,7 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<FaultSpec>& timeline = s.faults.timeline;
   Ids ids;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
-    if (timeline[i].id.empty()) continue;  // reported: it must have one
+    if (timeline[i].id.empty()) continue;  // the missing id is already reported
     const std::string path = absl::StrCat("faults.timeline.", i);
     const auto [first, is_new] = ids.emplace(timeline[i].id, i);
     if (!is_new) {

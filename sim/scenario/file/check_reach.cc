@@ -22,8 +22,8 @@ bool WaitsForFault(const FaultTrigger& trigger) {
          trigger.kind == FaultTrigger::Kind::kEnd;
 }
 
-// Each fault waits for one other at most, so those that wait for each other are
-// found by following the chain from every fault, once.
+// Reports faults that wait for each other in a cycle. Each fault waits for at
+// most one other, so it is enough to follow the chain from every fault once.
 void CheckCircles(const std::vector<FaultSpec>& timeline,
                   DiagnosticsByPath* diagnostics) {
   std::map<std::string, std::size_t> by_id;
@@ -37,7 +37,7 @@ void CheckCircles(const std::vector<FaultSpec>& timeline,
       seen_from[at] = first;
       if (!WaitsForFault(timeline[at].trigger)) break;
       const auto next = by_id.find(timeline[at].trigger.fault);
-      if (next == by_id.end() || next->second == at) break;  // reported
+      if (next == by_id.end() || next->second == at) break;  // already reported
       at = next->second;
       if (seen_from[at] != first) continue;
       diagnostics->Error(
@@ -70,7 +70,7 @@ bool NamesOutsider(const std::vector<Target>& targets) {
   });
 }
 
-// Whether the fault may cut or worsen a link of the only replica: one to
+// In a cluster with one node: true if the fault may affect a link to the
 // clients or to a config service.
 bool HitsOutsideLink(const Scenario& s, const FaultSpec& fault) {
   const PartitionParams& p = fault.partition;
@@ -84,8 +84,9 @@ bool HitsOutsideLink(const Scenario& s, const FaultSpec& fault) {
          NamesOutsider(link.to);
 }
 
-// Reports a fault whose own values let it change nothing. The shrinker may
-// leave such a fault in the capsule of a failed run, which must still run.
+// Reports a fault whose parameters make it have no effect. Capsules are
+// skipped: the shrinker may leave such a fault in them, and they must still
+// run.
 void CheckChange(const Scenario& s, const FaultSpec& fault,
                  const std::string& path, DiagnosticsByPath* diagnostics) {
   if (diagnostics->IsWritten("capsule")) return;

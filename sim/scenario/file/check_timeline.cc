@@ -26,7 +26,7 @@ struct Outage {
   NodeId node;
   FaultKind kind;
   Nanos begin;
-  Nanos end;  // the earliest possible; kNever until settling
+  Nanos end;  // earliest possible end; kNever: lasts until settling
 };
 
 using Heals = std::vector<FaultSpec>;
@@ -39,7 +39,7 @@ Heals HealsOf(const std::vector<FaultSpec>& timeline) {
   return heals;
 }
 
-// When a later `heal` by time ends the fault; kNever if none does.
+// The time at which a later `heal` ends the fault; kNever if there is none.
 Nanos HealedAt(const Heals& heals, const FaultSpec& fault) {
   Nanos at = kNever;
   for (const FaultSpec& heal : heals) {
@@ -87,7 +87,7 @@ std::vector<Outage> OutagesOf(const std::vector<FaultSpec>& timeline) {
   return out;
 }
 
-// The outages of each node, in order of their begin.
+// The outages of each node, sorted by start time.
 class NodeOutages {
  public:
   explicit NodeOutages(const std::vector<Outage>& outages) {
@@ -123,7 +123,7 @@ class NodeOutages {
  private:
   struct Item {
     const Outage* outage;
-    Nanos latest_end;  // of this one and those before
+    Nanos latest_end;  // the latest end of this and all earlier outages
   };
   std::map<NodeId, std::vector<Item>> of_;
 };
@@ -132,9 +132,9 @@ void WarnOfOutage(const Scenario& s, std::size_t i, NodeId node,
                   const Outage& outage, DiagnosticsByPath* diagnostics) {
   const std::vector<FaultSpec>& timeline = s.faults.timeline;
   const std::string& cause = timeline[outage.fault].id;
-  // Only a warning, because random faults may overlap like this too, and the
-  // list of a run's random faults is a valid file. The ledger calls such a
-  // fault masked.
+  // Only a warning, because random faults may overlap like this too, and a dump
+  // of the random faults of a run must be a valid file. The ledger marks such a
+  // fault as masked.
   diagnostics->Warning(
       absl::StrCat("faults.timeline.", i, ".node"),
       absl::StrCat("fault \"", timeline[i].id, "\" hits ", NodeName(node),

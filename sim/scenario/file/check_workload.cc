@@ -21,7 +21,7 @@ Slice NameOfLevel(Write level) {
   return kWriteNames[static_cast<std::size_t>(level)];
 }
 
-// Only nodes that keep the key count for k(COUNT).
+// Only nodes that store the key count as copies for k(COUNT).
 void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const bool owned = !DesignOf(s).facts().has_log;
   const std::uint32_t most = DesignOf(s).CopiesOfAKey(s);

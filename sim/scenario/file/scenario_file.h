@@ -65,9 +65,9 @@ std::string ScenarioJsonSchema();
 // scenarios/README.md.
 std::string ScenarioReference();
 
-// The text with white space in order: `=` aligned within a block, one blank
-// line before a header, no trailing blanks. Comments and the order of lines
-// stay. The file must be TOML; meaning never changes.
+// Normalizes the white space of the text: aligns `=` within a block, puts one
+// blank line before a header, and removes trailing blanks. Comments, the order
+// of lines and the meaning do not change. The text must be TOML.
 absl::StatusOr<std::string> FormatScenario(Slice text);
 
 }  // namespace wringer::sim

@@ -12,7 +12,7 @@
 
 namespace wringer::sim {
 
-// Reads a scenario from a file; one that cannot be read is a diagnostic too.
+// Reads a scenario from a file. An unreadable file is reported as a diagnostic.
 ParseResult LoadScenario(const std::string& path,
                          const ParseOptions& options = {});
 
@@ -28,8 +28,8 @@ struct ScenarioEntry {
   std::vector<Diagnostic> diagnostics;
 };
 
-// The scenarios below a directory, or the one file, by path. kNotFound if
-// there is no such place.
+// Lists the scenarios below a directory, sorted by path, or the single file
+// `path`. kNotFound if `path` does not exist.
 absl::StatusOr<std::vector<ScenarioEntry>> ListScenarios(
     const std::string& path);
 

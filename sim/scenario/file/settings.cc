@@ -84,8 +84,8 @@ DocValue* Reach(const std::vector<Slice>& path, Span span, DocValue* document) {
   return at;
 }
 
-// The element of an array of tables at `path`. It is added if no other has this
-// id. Null if the path names a position that does not exist.
+// The element of an array of tables at `path`. It is added if its id is new.
+// Null if the path names a position that does not exist.
 DocValue* ReachElement(std::vector<Slice> path, Span span, DocValue* document) {
   const Slice name = path.back();
   path.pop_back();

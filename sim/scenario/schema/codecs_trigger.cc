@@ -1,4 +1,4 @@
-// Codecs of what makes a fault fire. Each also sets the kind of the trigger.
+// Codecs of fault triggers. Each also sets the kind of the trigger.
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/scenario/schema/codecs_special.h"

@@ -14,7 +14,7 @@ constexpr std::uint32_t Of(Kinds... kinds) {
   return ((std::uint32_t{1} << static_cast<unsigned>(kinds)) | ...);
 }
 
-// The kinds of which `is` is true.
+// A bit mask of the kinds for which `is` returns true.
 constexpr std::uint32_t Where(bool (*is)(const FaultKindInfo&)) {
   std::uint32_t kinds = 0;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {

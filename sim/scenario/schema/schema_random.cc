@@ -7,7 +7,7 @@
 namespace wringer::sim {
 namespace {
 
-// The two keys that every kind has. They are in the base of its struct.
+// Returns `weight` and `for`, which every kind has in RandomFault, plus `more`.
 template <typename S>
 std::vector<Field> KindFields(std::vector<Field> more) {
   std::vector<Field> out = {

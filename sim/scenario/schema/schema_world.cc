@@ -28,8 +28,9 @@ void FinishLink(const DocValue& table, void* object, DiagnosticLog* log) {
   }
 }
 
-// Short for zones and links, which the resolved dump has instead. They depend
-// on the number of nodes and clients, so SetRegions adds them when all is read.
+// `regions` is a shorthand for zones and links, which the resolved dump prints
+// instead. They depend on the number of nodes and clients, so SetRegions adds
+// them after the whole file is read.
 struct RegionsCodec {
   using Type = NetworkSpec;
   static constexpr Slice kType = "choice";

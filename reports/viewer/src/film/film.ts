@@ -24,7 +24,7 @@ export interface Operation {
   failed: boolean;   // not executed
   node: string;      // that answered
   seen: number;      // the write that a read returned; 0: nothing
-  lost: boolean;     // confirmed, and gone in the end
+  lost: boolean;  // acknowledged, but missing at the end
 }
 export interface Message {
   at: number;
@@ -47,7 +47,7 @@ export interface FiredFault {
   effect: string;
 }
 
-// Keys that a group holds, and how.
+// The state of a key range in a group.
 export const Holds = { arrives: 1, owned: 2, leaves: 3 } as const;
 export interface Group { number: number; nodes: string[] }
 export interface Held { text: string; state: number }
@@ -58,14 +58,14 @@ export interface NodeState {
   up: boolean;
   role: number;
   term: number;
-  log: number[];    // the operation at index i + 1; 0: none of a client
-  disk: number;     // how many of them the log says are on disk
-  sure: number;     // how many it had when it started last
-  begin: number;    // entries up to here are only in the state
+  log: number[];  // operation at index i + 1; 0: not a client's
+  disk: number;  // entries that the log reports as on disk
+  sure: number;  // entries that it had at its last start
+  begin: number;  // entries up to here are in the state, not the log
   held: Map<number, number>;  // leaderless: the write stored under each key
 }
 
-// What a node does beside the requests, "merges tables".
+// Background work of a node, such as "merges tables".
 export interface Work { node: string; from: number; to: number; text: string }
 
 // As sim/playground/film.h describes it; times are microseconds.
@@ -93,9 +93,10 @@ export interface FilmData {
 
 const ms = (us: number) => us / 1000;
 const kKeysNamed = 8;
-const kOfNodes = 2 ** 40;  // operations from here on are not those of clients
+const kOfNodes = 2 ** 40;  // ids from here on are not from clients
 
-// What the length of a write and the longest pause without one are measured by.
+// The typical latency of a write, and the longest gap between successful
+// writes.
 export interface Costs {
   confirmed: number;
   write: number;     // the usual time of a write; 0: none
@@ -122,7 +123,7 @@ export class Film {
   private readonly shards: NonNullable<FilmData['shards']>;
   private readonly keys: string[];
   readonly trip: number;     // the usual time of a message
-  private readonly highest: number;  // write that any log holds
+  private readonly highest: number;  // highest write id in any log
   readonly byKey: boolean;   // no log: each node has a value for each key
   readonly lost: Set<number>;
   readonly violations: { id: string; summary: string; excused: boolean }[];
@@ -187,7 +188,7 @@ export class Film {
   private measure(): Costs {
     const done = this.operations.filter((op) => op.writes && op.answered && op.end < this.load)
       .sort((a, b) => a.end - b.end);
-    // Writes that waited for the end of a fault say nothing about the usual one.
+    // Use the 40th percentile, so that writes delayed by a fault do not count.
     const times = done.map((op) => op.end - op.at).sort((a, b) => a - b);
     const costs: Costs = {
       confirmed: done.length, write: times[Math.floor(times.length * 0.4)] ?? 0, gap: 0, gapFrom: 0, gapTo: 0,
@@ -217,7 +218,8 @@ export class Film {
 
   private reached = { nodes: new Map<string, NodeState>(), next: 0, time: Infinity };
 
-  // Goes on from the last answer, which changes, if the time is later.
+  // For a later time, continues from the previous result and changes it in
+  // place.
   stateAt(time: number): Map<string, NodeState> {
     if (time < this.reached.time) this.reached = { nodes: this.fresh(), next: 0, time };
     const { events, reached } = this;
@@ -228,7 +230,7 @@ export class Film {
     return reached.nodes;
   }
 
-  // Without a log: the keys to show, with the one of this write among them.
+  // For a leaderless run: the keys to show, including the key of `write`.
   keysAround(write: number, most: number): number[] {
     const changes = new Map<number, number>();
     let own = -1;
@@ -242,7 +244,7 @@ export class Film {
     return keys.sort((a, b) => a - b);
   }
 
-  // How wide a place of the log must be.
+  // The number of characters that a log cell must hold.
   get digits(): number {
     const keys = this.byKey ? this.events.map((e) => `k${e.a}`.length) : [];
     return keys.reduce((a, b) => Math.max(a, b), String(this.highest).length);
@@ -264,7 +266,7 @@ export class Film {
     });
   }
 
-  // The moves that have ended, from the first one on.
+  // The completed moves, in order of time.
   get moves(): KeysMoved[] {
     const moves: KeysMoved[] = [];
     const leaves = new Map<string, { group: number; at: number }>();
@@ -287,7 +289,7 @@ export class Film {
   }
 
   private gone?: number;
-  // When a lost write was really gone: another node leads without it.
+  // When a lost write was finally lost: a node without it became leader.
   get goneAt(): number {
     this.gone ??= this.lost.size === 0 ? Infinity : this.findGone();
     return this.gone;
@@ -305,7 +307,8 @@ export class Film {
   }
 }
 
-// A log that was replaced by a snapshot has no entries; others know them.
+// After a snapshot, a log lacks the earlier entries. Take them from other
+// nodes.
 function entryOfOthers(nodes: Map<string, NodeState>, index: number) {
   for (const node of nodes.values()) if (node.log[index] !== undefined) return node.log[index];
   return 0;
@@ -337,7 +340,7 @@ function apply(nodes: Map<string, NodeState>, { node: name, kind, a, b }: NodeEv
     if (a === 2) Object.assign(node, { log: [], disk: 0, sure: 0, begin: 0, held: new Map() });
   } else if (kind === Event.up) {
     node.up = true;
-    node.sure = -1;  // the next event says it
+    node.sure = -1;  // set by the next `end` event
   } else if (kind === Event.hold) {
     node.held.set(a, b);
   }
@@ -376,8 +379,8 @@ export function copiesOf(film: Film, id: number): Copy[] {
   return all;
 }
 
-// The moments that a person would name: a call, an answer, a copy on a disk, a
-// fault, a new leader.
+// The important moments: a call, an answer, a copy on a disk, a fault, a new
+// leader.
 export function steps(film: Film): number[] {
   const times = new Set<number>();
   for (const op of film.operations) times.add(op.at).add(op.end);

@@ -1,5 +1,5 @@
-// Where nodes and clients stand in the picture. n1 stands beside the clients,
-// the others behind it; on a phone the clients are above.
+// The positions of nodes and clients in the picture. n1 is next to the clients,
+// and the other nodes are to its right. On a phone the clients are above.
 
 import type { Group } from './film.ts';
 
@@ -8,7 +8,7 @@ export interface Places {
   width: number;
   height: number;
   phone: boolean;
-  cells: number;  // places of the log that a node shows
+  cells: number;  // log entries that a node shows
   cell: number;   // the width of one
   boxes: Map<string, Box>;  // of nodes, clients ("c1") and groups ("g2")
 }
@@ -31,7 +31,8 @@ function phonePlaces(width: number, nodes: string[], clients: string[], cell: nu
   return { width, height: top + rows * (kNodeHeight + 56) + kNodeHeight + 34, phone: true, cells, cell, boxes };
 }
 
-// The clients on a phone: at most three in a row; many have one line each.
+// Places the clients on a phone, three in a row. With more, each gets one line
+// of text.
 function clientsAbove(width: number, clients: string[], boxes: Map<string, Box>): number {
   const h = clients.length > 3 ? 20 : 50;
   clients.forEach((name, i) => boxes.set(name, {
@@ -40,8 +41,8 @@ function clientsAbove(width: number, clients: string[], boxes: Map<string, Box>)
   return Math.ceil(clients.length / 3) * h;
 }
 
-// A frame for each group, one below the other. The second node of a group stands
-// lower, so that the link between its neighbours is seen.
+// A frame for each group, one below the other. The second node of a group is
+// placed lower, so that the link between its neighbours is visible.
 function groupPlaces(width: number, groups: Group[], clients: string[], cell: number): Places {
   const phone = width < 700;
   const boxes = new Map<string, Box>();
@@ -75,7 +76,7 @@ function groupPlaces(width: number, groups: Group[], clients: string[], cell: nu
   return { width, height: y + (phone ? 34 : 0), phone, cells, cell, boxes };
 }
 
-// `digits`: of the numbers in a log.
+// `digits`: the length of the numbers in a log.
 export function placesFor(width: number, film: { nodes: string[]; groups: Group[] }, clients: string[], digits = 2): Places {
   const { nodes, groups } = film;
   const cell = Math.max(22, 8 + 7 * digits);
@@ -92,7 +93,7 @@ export function placesFor(width: number, film: { nodes: string[]; groups: Group[
   const height = Math.max(292, rows * (kNodeHeight + gap) - gap + 28);
   const free = width - 28 - client - (columns + 1) * w;
   const boxes = new Map<string, Box>();
-  // Many clients have one line each.
+  // With many clients, each gets only one line of text.
   const each = Math.min(88, (height - 20) / clients.length);
   clients.forEach((name, i) => boxes.set(name, {
     x: 14, y: (height - clients.length * each) / 2 + (i + 0.5) * each - Math.min(50, each) / 2, w: client, h: Math.min(50, each),
@@ -110,7 +111,8 @@ export function placesFor(width: number, film: { nodes: string[]; groups: Group[
   return { width, height, phone: false, cells, cell, boxes };
 }
 
-// Where a straight line between two boxes leaves the one and reaches the other.
+// The points where a straight line between two boxes leaves `a` and reaches
+// `b`.
 export function ends(a: Box, b: Box): [[number, number], [number, number]] {
   const middle = (box: Box): [number, number] => [box.x + box.w / 2, box.y + box.h / 2];
   const border = (box: Box, from: [number, number], to: [number, number]): [number, number] => {

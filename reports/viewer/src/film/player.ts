@@ -1,7 +1,7 @@
-// The time that is shown, and what moves it: play, steps, a slider.
+// The playback position, and its controls: play, step, seek.
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
-const kRest = 1200;  // ms to read, if the reader wants no motion
+const kRest = 1200;  // ms between steps with prefers-reduced-motion
 const kLongestFrame = 60;
 
 export const still = matchMedia('(prefers-reduced-motion: reduce)');
@@ -13,7 +13,7 @@ export interface Show {
   to: number;
   stops: number[];  // the moments that steps go to
   speed: number;
-  pace?: (time: number) => number;  // a factor: what is dull passes faster
+  pace?: (time: number) => number;  // a factor that speeds up idle time
   plays?: boolean;  // from the beginning
 }
 export type Player = ReturnType<typeof usePlayer>;
@@ -26,7 +26,7 @@ export function usePlayer({ start, from = 0, to: length, stops, speed: usual, pa
   now.current = time;
 
   const seek = useCallback((to: number) => setTime(Math.max(from, Math.min(length, to))), [from, length]);
-  // A step shows what a moment has changed.
+  // Step to just after a moment, so that its effect is visible.
   const hair = (length - from) * 1.5e-4;
   const step = useCallback((way: 1 | -1) => {
     const next = way > 0 ? stops.find((t) => t > now.current + 0.2 * hair) : stops.findLast((t) => t < now.current - 2.2 * hair);

@@ -1,4 +1,4 @@
-// The choices of the reader: as a scenario, as an address, and in words.
+// Converts the user's choices to a scenario, to a URL fragment and to text.
 import { type Fault, faultLines, kFaults } from './faults.ts';
 
 export type Rule = 'leader' | 'one' | 'all' | 'majority' | 'clock' | 'asked';
@@ -32,7 +32,7 @@ export const kRules: Record<Rule, { who: string; term: string }> = {
   clock: { who: 'any two', term: 'last writer wins' },
   asked: { who: 'any two, asked first', term: 'ABD' },
 };
-// Without a leader any node takes a write.
+// True if the design has no leader, so that any node accepts writes.
 export const leaderless = ({ nodes, rule }: Design) => nodes > 1 && (rule === 'clock' || rule === 'asked');
 export function rulesOf(design: Design): Rule[] {
   if (leaderless(design)) return ['clock', 'asked'];
@@ -43,7 +43,8 @@ export const kStores: Record<Store, { where: string; term: string }> = {
   group: { where: 'on disk, with others', term: 'one sync for many' },
   memory: { where: 'in memory', term: 'sync later' },
 };
-// Sharing a sync matters where the disk is all that a write waits for.
+// Group commit is offered only for one node, where a write waits only for the
+// disk.
 export const storesOf = ({ nodes, groups, store }: Design) => (groups > 1 ? ['disk'] as Store[]
   : (Object.keys(kStores) as Store[]).filter((name) => name !== 'group' || nodes === 1 || store === 'group'));
 export const kReads: Record<Reads, { who: string; about: string }> = {
@@ -56,7 +57,7 @@ export const kReads: Record<Reads, { who: string; about: string }> = {
 export const kEngines: Record<Engine, string> = {
   memory: 'a map in memory', lsm: 'sorted tables (LSM)', btree: 'a tree of pages (B-tree)',
 };
-// Bugs that others had, planted on purpose.
+// Bugs known from other systems, planted on purpose.
 export const kBugs: Record<string, { text: string; mutants: string[] }> = {
   none: { text: 'none', mutants: [] },
   votes: { text: 'a node with an empty disk votes', mutants: ['raft_wiped_node_votes'] },
@@ -86,7 +87,7 @@ function replicationLines({ nodes, rule, store }: Design): Line[] {
     always('heartbeat        = "100ms"'), always('failover_timeout = "500ms"')];
 }
 
-// Messages take 22 ms and a sync 12 ms: so slow that one can watch them.
+// Messages take 22 ms and a sync 12 ms, slow enough to watch.
 export function scenarioLines(design: Design): Line[] {
   const lines: Line[] = [];
   const say = (...texts: string[]) => { for (const text of texts) lines.push({ text, chosen: false }); };
@@ -110,7 +111,7 @@ export function scenarioLines(design: Design): Line[] {
   if (design.engine !== 'memory') {
     say('', '[storage]');
     choose(`engine = "${design.engine}"`);
-    // So small that tables are written and merged within the run.
+    // Small sizes, so that tables are written and merged within the run.
     if (design.engine === 'lsm') say('lsm    = { memtable = "16KiB", table = "8KiB", level0_compact = 2 }');
   }
   say('', '[replication]');
@@ -122,7 +123,7 @@ export function scenarioLines(design: Design): Line[] {
   else if (design.engine === 'memory') say('keys    = { count = 3 }');
   else say('keys    = { count = 12 }', 'values  = "1KiB"');
   say('mix     = { get = 35, put = 65 }');
-  // A client that asks another node at once finds out whether that one knows.
+  // The client soon reads from a random node, which may not have its write yet.
   if (anywhere) choose('pace    = "closed 5ms"', 'route   = "random"');
   else say('pace    = "closed 50ms"');
   if (equal) say('route   = "sticky"', `levels  = { read = "${design.rule === 'clock' ? 'quorum' : 'strong'}" }`);
@@ -135,12 +136,12 @@ export function scenarioLines(design: Design): Line[] {
     choose(...faultLines(design.faults));
     say(']');
   }
-  // This design promises less, so the file must say what is asked of it.
+  // This design may lose writes, so the scenario must ask for the check.
   if (equal) say('', '[expect]', 'lost_acks = 0');
   return lines;
 }
 
-// The rule in words, beside another one.
+// Describes the rule of `design`, and the options that differ from `beside`.
 export function ruleWords(design: Design, beside: Design): { text: string; term: string } {
   if (design.nodes === 1) return { text: kStores[design.store].where, term: kStores[design.store].term };
   const where = design.store === beside.store ? '' : `, ${kStores[design.store].where}`;
@@ -151,7 +152,8 @@ export function ruleWords(design: Design, beside: Design): { text: string; term:
 
 export const scenarioText = (design: Design) => `${scenarioLines(design).map((line) => line.text).join('\n')}\n`;
 
-// Numbers and names that are not those of kStart: "nodes5", "reads-any".
+// Options that go into the URL if they differ from kStart: "nodes5",
+// "reads-any".
 const kNumbers = { nodes: [1, 7], groups: [1, 2], clients: [1, 12], seed: [1, 999_999] } as const;
 const kNames = { engine: kEngines, reads: kReads, bug: kBugs } as const;
 

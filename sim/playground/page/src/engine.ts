@@ -1,10 +1,10 @@
-// The simulator, seen from the page: ask for a run, get its film.
+// The page's interface to the simulator: requests a run and returns its film.
 //
 // Runs wait in a queue, the most urgent first. A change of the settings makes
 // most of them useless, so the queue can be emptied.
 import type { Job, Reply } from './worker.ts';
 
-const kLong = 300;  // ms; to start a worker anew takes less time than the rest of such a run
+const kLong = 300;  // ms; then restarting a worker beats waiting
 
 interface Waiting extends Job {
   urgency: number;  // 0 is served first
@@ -13,10 +13,11 @@ interface Waiting extends Job {
   failed: (problem: Error) => void;
 }
 
-// The program is packed: 3 MB instead of 8, also on servers that pack nothing.
+// The program is gzipped (3 MB instead of 8), because some servers do not
+// compress.
 async function load(download: Promise<Response>): Promise<WebAssembly.Module> {
   const packed = await download;
-  // The first picture first: compiling takes all processors.
+  // Let the browser paint the page first, because compiling uses all CPUs.
   await new Promise((shown) => { requestAnimationFrame(() => setTimeout(shown)); });
   if (!packed.ok || !packed.body) throw new Error(`${packed.url}: ${packed.status}`);
   const bytes = packed.body.pipeThrough(new DecompressionStream('gzip'));
@@ -31,7 +32,7 @@ export class Engine {
   private last = 0;
   private broken?: Error;  // the program could not be loaded
 
-  // Can be asked at once; runs begin when the program is there.
+  // `ask` may be called at once; runs begin when the program has loaded.
   constructor(download: Promise<Response>) {
     load(download).then((program) => {
       this.program = program;
@@ -62,7 +63,8 @@ export class Engine {
 
   private next() {
     while (this.idle.length > 0 && this.waiting.length > 0) {
-      // While the reader waits for a run, it has the processor for itself.
+      // While an urgent run is in progress, start no background runs that slow
+      // it.
       const waits = [...this.busy.values()].some((job) => job.urgency === 0);
       if (waits && this.waiting[0].urgency > 0) return;
       const job = this.waiting.shift()!;
@@ -83,8 +85,8 @@ export class Engine {
     });
   }
 
-  // Drops the runs of a format. Their results are not used any more. The one of
-  // this scenario stays, and becomes urgent.
+  // Drops the runs of a format, because their results are no longer needed.
+  // Runs of the scenario `but` stay and become urgent.
   forget(format: string, but?: string) {
     for (const job of [...this.waiting, ...this.busy.values()]) if (job.scenario === but) job.urgency = 0;
     const useless = ({ words, scenario }: Job) => words[0] === format && scenario !== but;

@@ -1,4 +1,5 @@
-// The scenarios of the repository. A file of its own, loaded when it is needed.
+// The scenarios of the repository. A separate module, so that it loads on
+// demand.
 /// <reference types="vite/client" />
 const found = import.meta.glob<string>('../../../../scenarios/{gallery,mutants,smoke}/*.toml',
   { query: '?raw', import: 'default', eager: true });

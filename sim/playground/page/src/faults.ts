@@ -1,5 +1,5 @@
-// What can go wrong with a node or a link, in the words of the page and in those
-// of a scenario (scenarios/README.md, "What goes wrong").
+// The faults of nodes and links: their texts on the page and their form in a
+// scenario (scenarios/README.md, "What goes wrong").
 
 export interface Fault {
   kind: string;       // a key of kFaults
@@ -13,8 +13,8 @@ interface FaultKind {
   menu: string;                       // what the button says
   now: (who: string) => string;       // "n1 is frozen"
   short: string;                      // on the time line
-  for: number;                        // how long, if nobody says
-  toml: (fault: Fault) => string;     // its own keys
+  for: number;  // default duration in ms
+  toml: (fault: Fault) => string;  // TOML keys for this kind
 }
 
 const ofNode = (what: string, keys = '') => (fault: Fault) =>
@@ -143,12 +143,12 @@ export const kFaults: Record<string, FaultKind> = {
   },
 };
 
-// What can happen to one node of so many.
+// The faults that can hit a node in a cluster of `nodes` nodes.
 export const faultsOfNode = (nodes: number) =>
   Object.entries(kFaults).filter(([kind]) => !['link', 'move'].includes(kind) && (nodes > 1 || !['alone', 'deaf', 'lossy', 'late', 'foreign'].includes(kind)));
 
 export const whoText = (fault: Fault) => (fault.kind === 'move' ? 'half of the' : fault.node === 'all' ? 'all nodes' : fault.node);
-// Whether it happens to this node, alone or with all others.
+// Whether the fault hits this node, alone or together with all others.
 export const hits = (fault: Fault, node: string) =>
   !['link', 'move'].includes(fault.kind) && (fault.node === node || fault.node === 'all');
 

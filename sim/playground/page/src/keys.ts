@@ -1,4 +1,4 @@
-// What the keys of the page do.
+// The keyboard shortcuts of the page.
 import { useEffect, useRef } from 'preact/hooks';
 import type { Rule } from './design.ts';
 

@@ -1,6 +1,6 @@
-// The twelve labs of scenarios/labs. A task is done when its condition has held
-// once; what the reader then sees is computed from the run. `go` and `open` do the
-// task for her.
+// The twelve labs of scenarios/labs. A task is done once its condition has been
+// true. The text of its result is computed from the run. `go` and `open` let
+// the page do the task for the user.
 import { type Design, kStart } from './design.ts';
 import type { FileRun, Judged } from './file.tsx';
 import type { Fault } from './faults.ts';
@@ -56,8 +56,8 @@ const lostOf = ({ film }: Look) => (film.lost.size === 0 ? 'No confirmed write i
 const lostIn = ({ lost, confirmed }: Judged) => (lost === 0 ? 'no confirmed write is lost'
   : `${lost.toLocaleString('en')} of ${count(confirmed, 'confirmed write')} ${lost === 1 ? 'is' : 'are'} lost`);
 
-// A node is left out, a second one loses its disk, and the only one that knows
-// everything crashes.
+// n3 is cut off, n2 loses its disk, and n1, the only node that has all writes,
+// crashes.
 const forgetful: Fault[] = [
   { kind: 'alone', node: 'n3', at: 800, for: 700 }, { kind: 'wipe', node: 'n2', at: 1500, for: 300 },
   { kind: 'crash', node: 'n1', at: 1500, for: 1200 },
@@ -65,7 +65,7 @@ const forgetful: Fault[] = [
 // A new leader takes over from one that was cut off, and crashes.
 const unrest = [...both, { ...power('n2', 1700), for: 300 }];
 
-// Two of three nodes take a write that a third one has already outrun.
+// n2 and n3 accept a write, but n1 already has a value with a later timestamp.
 const ahead: Fault[] = [{ kind: 'ahead', node: 'n1', at: 1000, for: 0 }, { ...cut('n3'), at: 1100 }];
 const equals = { clients: 2, seed: 2, faults: ahead };
 const moveKeys: Fault = { kind: 'move', node: 'all', at: 1000, for: 0 };

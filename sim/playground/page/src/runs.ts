@@ -1,4 +1,4 @@
-// The films of designs: each is run once, then remembered.
+// Caches the films of designs, so that each design is run only once.
 import { useEffect, useState } from 'preact/hooks';
 import { type Design, scenarioText } from './design.ts';
 import type { Engine } from './engine.ts';
@@ -6,7 +6,7 @@ import { FilmWithFiles as Film } from './files.tsx';
 
 const kRemembered = 400;
 
-// Drawing asks for the same texts again and again.
+// A cache, because every redraw needs the same texts.
 const texts = new WeakMap<Design, string>();
 function textOf(design: Design): string {
   let text = texts.get(design);
@@ -24,14 +24,15 @@ export class Runs {
   known(design: Design): Film | undefined { return this.films.get(textOf(design)); }
   remember(scenario: string, film: ConstructorParameters<typeof Film>[0]) { this.films.set(scenario, new Film(film)); }
 
-  // The one that the reader waits for. Drops all that an older choice has asked for.
+  // Requests the film that the user waits for, and cancels the requests for all
+  // other films.
   want(design: Design) {
     const text = textOf(design);
     const asked = this.asked.get(text);
     this.engine.forget('film', text);
     this.asked.clear();
     if (asked) this.asked.set(text, asked);
-    this.film(design, 0).catch(() => {});  // who shows it asks again
+    this.film(design, 0).catch(() => {});  // the view retries
   }
 
   async film(design: Design, urgency: number): Promise<Film> {
@@ -69,8 +70,9 @@ export class Runs {
     });
   }
 
-  // A line with the verdict on a run, then its report page.
-  // What the file itself expects does not count: who repairs a design has not failed.
+  // Returns a line with the verdict on a run, followed by its report page. The
+  // expectations in the file are ignored, so that a run does not fail because
+  // the user has fixed the design.
   page(text: string, name: string, seed: string, settings: string[]): Promise<string> {
     this.engine.forget('page');
     return this.engine.ask(['page', name, seed, '--no-expect', ...settings], text, 0);

@@ -1,4 +1,4 @@
-// Which write to follow, its life in numbered steps, and the verdict in words.
+// Chooses a write to follow, lists its steps, and puts the verdict into words.
 import { type Design, leaderless } from './design.ts';
 import { type Fault, shownFaults, titleOf } from './faults.ts';
 import { type Copy, type Film, type Operation, copiesOf } from '@film/film.ts';
@@ -9,8 +9,8 @@ export interface Step { at: number; text: string; sign: 'write' | 'fault' | 'bad
 // A pause that a client notices: longer than any write without a fault.
 export const kNoticed = 320;  // ms
 
-// What went wrong; else the write that waited longest; else the next one, so
-// that Play shows its whole life.
+// Chooses a lost write; else a write that waited very long; else the last one
+// before the first fault; else the next one, so that Play shows all its steps.
 export function chooseWrite(film: Film, design: Design, time: number): number {
   if (film.wrong && film.lost.has(film.wrong.missed.id)) return film.wrong.missed.id;
   const [lost] = film.lost;
@@ -25,10 +25,10 @@ export function chooseWrite(film: Film, design: Design, time: number): number {
   return (writes.find((op) => op.at > time - 20) ?? writes.at(-1)!).id;
 }
 
-// Names of nodes stay small.
+// Node names stay in lower case.
 export const capital = (text: string) => (/^n\d/.test(text) ? text : text[0].toUpperCase() + text.slice(1));
 
-// What a write's life depends on.
+// The parts of a design on which the steps of a write depend.
 type Setting = Pick<Design, 'nodes' | 'store' | 'faults'>;
 
 function copySteps(copies: Copy[], write: Operation, design: Setting): Step[] {
@@ -57,7 +57,7 @@ function faultSteps(faults: Fault[], write: Operation, film: Film): Step[] {
   });
 }
 
-// Who took over, and whether it has the write.
+// The step that names the new leader and says whether it has the write.
 function leaderSteps(film: Film, write: Operation, design: Setting): Step[] {
   const broken = Math.min(...film.faults.map((fault) => fault.from));
   const group = film.nodesWith(write.node || film.nodes[0]);
@@ -105,14 +105,15 @@ export interface Answer { bad: string; rest: string; because: string }
 // Rules of the design that this run broke, although it promises to keep them.
 export const brokenIn = (film: Film) => film.violations.filter((violation) => !violation.excused);
 
-// "executed 1/8 where n3 ... (n1 at 2 s)": an entry is its term and its index.
+// Makes a sentence of a summary like "executed 1/8 where n3 ... (n1 at 2 s)",
+// in which 1/8 is the term and the index of an entry.
 export function sentenceOf({ summary }: { summary: string }): string {
   const [, what, node, at] = summary.match(/^(.*) \((n\d+) at (.*)\)$/) ?? [];
   const text = !node ? capital(summary) : what.startsWith('groups') ? `${capital(what)} at ${at}` : `At ${at} ${node} ${what}`;
   return `${text.replace(/"" \.\. "(\w+)"/, 'the keys before $1').replaceAll(/\b(\d+)\/(\d+)\b/g, 'entry $2 of term $1')}.`;
 }
 
-// What goes wrong in a few words; '': nothing.
+// Describes the harm in a few words; '' if there is none.
 export const harmOf = (film: Film) => (film.lost.size > 0 ? `${film.lost.size} lost` : film.wrong ? 'old answers'
   : brokenIn(film).length > 0 ? 'a broken rule' : '');
 
