@@ -47,7 +47,7 @@ void LoadMeter::Measure(const KeyRange& keys, Nanos now, Load* load) const {
 void MiddleFinder::Add(Slice key) {
   if (count_++ % stride_ != 0) return;
   if (kept_.size() == kKept) {
-    for (std::size_t i = 0; i < kKept / 2; ++i) {
+    for (std::size_t i = 1; i < kKept / 2; ++i) {
       kept_[i] = std::move(kept_[2 * i]);
     }
     kept_.resize(kKept / 2);

@@ -1,8 +1,8 @@
 // The directory in which a campaign stores its results.
 //
 //   results/
-//     latest -> 2026-11-22-0715-sweep-1a2b3c4
-//     2026-11-22-0715-sweep-1a2b3c4/
+//     latest -> 2026-11-22-071502-sweep-1a2b3c4
+//     2026-11-22-071502-sweep-1a2b3c4/
 //       invocation.json   the command line and the build
 //       shards/0.jsonl    one line per run of worker 0; collector.jsonl: runs
 //                         during which the worker died

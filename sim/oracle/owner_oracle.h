@@ -1,14 +1,12 @@
 // Checks that every key belongs to one group, according to the ownership
 // changes in the logs of the groups.
 //
-//   one-owner   no key is owned by two groups at a time
-//   table       the directory names a group only after the range was granted
-//               to that group, and with the same epoch
+//   one-owner   no key is owned by two groups at a time. The directory names a
+//               group only after the range was granted to it, with that epoch
 //   shard-move  the new owner of a range holds what the old one held when it
 //               stopped to serve it
 //   served      a group reads and writes only keys that it owns at that place
-//   in
-//               its log, for clients whose table is new enough
+//               in its log, for clients whose table is new enough
 //
 // Replicas execute the same change at different times. The first execution
 // counts, because the change is committed by then.

@@ -133,14 +133,14 @@ class Runner {
   // Runs until `done` returns true or until `deadline`. Returns true if done.
   // Ends early if no event is left.
   template <typename Done>
-  bool RunWhile(Nanos deadline, Done done, Nanos look_every = kLookEvery);
+  bool RunUntil(Nanos deadline, Done done, Nanos look_every = kLookEvery);
   bool OutOfTime();
   // A client that calls a node during its boot would wait for a timeout.
   void AwaitReady(Nanos deadline) {
-    RunWhile(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
+    RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
   void RunTo(Nanos deadline) {
-    RunWhile(deadline, [] { return false; });
+    RunUntil(deadline, [] { return false; });
   }
   std::optional<replica::ReplicaView> Look(NodeId id) const {
     const SimNode* node = cluster_->FindProcess(id);
@@ -238,7 +238,7 @@ bool Runner::OutOfTime() {
 }
 
 template <typename Done>
-bool Runner::RunWhile(Nanos deadline, Done done, Nanos look_every) {
+bool Runner::RunUntil(Nanos deadline, Done done, Nanos look_every) {
   while (!done()) {
     if (world_.now() >= deadline) return false;
     const Nanos next = std::min(deadline, world_.now() + look_every);
@@ -281,7 +281,7 @@ void Runner::Preload() {
   const auto done = std::make_shared<bool>(false);
   SimClient& client = cluster_->NewScriptClient();
   client.StartScript(std::move(puts), 16, [done] { *done = true; });
-  if (!RunWhile(kPreloadLimit, [&done] { return *done; })) client.Stop();
+  if (!RunUntil(kPreloadLimit, [&done] { return *done; })) client.Stop();
   if (over()) return;
   const Nanos second = (world_.now() + kSecond - 1) / kSecond * kSecond;
   RunTo(second);
@@ -401,7 +401,7 @@ void Runner::Settle() {
     return cluster_->ClientsIdle() && cluster_->ShardsRest() &&
            !core_->HasLocks() && core_->CoreConverged();
   };
-  RunWhile(NotBeyondUntil(LastFailures()), settled);
+  RunUntil(NotBeyondUntil(LastFailures()), settled);
   StartCore();
   // A cluster that makes progress is not stuck: a slow disk needs a long time
   // to sync thousands of log entries one by one.
@@ -414,7 +414,7 @@ void Runner::Settle() {
     const Backlog before = std::exchange(backlog, BacklogOf(*core_, *cluster_));
     if (i > 0 && !MadeProgress(before, backlog)) break;
     deadline = world_.now() + patience;
-    agreed = RunWhile(NotBeyondUntil(deadline), settled);
+    agreed = RunUntil(NotBeyondUntil(deadline), settled);
   }
   const Nanos agreed_at = world_.scenario_now();
   if (agreed && !result_.lost.empty()) {
@@ -422,7 +422,7 @@ void Runner::Settle() {
     if (!agreed) result_.stuck_on = "no write is answered";
     agreed =
         agreed &&
-        RunWhile(NotBeyondUntil(world_.now() + scenario_.run.settle), settled);
+        RunUntil(NotBeyondUntil(world_.now() + scenario_.run.settle), settled);
   }
   if (!agreed && result_.stuck_on.empty()) {
     result_.stuck_on = WhatIsMissing(*core_, *cluster_);
@@ -466,7 +466,7 @@ void Runner::AwaitDetectors() {
   DetectorAgreement agreement(scenario_, core_->Core());
   const Nanos deadline = world_.now() + agreement.patience();
   const auto agree = [&agreement] { return agreement.Reached(); };
-  if (RunWhile(NotBeyondUntil(deadline), agree) || over()) return;
+  if (RunUntil(NotBeyondUntil(deadline), agree) || over()) return;
   if (NotBeyondUntil(deadline) < deadline) {
     result_.end = RunEnd::kStopped;
   } else {
@@ -516,7 +516,7 @@ bool Runner::CoreWrites(std::uint64_t key) {
     cluster_->NewProbeClient(number).StartScript(
         {cluster_->source().MakePut(key, ScriptOpId(kCoreWriteIds, number))}, 1,
         [returned] { *returned = true; });
-    RunWhile(deadline, [&returned] { return *returned; });
+    RunUntil(deadline, [&returned] { return *returned; });
     if (cluster_->recorder().counts().ok > before) return true;
   }
   return false;
@@ -541,7 +541,7 @@ void Runner::AskQuery() {
                result_.answer = std::move(answer);
              });
   const Nanos limit = std::max(kLastLookLimit, options_.query->within);
-  RunWhile(
+  RunUntil(
       began + limit, [this] { return result_.answer.has_value(); },
       kBootLookEvery);
   result_.answer_took = world_.now() - began;
@@ -557,7 +557,7 @@ void Runner::LastLook() {
   FinalLook look(cluster_.get(), core_.get(), &result_.history);
   if (scenario_.workload.final_reads && serving) {
     look.StartReads();
-    RunWhile(world_.now() + kLastLookLimit,
+    RunUntil(world_.now() + kLastLookLimit,
              [&look] { return look.reads_done(); });
   }
   ReadReplicas(&look);
@@ -588,10 +588,10 @@ void Runner::ReadReplicas(FinalLook* look) {
     return has_log ? core_->Progress() != before : !core_->CoreAgrees();
   };
   do {
-    if (at_rest) RunWhile(deadline, [this] { return core_->CoreAgrees(); });
+    if (at_rest) RunUntil(deadline, [this] { return core_->CoreAgrees(); });
     before = core_->Progress();
     look->StartDumps();
-    const bool read = RunWhile(world_.now() + kLastLookLimit,
+    const bool read = RunUntil(world_.now() + kLastLookLimit,
                                [look] { return look->dumps_done(); });
     if (!read) return;
   } while (at_rest && moved() && world_.now() < deadline);

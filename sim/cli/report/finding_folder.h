@@ -1,6 +1,6 @@
 // Saves a failing run in a folder:
 //
-//   OUT/2026-11-22-0715-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
+//   OUT/2026-11-22-071502-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
 //     README.txt     what went wrong, and the commands that repeat it
 //     report.html    the run as a page with pictures
 //     capsule.toml   scenario, seed, verdict, digest chain

@@ -2,7 +2,7 @@
 // that make their results fit together.
 //
 // Each function fills in its part of the scenario from its own random stream.
-// It does not read what other groups drew.
+// So a change to one function does not change the random values of the others.
 #ifndef WR_SIM_EXPLORE_SWARM_DRAWS_H_
 #define WR_SIM_EXPLORE_SWARM_DRAWS_H_
 

@@ -6,9 +6,8 @@
 // and votes for candidates that lack the lost entries. No design with such a
 // log can prevent this, so the commit oracle does not count these votes.
 //
-// A loss counts as silent only if all of this is true: a fault damaged the
-// disk, the node did not report the loss, and no entry up to LogStore::proven
-// is missing. Every other loss is a bug, and the oracles report it.
+// A loss counts as silent only if a fault damaged the disk, and no entry up to
+// LogStore::proven is missing. Every other loss is a bug, and the oracles report it.
 #ifndef WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 #define WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 

@@ -284,13 +284,13 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
         absl::StrCat(
             "the ", NameOf(s.replication.model),
             " model has no transactions: its replicas have no common order"),
-        "set transfer, multi and pair to 0, or choose raft or primary_backup");
+        "set transfer, multi, pair and lock to 0, or choose raft or primary_backup");
   }
   if (transactions && w.through == ClientPath::kResp) {
     diagnostics->Error(
         "workload.mix",
         "the Redis clients of a workload call no transactions yet",
-        "set transfer, multi and pair to 0, or through = \"library\"");
+        "set transfer, multi, pair and lock to 0, or through = \"library\"");
   }
   if (!DesignOf(s).facts().has_log && w.records) {
     diagnostics->Error("workload.records",

@@ -1,4 +1,4 @@
-// Scenarios on disk. The only code of sim/scenario that opens files.
+// Finds and loads the scenario files of a folder.
 #ifndef WR_SIM_SCENARIO_FILE_SCENARIO_FOLDER_H_
 #define WR_SIM_SCENARIO_FILE_SCENARIO_FOLDER_H_
 

@@ -190,7 +190,6 @@ const std::vector<Field>& NetworkFields() {
       Value<NewBandwidthCodec, &S::link, &L::bandwidth>(
           "bandwidth", "replaces the bandwidth of the link", "\"1Mbit/s\"")
           .AtLeast(1)
-          .AtLeast(1)
           .For(kLinks),
       Value<FlagCodec, &S::link, &L::hold>(
           "hold", "hold every message until the fault ends", "true")
