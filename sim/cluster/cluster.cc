@@ -278,6 +278,7 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
     TellOracles(id, [id](Oracle* oracle) { oracle->OnDiskErrors(id); });
   };
   node->disk().OnDamagedRead([this, process = node.get()](Slice path) {
+    if (!process->serving()) process->node_disk().TellSeenLosses();
     OnDamagedRead(*process, path);
   });
   node->node_disk().ends_log = EndsJournal;

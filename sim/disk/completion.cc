@@ -256,20 +256,21 @@ void SimDisk::CommitSizes(Inode& file, UnitSeq upto) {
   if (forced > 0) Persist(file, forced, 0, kWholeFile, true);
   // A truncation may become durable before earlier growth that is not in the
   // journal yet: the durable size then only shrinks.
-  const std::uint64_t durable = file.durable_size;
-  std::uint64_t least = durable;
+  std::uint64_t size = file.durable_size;
   bool floats = false;
   for (const FileUnit& unit : file.units) {
     if (unit.seq > upto || unit.is_write()) continue;
-    if (Floats(unit)) floats = true;
-    if (unit.kind == FileUnit::Kind::kTruncate) {
-      least = std::min(least, unit.offset);
+    floats |= Floats(unit);
+    if (!floats) {
+      size = unit.offset;
+    } else if (unit.kind == FileUnit::Kind::kTruncate) {
+      size = std::min(size, unit.offset);
     }
   }
   PersistIf(file, [&](const FileUnit& unit) {
     return unit.seq <= upto && !unit.is_write() && !Floats(unit);
   });
-  if (floats) file.durable_size = least;
+  if (floats) file.durable_size = size;
 }
 
 void SimDisk::CommitJournal(UnitSeq upto) {

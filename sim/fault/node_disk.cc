@@ -126,6 +126,10 @@ DiskLosses NodeDisk::TakeLosses() {
   }
   if (std::exchange(copied_, false)) ++taken.places;
   taken.silent += TakeDamagedEnds();
+  return WithSeenLosses(taken);
+}
+
+DiskLosses NodeDisk::WithSeenLosses(DiskLosses taken) {
   if (told_ == disk_->seen_losses().size()) return taken;
   const std::vector<std::string> files = disk_->VisibleImage().Files();
   for (; told_ < disk_->seen_losses().size(); ++told_) {

@@ -70,6 +70,9 @@ class NodeDisk {
   // Passes the losses since the last call to `on_losses`. Call it when the node
   // is down.
   void TellLosses() { on_losses(TakeLosses()); }
+  // Like TellLosses, but only for writes that were lost or misdirected. Call it
+  // when recovery reads damage, which the boot's own writes may have caused.
+  void TellSeenLosses() { on_losses(WithSeenLosses({})); }
   // Whether the disk has lost synced bytes that TellLosses has not reported.
   bool HidesLosses() const {
     return told_ < disk_->seen_losses().size() || disk_->HidesLosses();
@@ -84,6 +87,7 @@ class NodeDisk {
  private:
   void Apply();  // configures the disk for all conditions
   DiskLosses TakeLosses();
+  DiskLosses WithSeenLosses(DiskLosses taken);
   void NoteDamage();
   // Counts the places damaged since the last call that recovery mistakes for
   // the end of a log.

@@ -34,7 +34,11 @@ class StateOracle final : public Oracle {
   }
   void OnDiskDamaged(NodeId) override { final_ &= !promises_.only_copy; }
   // The node may have been needed for the majority that committed an entry.
-  void OnSilentLoss(NodeId) override { final_ = false; }
+  void OnSilentLoss(NodeId) override {
+    final_ = false;
+    // An only copy may have lost its term too, and then uses that term again.
+    if (promises_.only_copy) slots_.clear();
+  }
 
   std::uint64_t entries_checked() const { return checked_; }
 

@@ -44,6 +44,7 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   const shard::Table& Table(std::uint64_t spread) override {
     return cluster_->Table(spread);
   }
+  std::vector<GroupId> Groups() override { return cluster_->Groups(); }
   void SubmitTo(std::uint64_t spread, GroupId group,
                 client::Operation operation, OperationSink* sink) override {
     cluster_->SubmitTo(spread, group, std::move(operation), sink);

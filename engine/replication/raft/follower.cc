@@ -70,8 +70,9 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
 bool Raft::Contradicts(const Append& append) const {
   const LogIndex executed = std::min(commit_, log_.last().index);
   const auto differs = [&](LogPosition at) {
-    return at.index >= log_.base().index && at.index <= executed &&
-           log_.TermAt(at.index) != at.term;
+    // Terms never decrease along a log, so no entry before the base is newer.
+    if (at.index < log_.base().index) return at.term > log_.base().term;
+    return at.index <= executed && log_.TermAt(at.index) != at.term;
   };
   if (differs(append.prev)) return true;
   for (const LogEntry& entry : append.entries) {

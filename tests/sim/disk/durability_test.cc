@@ -525,6 +525,22 @@ TEST(Durability, AFlushAlsoCoversWhatEarlierOnesIgnored) {
   EXPECT_EQ(d.Read("/f"), "x");
 }
 
+TEST(Durability, ACommitKeepsAPromisedSizeAlthoughTheFileHasGrownAgain) {
+  DiskOptions options = TestOptions();
+  options.ignores_syncs = true;
+  TestDisk d(options);
+  auto file = d.Open("/f");
+  ASSERT_TRUE(file->WriteAt(0, "x").ok());
+  ASSERT_TRUE(file->Sync().ok());
+  d.disk().SetIgnoresSyncs(false);
+  ASSERT_TRUE(file->WriteAt(1, "y").ok());
+  auto other = d.Open("/g");
+  ASSERT_TRUE(other->WriteAt(0, "z").ok());
+  ASSERT_TRUE(other->Sync().ok());
+  d.OsCrash(0);
+  EXPECT_EQ(d.Read("/f").substr(0, 1), "x");
+}
+
 TEST(Durability, ALyingDeviceKeepsItsCacheThroughAnOsCrash) {
   DiskOptions options = TestOptions();
   options.ignores_syncs = true;
