@@ -39,6 +39,11 @@ absl::Status FailureOf(const Completion& completion) {
     return absl::UnimplementedError(
         "this cluster has no indexes: they need replication.model = \"raft\"");
   }
+  if (completion.reason == wire::Outcome::kNoSpace) {
+    return absl::UnavailableError(
+        "a disk is almost full: delete keys or drop the index, and give the "
+        "same order again");
+  }
   return absl::UnavailableError(
       absl::StrCat("group ", completion.group.value(),
                    " does not answer: give the same order again"));

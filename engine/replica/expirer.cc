@@ -11,7 +11,9 @@ namespace {
 // Minimum time between proposals, so that values that expire close together
 // share a log entry.
 constexpr Nanos kPause = 5 * kMillisecond;
-constexpr std::size_t kMostAtOnce = 1000;
+// Limit for the keys of one proposal. It must exceed what clients can write
+// while the proposal is committed, or expired values pile up.
+constexpr std::size_t kMostBytesAtOnce = 2 << 20;
 // The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
 // Timeout for retrying a proposal. It may be lost in a leader change, and it
@@ -56,11 +58,13 @@ absl::Status Expirer::Look() {
   applier_->BeginEnds();
   const std::int64_t now = Now();
   std::vector<EndedValue> due;
+  std::size_t bytes = 0;
   const auto it = engine_->NewIterator();
   for (it->Seek(from); it->Valid() && IsEndKey(it->key()); it->Next()) {
     const std::int64_t end = TimeOfEnd(it->key());
     if (due.empty()) applier_->FoundEnd(end);
-    if (end > now || due.size() == kMostAtOnce) break;
+    bytes += it->key().size();
+    if (end > now || bytes > kMostBytesAtOnce) break;
     due.push_back({end, std::string(KeyOfEnd(it->key()))});
   }
   WR_RETURN_IF_ERROR(it->status());

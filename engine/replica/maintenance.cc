@@ -16,6 +16,8 @@ constexpr std::uint64_t kScrubbedAtOnce = 256 << 10;
 // The scrub pauses 9 times as long as a step took, so it uses at most 10% of a
 // slow disk's time.
 constexpr Nanos kPausePerRead = 9;
+// How often a nearly full disk is checked for space that can be freed.
+constexpr Nanos kLookEvery = kSecond;
 
 }  // namespace
 
@@ -46,6 +48,7 @@ void Maintenance::Start() {
 
 bool Maintenance::CheckpointDue() const {
   if (applier_ == nullptr) return false;
+  if (room_due_) return true;
   const std::uint64_t entries = options_.checkpoint_entries;
   if (entries > 0 && applier_->applied().index.value() >=
                          index_at_checkpoint_.value() + entries) {
@@ -55,7 +58,38 @@ bool Maintenance::CheckpointDue() const {
          bytes_at_checkpoint_ + options_.checkpoint_bytes;
 }
 
+bool Maintenance::NearlyFull() const {
+  return env_->files->FreeBytes() < options_.reserve_bytes();
+}
+
+// Usually the amount of writes makes work due. But now only deletions are
+// accepted, and they are too small for that.
+void Maintenance::MakeRoom() {
+  LogIndex done;
+  while (!stopped_ && NearlyFull()) {
+    const Nanos began = env_->clock->Monotonic();
+    if (done != applier_->applied().index) {
+      done = applier_->applied().index;
+      room_due_ = true;
+      work_.WakeOne();
+      while (!stopped_ && (room_due_ || engine_->HasWork())) {
+        env_->fibers->Sleep(kLookEvery / 10);
+      }
+    }
+    const Nanos took = env_->clock->Monotonic() - began;
+    env_->fibers->Sleep(
+        std::clamp(kPausePerRead * took, kLookEvery, 60 * kSecond));
+  }
+  making_room_ = false;
+}
+
 void Maintenance::Poke() {
+  const Nanos now = env_->clock->Monotonic();
+  if (now >= look_at_ && applier_ != nullptr && !making_room_) {
+    look_at_ = now + kLookEvery / 10;
+    making_room_ = NearlyFull();
+    if (making_room_) env_->fibers->Spawn("make-room", [this] { MakeRoom(); });
+  }
   if (work_.empty()) return;  // the fiber is busy and will check again
   if (engine_->HasWork() || CheckpointDue()) work_.WakeOne();
 }
@@ -92,7 +126,7 @@ void Maintenance::Run() {
       continue;
     }
     if (!status.ok()) return host_->OnStateFailed(status);
-    Report(options_.keep_log);
+    Report(making_room_ ? 0 : options_.keep_log);
   }
 }
 
@@ -140,6 +174,7 @@ void Maintenance::Scrub() {
 
 absl::Status Maintenance::DoWork() {
   const bool checkpoint = CheckpointDue();
+  const bool room = room_due_;
   const std::uint64_t bytes =
       applier_ == nullptr ? 0 : applier_->bytes_applied();
   const LogIndex index =
@@ -147,8 +182,12 @@ absl::Status Maintenance::DoWork() {
   const std::uint64_t before = engine_->stats().checkpoints;
   if (engine_->HasWork()) WR_RETURN_IF_ERROR(engine_->Work());
   // The engine may have made a checkpoint in Work.
-  if (checkpoint && engine_->stats().checkpoints == before) {
+  if (room || (checkpoint && engine_->stats().checkpoints == before)) {
     WR_RETURN_IF_ERROR(engine_->Checkpoint());
+  }
+  if (room) {
+    room_due_ = false;
+    engine_->Reclaim();
   }
   if (engine_->stats().checkpoints == before) return absl::OkStatus();
   bytes_at_checkpoint_ = bytes;
@@ -181,7 +220,13 @@ void Maintenance::Report(std::uint64_t keep) {
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.
   if (term.value() == 0) return;
-  host_->Step(replication::Checkpointed{.upto = {term, upto}});
+  // Some of the log stays, so that a replica that lags a little needs no
+  // snapshot.
+  const LogIndex at_least = making_room_
+                                ? DropLimit(upto, options_.checkpoint_bytes / 4)
+                                : LogIndex{};
+  host_->Step(
+      replication::Checkpointed{.upto = {term, upto}, .at_least = at_least});
 }
 
 }  // namespace wringer::replica

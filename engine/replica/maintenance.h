@@ -42,6 +42,9 @@ class Maintenance {
  private:
   void Run();
   void Scrub();
+  // Runs while the disk is nearly full.
+  void MakeRoom();
+  bool NearlyFull() const;
   void OnScrubDamage(const absl::Status& damage);
   bool CheckpointDue() const;
   absl::Status DoWork();
@@ -59,7 +62,11 @@ class Maintenance {
   const Applier* const applier_;
   Host* const host_;
   bool stopped_ = false;
-  bool writing_ = false;  // the engine is writing files
+  bool writing_ = false;      // the engine is writing files
+  bool making_room_ = false;  // MakeRoom runs
+  bool room_due_ =
+      false;           // MakeRoom asks for a checkpoint, and then for Reclaim
+  Nanos look_at_ = 0;  // when Poke looks at the free space again
   std::uint64_t bytes_at_checkpoint_ = 0;
   LogIndex index_at_checkpoint_;
   std::uint64_t checkpoints_ = 0;

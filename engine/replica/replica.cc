@@ -22,6 +22,13 @@ using wire::FrameKind;
 
 namespace {
 
+bool GrowsAnIndex(const txn::Step& step) {
+  query::IndexOrder order;
+  return query::DecodeIndexOrder(step.index, &order).ok() &&
+         (order.kind == query::IndexOrder::Kind::kCreate ||
+          order.kind == query::IndexOrder::Kind::kBuild);
+}
+
 bool OnlyDeletes(const txn::Batch& batch) {
   return std::all_of(batch.ops.begin(), batch.ops.end(), [](const txn::Op& op) {
     return op.kind == txn::Op::Kind::kDelete ||
@@ -34,7 +41,6 @@ bool OnlyDeletes(const txn::Batch& batch) {
 bool MayUseReserve(const wire::Command& command) {
   txn::Step step;
   switch (command.kind) {
-    case wire::OpKind::kRegisterSession:
     case wire::OpKind::kDelete:
       return true;
     case wire::OpKind::kBatch:
@@ -42,7 +48,7 @@ bool MayUseReserve(const wire::Command& command) {
              OnlyDeletes(step.part);
     case wire::OpKind::kTxn:
       return txn::DecodeStep(command.value, &step).ok() &&
-             step.kind != txn::Step::Kind::kIndex && OnlyDeletes(step.part);
+             !GrowsAnIndex(step) && OnlyDeletes(step.part);
     case wire::OpKind::kShard:
       return !shard::IsImport(command.value);
     default:
@@ -156,6 +162,9 @@ void Replica::Expire(const std::vector<EndedValue>& values) {
 }
 
 void Replica::BuildIndex(const std::string& name) {
+  wire::Command write;
+  write.kind = wire::OpKind::kPut;
+  if (LacksSpace(write)) return;  // the builder tries again later
   const query::IndexOrder step{.kind = query::IndexOrder::Kind::kBuild,
                                .spec = {.name = name}};
   std::string order;
@@ -354,8 +363,10 @@ bool Replica::LacksSpace(const wire::Command& command) {
     free_bytes_ = parts_.env->files->FreeBytes();
     look_at_ = now + kLookEvery;
   }
-  const std::uint64_t reserve = 4 * parts_.options.checkpoint_bytes;
-  if (free_bytes_ >= reserve) return false;
+  const std::uint64_t reserve = parts_.options.reserve_bytes();
+  // Sessions are small and limited in number, and reads need one too.
+  if (free_bytes_ >= reserve || command.kind == wire::OpKind::kRegisterSession)
+    return false;
   return !MayUseReserve(command) || free_bytes_ < reserve / 4;
 }
 

@@ -215,6 +215,8 @@ struct SnapshotInstalled {
 // The engine has made a checkpoint, so the log may drop entries up to here.
 struct Checkpointed {
   LogPosition upto;
+  // The disk is nearly full, so the model must not keep entries up to here.
+  LogIndex at_least{};
 };
 
 // An operator requests a membership change or a leadership transfer.

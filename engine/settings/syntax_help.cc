@@ -67,7 +67,8 @@ bool IsQuantity(Slice token) {
 
 std::string BareWordHelp(Slice word) {
   const std::string lower = absl::AsciiStrToLower(word);
-  if (lower == "true" || lower == "yes" || lower == "on" || lower == "false" || lower == "no" || lower == "off") {
+  if (lower == "true" || lower == "yes" || lower == "on" || lower == "false" ||
+      lower == "no" || lower == "off") {
     return "booleans are written true and false";
   }
   return absl::StrCat("text is quoted: \"", word, "\"");

@@ -182,6 +182,9 @@ class StorageEngine {
   // pending. Work does one bounded step of it and may yield.
   virtual bool HasWork() const = 0;
   virtual absl::Status Work() = 0;
+  // Call when the disk is nearly full. Work then frees the space of overwritten
+  // values, in steps that need little extra space. Does not yield.
+  virtual void Reclaim() {}
 
   // Finds damage in places that are rarely read. Reads about `budget` more
   // bytes of the files in use from the device, not from a cache, and checks

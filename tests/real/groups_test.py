@@ -120,11 +120,13 @@ class GroupsTest(unittest.TestCase):
 
     def test_keys_of_several_groups_are_deleted_on_a_full_disk(self):
         self.assertEqual(self.node.cli("MSET", "a", "1", "z", "1"), "OK")
+        self.assertIn("complete", self.node.cli("QUERY", "create index i on * field f"))
         # A node keeps four times this much free.
         half = shutil.disk_usage(self.folder).free >> 21
         self.restart_with(r"\Z", f'[storage.memory]\ncheckpoint_every = "{half}MiB"\n')
         self.assertIn("MISCONF", self.node.cli("SET", "b", "1"))
         self.assertEqual(self.node.cli("DEL", "a", "z"), "2")
+        self.assertEqual(self.node.cli("QUERY", "drop index i"), "")
 
     def test_a_transaction_may_have_more_than_16_groups(self):
         keys = "abcdefghijklmnopq"

@@ -99,6 +99,8 @@ struct ReplicaOptions {
   // Applied bytes after which a checkpoint is made, if the engine does not ask
   // for one before.
   std::uint64_t checkpoint_bytes = 4 << 20;
+  // With less free space than this, the disk counts as nearly full.
+  std::uint64_t reserve_bytes() const { return 4 * checkpoint_bytes; }
   std::uint64_t checkpoint_entries = 0;  // as above, in entries; 0: no limit
   // A checkpoint truncates the log before it, but keeps this many bytes. A
   // replica that was away can then catch up from the log instead of a snapshot.

@@ -167,6 +167,8 @@ absl::Status Applier::ApplyEntry(const LogEntry& entry) {
   WR_RETURN_IF_ERROR(Execute(entry, &result));
   WR_RETURN_IF_ERROR(indexes_.Follow(engine_, &batch_));
   WR_RETURN_IF_ERROR(Write(entry));
+  // Only now: the expirer would forget a time whose record it cannot find yet.
+  if (new_end_ != 0) FoundEnd(std::exchange(new_end_, 0));
   bytes_applied_ += entry.payload.size();
   host_->OnExecuted(entry, result);
   return absl::OkStatus();
@@ -281,7 +283,8 @@ void Applier::NoteEnds(const wire::CommandView& command) {
   if (!may) return;
   for (const storage::Write& write : batch_.writes()) {
     if (IsEndKey(write.key) && write.kind == storage::Write::Kind::kPut) {
-      FoundEnd(TimeOfEnd(write.key));
+      const std::int64_t end = TimeOfEnd(write.key);
+      if (new_end_ == 0 || end < new_end_) new_end_ = end;
     }
   }
 }

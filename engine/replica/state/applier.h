@@ -174,6 +174,7 @@ class Applier {
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
   std::int64_t first_end_ = 0;
+  std::int64_t new_end_ = 0;  // the earliest expiry time in `batch_`; 0: none
   std::uint64_t expiries_ = 0;
 
   std::optional<ArrivedSnapshot> install_;

@@ -443,7 +443,6 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
     WR_MARK(kPrimaryBackupPromoted);
     primary_since_ = epoch();
     round_ = 0;
-    round_open_ = false;
     degraded_ = false;
   }
   absl::btree_map<NodeId, Progress> former;

@@ -308,7 +308,7 @@ class PrimaryBackup : public Replicator {
   LogIndex epoch_start_;   // the no-op that opened this epoch
   Nanos epoch_began_ = 0;  // monotonic time when this epoch began
   std::uint64_t round_ = 0;
-  bool round_open_ = false;  // a round was requested and not sent yet
+
   // The primary answers without waiting for backups; every reply shows the
   // lower level.
   bool degraded_ = false;

@@ -79,7 +79,6 @@ void Raft::Campaign(bool pre, bool transfer, Ready& ready) {
   status_.role = Role::kCandidate;
   status_.leader = kNoNode;
   pre_campaign_ = pre;
-  transfer_campaign_ = transfer;
   votes_.clear();
   marked_votes_.clear();
   vote_replies_ = 0;

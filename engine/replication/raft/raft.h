@@ -309,7 +309,6 @@ class Raft : public Replicator {
   std::map<NodeId, std::uint64_t> marked_votes_;
   std::uint64_t vote_replies_ = 0;
   bool pre_campaign_ = false;
-  bool transfer_campaign_ = false;
 
   // How many election timeouts this node, as leader, has had committed entries
   // to execute and has executed none.

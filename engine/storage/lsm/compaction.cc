@@ -251,7 +251,40 @@ std::optional<CompactionPlan> PickTiered(const TableSet& tables,
   return PickDeletionsTiered(tables);
 }
 
+std::vector<std::unique_ptr<Source>> SourcesOf(
+    const std::vector<RunRef>& runs) {
+  std::vector<std::unique_ptr<Source>> sources;
+  for (const RunRef& run : runs) {
+    sources.push_back(std::make_unique<RunSource>(run, /*fill_cache=*/false));
+  }
+  return sources;
+}
+
 }  // namespace
+
+std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
+                                          std::uint64_t number) {
+  const std::vector<RunRef> runs = RunsFrom(tables, 0);  // newest first
+  auto run = runs.begin();
+  for (std::uint32_t level = 0; level < kLevels; ++level) {
+    for (std::size_t i = 0; i < tables.levels[level].size(); ++i, ++run) {
+      for (const auto& table : (*run)->tables) {
+        const TableMeta& meta = table->meta();
+        if (meta.number != number) continue;
+        CompactionPlan plan{.inputs = {MakeRun((*run)->number, {table})},
+                            .output_level = level,
+                            .output_run = (*run)->number,
+                            .older = {std::next(run), runs.end()}};
+        std::copy_if(runs.begin(), run, std::back_inserter(plan.newer),
+                     [&meta](const RunRef& newer) {
+                       return !newer->Overlapping(meta.begin, meta.end).empty();
+                     });
+        if (!plan.newer.empty()) return plan;
+      }
+    }
+  }
+  return std::nullopt;
+}
 
 std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options) {
@@ -264,9 +297,11 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
 
 MergeJob::MergeJob(const std::shared_ptr<TableSpace>& space,
                    std::vector<std::unique_ptr<Source>> sources,
-                   const KeyRanges& deleted, std::vector<RunRef> older)
+                   const KeyRanges& deleted, std::vector<RunRef> older,
+                   const std::vector<RunRef>& newer)
     : older_(std::move(older)),
       merger_(std::move(sources)),
+      newer_(SourcesOf(newer)),
       writer_(space, Needed(deleted)) {}
 
 KeyRanges MergeJob::Needed(const KeyRanges& deleted) const {
@@ -289,19 +324,29 @@ bool MergeJob::OlderMayHold(Slice key) const {
   });
 }
 
+bool MergeJob::NewerHolds(Slice key) {
+  while (newer_.valid() && newer_.entry().key < key) newer_.Next();
+  return newer_.valid() && newer_.entry().key == key;
+}
+
 absl::StatusOr<bool> MergeJob::Step(std::uint64_t budget) {
-  if (!std::exchange(started_, true)) merger_.SeekToFirst();
+  if (!std::exchange(started_, true)) {
+    merger_.SeekToFirst();
+    if (merger_.valid()) newer_.Seek(merger_.entry().key);
+  }
   std::uint64_t read = 0;
   while (merger_.valid() && read < budget) {
     const Entry& entry = merger_.entry();
     read += entry.key.size() + entry.value.size() + 1;
-    if (!entry.deleted ||
-        (OlderMayHold(entry.key) && !WR_PLANTED(kLsmDropsDeletions))) {
+    const bool needed = !entry.deleted || (OlderMayHold(entry.key) &&
+                                           !WR_PLANTED(kLsmDropsDeletions));
+    if (needed && !NewerHolds(entry.key)) {
       WR_RETURN_IF_ERROR(writer_.Add(entry));
     }
     merger_.Next();
   }
   WR_RETURN_IF_ERROR(merger_.status());
+  WR_RETURN_IF_ERROR(newer_.status());
   return !merger_.valid();
 }
 

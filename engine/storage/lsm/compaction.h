@@ -32,6 +32,8 @@ struct CompactionPlan {
   std::uint64_t output_run = 0;  // 0: a new run, the newest of its level
   // Runs that are older than all inputs and may hold the same keys.
   std::vector<RunRef> older = {};
+  // Entries whose keys these newer runs have are left out.
+  std::vector<RunRef> newer = {};
   // True if the tables can change their level without being rewritten.
   bool move = false;
 };
@@ -40,6 +42,11 @@ struct CompactionPlan {
 std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);
 
+// Rewrites the table with this number without its overwritten entries. Returns
+// nullopt if the table is gone, or if no newer table overlaps it. Pure.
+std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
+                                          std::uint64_t number);
+
 // Merges sources into tables. Used for flushes too, which merge one memtable.
 class MergeJob {
  public:
@@ -47,7 +54,8 @@ class MergeJob {
   // only if it hides a key in those runs.
   MergeJob(const std::shared_ptr<TableSpace>& space,
            std::vector<std::unique_ptr<Source>> sources,
-           const KeyRanges& deleted, std::vector<RunRef> older);
+           const KeyRanges& deleted, std::vector<RunRef> older,
+           const std::vector<RunRef>& newer = {});
 
   // Merges about `budget` bytes. True once everything is merged. May yield.
   absl::StatusOr<bool> Step(std::uint64_t budget);
@@ -58,9 +66,12 @@ class MergeJob {
  private:
   KeyRanges Needed(const KeyRanges& deleted) const;
   bool OlderMayHold(Slice key) const;
+  // REQUIRES: keys ascend from call to call. May yield.
+  bool NewerHolds(Slice key);
 
   const std::vector<RunRef> older_;
   Merger merger_;
+  Merger newer_;  // see CompactionPlan::newer
   RunWriter writer_;
   bool started_ = false;
 };

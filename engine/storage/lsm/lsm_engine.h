@@ -66,6 +66,7 @@ class LsmEngine : public StorageEngine {
   std::unique_ptr<Replacement> Replace() override;
   bool HasWork() const override;
   absl::Status Work() override;
+  void Reclaim() override;
   absl::StatusOr<Verified> Verify(std::uint64_t budget) override;
   EngineStats stats() const override;
 
@@ -137,6 +138,8 @@ class LsmEngine : public StorageEngine {
   std::unique_ptr<MergeJob> compaction_;
   CompactionPlan plan_;  // plan of the running compaction_
   bool compaction_due_ = false;
+  std::vector<std::uint64_t> to_reclaim_;  // numbers of tables
+  bool reclaimed_last_ = false;  // the last plan came from `to_reclaim_`
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
   std::vector<std::uint64_t> doubtful_;

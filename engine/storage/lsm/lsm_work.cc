@@ -121,7 +121,16 @@ absl::Status LsmEngine::ReplaceBy(std::vector<TableMeta>* tables,
 
 bool LsmEngine::HasWork() const {
   return !space_->dead.empty() || !frozen_.empty() || compaction_ != nullptr ||
-         compaction_due_;
+         compaction_due_ || !to_reclaim_.empty();
+}
+
+// A user's deletion is a short value that overwrites a long one. So it makes no
+// level grow, and no compaction due.
+void LsmEngine::Reclaim() {
+  if (!to_reclaim_.empty()) return;
+  for (const PlacedTable& table : state_->tables->All()) {
+    to_reclaim_.push_back(table.meta.number);
+  }
 }
 
 absl::Status LsmEngine::Work() {
@@ -133,8 +142,9 @@ absl::Status LsmEngine::Step() {
   RemoveDead();
   WR_RETURN_IF_ERROR(journal_.latched());
   if (!frozen_.empty()) return Flush(kStepBytes);
-  return compaction_ != nullptr || compaction_due_ ? Compact()
-                                                   : absl::OkStatus();
+  return compaction_ != nullptr || compaction_due_ || !to_reclaim_.empty()
+             ? Compact()
+             : absl::OkStatus();
 }
 
 void LsmEngine::RemoveDead() {
@@ -215,7 +225,14 @@ absl::Status LsmEngine::FinishFlush() {
 
 absl::Status LsmEngine::Compact() {
   if (compaction_ == nullptr) {
-    auto plan = PickCompaction(*state_->tables, options_.lsm);
+    // The two kinds take turns: a due compaction may lack the space it needs.
+    reclaimed_last_ =
+        !to_reclaim_.empty() && !(compaction_due_ && reclaimed_last_);
+    auto plan = reclaimed_last_
+                    ? PlanReclaim(*state_->tables, to_reclaim_.back())
+                    : PickCompaction(*state_->tables, options_.lsm);
+    if (reclaimed_last_) to_reclaim_.pop_back();
+    if (reclaimed_last_ && !plan.has_value()) return absl::OkStatus();
     WR_CHECK(plan.has_value());
     plan_ = *std::move(plan);
     if (!plan_.move) WR_RETURN_IF_ERROR(StartCompaction());
@@ -251,7 +268,7 @@ absl::Status LsmEngine::StartCompaction() {
     }
   }
   compaction_ = std::make_unique<MergeJob>(space_, std::move(sources), deleted,
-                                           plan_.older);
+                                           plan_.older, plan_.newer);
   if (Traced()) Trace("storage.compaction", "begins");
   return absl::OkStatus();
 }

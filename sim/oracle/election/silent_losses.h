@@ -7,7 +7,8 @@
 // log can prevent this, so the commit oracle does not count these votes.
 //
 // A loss counts as silent only if a fault damaged the disk, and no entry up to
-// LogStore::proven is missing. Every other loss is a bug, and the oracles report it.
+// LogStore::proven is missing. Every other loss is a bug, and the oracles
+// report it.
 #ifndef WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 #define WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 

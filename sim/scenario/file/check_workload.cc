@@ -284,7 +284,8 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
         absl::StrCat(
             "the ", NameOf(s.replication.model),
             " model has no transactions: its replicas have no common order"),
-        "set transfer, multi, pair and lock to 0, or choose raft or primary_backup");
+        "set transfer, multi, pair and lock to 0, or choose raft or "
+        "primary_backup");
   }
   if (transactions && w.through == ClientPath::kResp) {
     diagnostics->Error(

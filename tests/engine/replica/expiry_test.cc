@@ -122,6 +122,24 @@ TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
   EXPECT_LT(cluster.recorder().applies.size(), 20u);
 }
 
+// The expirer looks for values while a write waits for a flush.
+TEST(Expiry, NoValueIsOverlookedWhileWritesStall) {
+  TestClusterOptions options;
+  options.adjust = [](ReplicaOptions* node) {
+    node->engine.engine = "lsm";
+    node->engine.lsm.memtable_bytes = 1 << 10;
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  for (std::uint64_t i = 0; i < 300; ++i) {
+    Op put = PutFor(900 + i, absl::StrCat("k", i), 5);
+    put.value.resize(2000);
+    cluster.Batch({.expects = {}, .ops = {put}});
+  }
+  cluster.Run(3 * kSecond);
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
+}
+
 TEST(Expiry, WithoutALeaderEveryOwnerDeletesTheValue) {
   TestCluster cluster({.model = "quorum", .nodes = 3});
   cluster.BootAll();

@@ -168,6 +168,40 @@ TEST(LsmEngine, DeletedDataLeavesTheDisk) {
   EXPECT_EQ(boot.Contents(view.get()).size(), 200u);
 }
 
+TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
+  for (const auto compaction :
+       {lsm::Compaction::kLeveled, lsm::Compaction::kTiered}) {
+    FakeDisk disk;
+    EngineOptions options = LsmOptions();
+    options.lsm.compaction = compaction;
+    EngineBoot boot(&disk, options);
+    const auto bytes = [&disk] {
+      std::size_t sum = 0;
+      for (const std::string& path : disk.Files())
+        sum += disk.Contents(path).size();
+      return sum;
+    };
+    std::uint64_t seq = 0;
+    for (const std::string& value :
+         {std::string(2000, 'v'), std::string("x")}) {
+      for (int i = 100; i < 130; ++i) {
+        if (value == "x" && i % 10 == 0) continue;
+        ASSERT_TRUE(
+            boot.Put("k" + std::to_string(i), value, ++seq, Durability::kMemory)
+                .ok());
+      }
+      boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+      WorkOff(&boot);
+    }
+    const auto contents = boot.Contents();
+    const std::size_t before = bytes();
+    boot.engine().Reclaim();
+    WorkOff(&boot);
+    EXPECT_LT(bytes(), before / 2);
+    EXPECT_EQ(boot.Contents(), contents);
+  }
+}
+
 TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
   for (const auto compaction :
        {lsm::Compaction::kLeveled, lsm::Compaction::kTiered}) {
