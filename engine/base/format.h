@@ -4,7 +4,8 @@
 //   2   batches may have the operations kPutPart, kAddDecimal and kSetNewFields
 //       (engine/txn/batch.h); a leader may order the steps that build an index
 //       (engine/replica/index_builder.h)
-//   3   a batch that writes more than kMostWrittenBytes is refused; a pin keeps
+//   3   a batch that writes more than kMostWrittenBytes is refused, and all
+//       prepared parts together hold no more; a pin keeps
 //       new writers away while it waits for the old ones (engine/txn/pin.h); a
 //       transaction may have more than 16 groups
 //

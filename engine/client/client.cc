@@ -256,7 +256,10 @@ void Client::OnTimer(std::uint64_t cookie) {
   Pending& request = it->second;
   request.timer = env::TimerId{};
   if (Left(request) == 0) return GiveUp(it);
-  if (request.waiting) return SendAttempt(it->first, request);
+  if (request.waiting) {
+    const auto next = request.locked > 0 ? Renumber(it) : it;
+    return SendAttempt(next->first, next->second);
+  }
   // The attempt stays open: it may still be executed.
   router_.OnSilence(request.target);
   boots_.erase(request.target);  // the node may be restarting
@@ -344,17 +347,22 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   Retry(it, next, prompt);
 }
 
-void Client::AwaitUnlock(Requests::iterator it) {
-  // A session refuses a request that too many later ones have overtaken. No
-  // attempt of this one can still be executed, so it may take a new number.
+// A session refuses a request that too many later ones have overtaken. If no
+// attempt of the request can still be executed, it may take a new number.
+Client::Requests::iterator Client::Renumber(Requests::iterator it) {
   constexpr std::uint64_t kMostOvertaken = 128;
-  if (it->second.open.empty() && it->second.client == client_ &&
-      next_seq_.value() - it->first.value() > kMostOvertaken) {
-    Pending moved = std::move(it->second);
-    pending_.erase(it);
-    it = pending_.emplace(next_seq_, std::move(moved)).first;
-    ++next_seq_;
+  if (!it->second.open.empty() || it->second.client != client_ ||
+      next_seq_.value() - it->first.value() <= kMostOvertaken) {
+    return it;
   }
+  Pending moved = std::move(it->second);
+  pending_.erase(it);
+  const RequestSeq seq = next_seq_;
+  ++next_seq_;
+  return pending_.emplace(seq, std::move(moved)).first;
+}
+
+void Client::AwaitUnlock(Requests::iterator it) {
   Pending& request = it->second;
   const Nanos bound =
       std::min(options_.backoff_max,

@@ -112,6 +112,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
                  const wire::ClientReply& reply);
   // Sends the request to the same node again, after a short pause.
   void AwaitUnlock(Requests::iterator it);
+  Requests::iterator Renumber(Requests::iterator it);
   // Sends the write again, with the node's current boot number.
   void SendToOtherBoot(Requests::iterator it);
   // Sends the request again to `next`, immediately if `prompt`, else after a

@@ -334,9 +334,17 @@ int ExportNode(const CommandLine& line) {
         exported.status().message());
   }
   const bool for_person = ::isatty(STDOUT_FILENO) != 0;
-  const std::string summary = absl::StrCat(
-      "keys = ", exported->keys, "\n", IndexLines(exported->indexes),
-      for_person ? "" : GroupLines(exported->groups));
+  // An older `deploy rescue` compares nodes by these sums over the groups.
+  std::uint64_t term = 0;
+  std::uint64_t entry = 0;
+  for (const auto& [id, group] : exported->groups) {
+    term += group.upto.term.value();
+    entry += group.upto.index.value();
+  }
+  const std::string summary =
+      absl::StrCat("keys = ", exported->keys, "\nterm = ", term,
+                   "\nentry = ", entry, "\n", IndexLines(exported->indexes),
+                   for_person ? "" : GroupLines(exported->groups));
   std::fputs(summary.c_str(), stdout);
   if (!for_person) return 0;
   std::fprintf(stderr, "To import them: redis-cli -p PORT --pipe < %s\n",

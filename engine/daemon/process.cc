@@ -558,7 +558,10 @@ std::string Process::WhyNoLeader(const replication::Status& status) const {
   if (!status.forgot) return "no leader";
   return folder_->copied()
              ? "no leader; this node was restored from a copy, which may be "
-               "old, so it needs the other nodes: start all of them"
+               "old, so it needs the other nodes: start all of them. "
+               "If `members` names a node that was removed or never got a "
+               "vote, "
+               "delete it there"
              : "no leader; this node has lost data and needs the others";
 }
 

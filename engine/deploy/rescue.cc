@@ -61,7 +61,12 @@ absl::StatusOr<Latest> ExportAll(const Order& order,
     const absl::StatusOr<std::string> summary = deployment.Do(node, "export");
     const auto groups =
         summary.ok() ? daemon::ReadGroupLines(*summary) : std::nullopt;
-    if (!groups || groups->empty()) {
+    if (groups && groups->empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          node.name,
+          " runs an older wringerd: install this version there, and repeat"));
+    }
+    if (!groups) {
       order.say(absl::StrCat("  warning: ", node.name, " cannot be read\n"));
       continue;
     }

@@ -10,6 +10,7 @@
 #include "engine/client/batches.h"
 #include "engine/gateway/reply_stream.h"
 #include "engine/gateway/single_run.h"
+#include "engine/txn/participant.h"
 
 namespace wringer::gateway {
 
@@ -38,6 +39,12 @@ void Run::Add(int protocol, Request request) {
   // bytes. So a run has at most one such write, and the value always fits.
   complete |= request.needs_absence() ||
               (request.writes() && request.ops.front().returns);
+  // Independent commands must not exceed txn::kMostWrittenBytes together.
+  for (const Op& op : request.ops) {
+    rewrites += op.kind != Op::Kind::kPut && op.kind != Op::Kind::kDelete &&
+                !txn::OnlyReads(op);
+  }
+  complete |= rewrites >= txn::kMostWrittenBytes / txn::kMostValueBytes - 8;
   items.push_back(
       {.protocol = protocol, .request = std::move(request), .reply = {}});
 }

@@ -52,6 +52,7 @@ struct Run {
   std::size_t commands = 0;
   std::size_t ops = 0;
   std::size_t bytes = 0;
+  std::size_t rewrites = 0;  // operations that may write a stored value again
   bool writes = false;
   bool renames = false;      // execute it with StartRenames
   bool complete = false;     // takes no more commands

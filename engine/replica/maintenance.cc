@@ -17,7 +17,7 @@ constexpr std::uint64_t kScrubbedAtOnce = 256 << 10;
 // slow disk's time.
 constexpr Nanos kPausePerRead = 9;
 // How often a nearly full disk is checked for space that can be freed.
-constexpr Nanos kLookEvery = kSecond;
+constexpr Nanos kRoomEvery = kSecond;
 
 }  // namespace
 
@@ -73,12 +73,12 @@ void Maintenance::MakeRoom() {
       room_due_ = true;
       work_.WakeOne();
       while (!stopped_ && (room_due_ || engine_->HasWork())) {
-        env_->fibers->Sleep(kLookEvery / 10);
+        env_->fibers->Sleep(kRoomEvery / 10);
       }
     }
     const Nanos took = env_->clock->Monotonic() - began;
     env_->fibers->Sleep(
-        std::clamp(kPausePerRead * took, kLookEvery, 60 * kSecond));
+        std::clamp(kPausePerRead * took, kRoomEvery, 60 * kSecond));
   }
   making_room_ = false;
 }
@@ -86,7 +86,7 @@ void Maintenance::MakeRoom() {
 void Maintenance::Poke() {
   const Nanos now = env_->clock->Monotonic();
   if (now >= look_at_ && applier_ != nullptr && !making_room_) {
-    look_at_ = now + kLookEvery / 10;
+    look_at_ = now + kRoomEvery / 10;
     making_room_ = NearlyFull();
     if (making_room_) env_->fibers->Spawn("make-room", [this] { MakeRoom(); });
   }

@@ -22,6 +22,14 @@ std::string CopyOf(Slice bytes) {
   return std::string(bytes.data(), bytes.size());
 }
 
+std::size_t BytesOf(const TxnRecord& record) {
+  std::size_t bytes = 0;
+  for (const Written& written : record.writes) {
+    if (written.version.value) bytes += written.version.value->size();
+  }
+  return bytes;
+}
+
 bool IsPin(const Batch& part) {
   return part.ops.empty() && part.expects.size() == 1 &&
          part.expects.front().kind == Expect::Kind::kNoWriter;
@@ -96,6 +104,11 @@ absl::StatusOr<StepResult> Participant::Prepare(
   if (result.failed.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }
+  // Prepared writes stay in memory, so their sum has a limit too.
+  if (step.part.format >= 3 &&
+      prepared_bytes_ + BytesOf(record) > kMostWrittenBytes) {
+    return StepResult{.vote = Vote::kLocked};
+  }
   for (const Expect& expect : step.part.expects) {
     if (expect.kind == Expect::Kind::kNoWriter) {
       record.reads_all = true;
@@ -144,6 +157,7 @@ void Participant::Commit(Changes changes) {
 }
 
 void Participant::Set(OpId txn, TxnRecord record) {
+  prepared_bytes_ += BytesOf(record);
   if (record.reads_all) locks_.LockAllToRead();
   for (const Written& written : record.writes) locks_.LockToWrite(written.key);
   for (const std::string& key : record.reads) {
@@ -153,6 +167,7 @@ void Participant::Set(OpId txn, TxnRecord record) {
 }
 
 void Participant::Unlock(const TxnRecord& record) {
+  prepared_bytes_ -= BytesOf(record);
   if (record.reads_all) locks_.UnlockAll();
   for (const Written& written : record.writes) locks_.Unlock(written.key);
   for (const std::string& key : record.reads) {

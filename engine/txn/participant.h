@@ -115,6 +115,7 @@ class Participant {
 
   Records records_;
   LockTable locks_;
+  std::size_t prepared_bytes_ = 0;  // of the values in `records_`
 };
 
 // True if the operation never changes its key.

@@ -168,14 +168,4 @@ absl::Status RunIndex::Commit() {
   return Execute("COMMIT");
 }
 
-absl::StatusOr<std::uint64_t> RunIndex::Runs() {
-  sqlite3_stmt* statement = nullptr;
-  WR_RETURN_IF_ERROR(Prepare("SELECT count(*) FROM runs", &statement));
-  const bool row = sqlite3_step(statement) == SQLITE_ROW;
-  const std::int64_t runs = row ? sqlite3_column_int64(statement, 0) : -1;
-  sqlite3_finalize(statement);
-  if (runs < 0) return Failure("count");
-  return static_cast<std::uint64_t>(runs);
-}
-
 }  // namespace wringer::sim

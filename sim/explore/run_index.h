@@ -34,8 +34,6 @@ class RunIndex {
   // Other processes see it after Commit. kUnavailable.
   absl::Status Add(const RunRecord& record);
   absl::Status Commit();
-  // The number of runs added, committed or not.
-  absl::StatusOr<std::uint64_t> Runs();
 
  private:
   RunIndex() = default;

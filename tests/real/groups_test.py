@@ -112,6 +112,12 @@ class GroupsTest(unittest.TestCase):
             self.assertIn("too large", str(client.ask("EXEC")))
         self.assertEqual(client.ask("MGET", "a0", "b", "z"), [None] * 3)
 
+    def test_a_pipeline_may_write_more_than_a_transaction(self):
+        client = self.connect()
+        client.socket.sendall("".join(f"SETRANGE a{i} 1048575 x\r\n"
+                                      for i in range(80)).encode())
+        self.assertEqual([client.take() for _ in range(80)], [1048576] * 80)
+
     def test_a_key_that_is_named_many_times_is_answered_in_parts(self):
         client = self.connect()
         value = "v" * 1000000

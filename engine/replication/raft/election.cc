@@ -127,10 +127,11 @@ void Raft::CountVotes(Ready& ready) {
 // Rule 9: whether every voter has voted for this node, including voters with an
 // old copy (marked votes).
 bool Raft::AllVoted(const std::set<NodeId>& votes) const {
-  // If a node has joined since these copies were made, they do not name all
+  // If a node has got a vote since these copies were made, they do not name all
   // voters. Later nodes have greater numbers.
   if (options_.members_are_current && !marked_votes_.empty() &&
-      options_.members.back() > members_.current().All().back()) {
+      !voters().Includes(options_.members.back()) &&
+      options_.members.back() > voters().incoming.back()) {
     return false;
   }
   for (const auto* half : {&voters().incoming, &voters().outgoing}) {

@@ -37,7 +37,7 @@ std::vector<std::string> TraitsOf(const Scenario& s) {
     if (has) traits.insert(trait);
   };
   add(s.cluster.groups > 1, "several groups");
-  add(s.cluster.sessions > 0, "few sessions");
+  add(s.cluster.sessions < ClusterSpec().sessions, "few sessions");
   add(s.workload.through == ClientPath::kResp, "Redis clients");
   add(s.workload.mix.transfer > 0, "transfers");
   add(s.workload.mix.scan > 0, "scans");

@@ -43,12 +43,12 @@ TEST_F(ClientTest, AWriteThatWaitsLongForALockGetsANewSequenceNumber) {
   Start();
   Submit(1);
   const Sent locked = Take();
+  Answer(locked, Outcome::kLocked);
   Sent later = locked;
   for (std::uint64_t op = 2; op < 200; ++op) {
     Submit(op);
     Answer(later = Take());
   }
-  Answer(locked, Outcome::kLocked);
   while (sent_.empty()) Wait(kMillisecond);
   const Sent again = Take();
   EXPECT_GT(again.request.command.seq, later.request.command.seq);

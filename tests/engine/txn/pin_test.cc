@@ -85,6 +85,24 @@ TEST(Pin, KeepsNewWritersAwayWhileItWaitsForOldOnes) {
   EXPECT_EQ(pin.state(), State::kHolds);
 }
 
+TEST(Participant, PreparedWritesHaveALimitTogether) {
+  Groups groups;
+  const auto prepare = [&groups](std::uint64_t txn) {
+    Step step{.txns = {OpId{txn}}, .groups = {GroupId{2}}};
+    for (std::uint64_t i = 0; i < 40; ++i) {
+      step.part.ops.push_back({.kind = Op::Kind::kPutPart,
+                               .key = std::to_string(100 * txn + i),
+                               .value = "x",
+                               .number = kMostValueBytes - 1});
+    }
+    return groups.Do(GroupId{2}, step).vote;
+  };
+  EXPECT_EQ(prepare(1), Vote::kYes);
+  EXPECT_EQ(prepare(2), Vote::kLocked);
+  groups.Do(GroupId{2}, {.kind = Step::Kind::kDecide, .txns = {OpId{1}}});
+  EXPECT_EQ(prepare(3), Vote::kYes);
+}
+
 TEST(Pin, ProvesNothingIfAnotherHasEndedIt) {
   Groups groups;
   Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
