@@ -196,10 +196,16 @@ class ShrinkSession {
                      Counted(report.runs, "run"), "\n"));
   }
 
-  int Finish(const sim::ShrinkResult& shrunk);
-  // Runs the shrunk scenario twice, compares the digests, and returns the story
-  // of the failure. If the failure is an engine crash, uses a worker instead.
-  std::string Verify(const sim::Scenario& scenario, bool* verified);
+  int Finish(sim::ShrinkResult shrunk);
+  // Runs the shrunk scenario, adapts its expectations to that run, and returns
+  // the story of the failure.
+  std::string Examine(sim::ShrinkResult* shrunk);
+  // Sets `besides_`. Returns the verdict that the saved file will get.
+  sim::Verdict FindBesides(const sim::ShrinkResult& shrunk,
+                           const sim::RunResult& result);
+  // Loads and runs the saved file. It must repeat the run of Examine and show
+  // the failure. Otherwise prints the reason and returns an error code.
+  int Verify(const std::string& path);
   std::string OutputPath() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
                  bool verified) const;
@@ -223,20 +229,6 @@ class ShrinkSession {
   std::string digest_;
   std::vector<std::string> besides_;
 };
-
-// The other violations of a run besides `id`, each rule once.
-std::vector<std::string> Besides(sim::Scenario scenario, const std::string& id,
-                                 const sim::RunResult& result) {
-  scenario.expect.violation = id;
-  scenario.expect.also.clear();
-  std::vector<std::string> ids;
-  for (const reports::Violation& violation :
-       Judge(scenario, result).violations) {
-    const bool known = absl::c_linear_search(ids, violation.id);
-    if (!violation.excused && !known) ids.push_back(violation.id);
-  }
-  return ids;
-}
 
 int ShrinkSession::FindFailure() {
   const sim::JobResult answer = RunInWorker(
@@ -326,42 +318,96 @@ std::string ShrinkSession::OutputPath() const {
       .string();
 }
 
-std::string ShrinkSession::Verify(const sim::Scenario& scenario,
-                                  bool* verified) {
-  *verified = false;
+sim::Verdict ShrinkSession::FindBesides(const sim::ShrinkResult& shrunk,
+                                        const sim::RunResult& result) {
+  const auto judge = [&] {
+    return Judge(RegressionScenario(
+                     {shrunk, {}, failure_, subject_, seed_, "", besides_}),
+                 result);
+  };
+  besides_.clear();
+  for (const reports::Violation& violation : judge().violations) {
+    const bool known = violation.id == failure_.id ||
+                       absl::c_linear_search(besides_, violation.id);
+    if (!violation.excused && !known) besides_.push_back(violation.id);
+  }
+  return judge();
+}
+
+std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
   if (failure_.id == "engine/crash") {
-    const auto sight = prober_->Look(scenario);
-    *verified = sight && sight->same;
     return absl::StrCat("The engine stops with an error:\n  ", failure_.summary,
                         "\n");
   }
-  const auto first = sim::Run(scenario, OptionsOf(scenario));
-  const auto second = sim::Run(scenario, OptionsOf(scenario));
-  if (!first.ok() || !second.ok()) return "";
-  const sim::Verdict verdict = Judge(scenario, *first);
-  *verified = first->digest == second->digest &&
-              SightOf(*first, verdict, failure_).same;
-  digest_ = DigestText(first->digest);
-  besides_ = Besides(scenario, failure_.id, *first);
+  const auto result = sim::Run(shrunk->scenario, OptionsOf(shrunk->scenario));
+  if (!result.ok()) return "";
+  const sim::Verdict verdict = Judge(shrunk->scenario, *result);
+  digest_ = DigestText(result->digest);
+  if (FindBesides(*shrunk, *result).undecided()) {
+    // Too few operations are left to test these expectations.
+    sim::ExpectSpec& expect = shrunk->scenario.expect;
+    expect.consistency.reset();
+    expect.lost_acks.reset();
+    expect.sessions = {};
+    expect.isolation.reset();
+    expect.staleness.reset();
+    FindBesides(*shrunk, *result);
+  }
   // Use the summary of the shrunk run, not of the original one.
   failure_.summary = FailureOf(verdict).summary;
   const reports::Finding* finding = FindingOf(verdict, failure_);
   if (finding == nullptr) return "";
-  return reports::StoryText(first->history, *finding,
+  return reports::StoryText(result->history, *finding,
                             {.color = false, .ascii = true, .width = 96});
 }
 
-int ShrinkSession::Finish(const sim::ShrinkResult& shrunk) {
+int ShrinkSession::Verify(const std::string& path) {
+  const auto refuse = [&](int code, const std::string& why) {
+    Complain(absl::StrCat("the saved file ", why),
+             "keep the original scenario and its seed; if the time ran out, "
+             "give more with --for");
+    return code;
+  };
+  const auto [saved, diagnostics] = Load(path, {});
+  if (!saved) {
+    Err(settings::Render(diagnostics));
+    return refuse(kInconclusive, "cannot be loaded");
+  }
+  if (failure_.id == "engine/crash") {
+    prober_->Extend(kClosingBudget);
+    const auto sight = prober_->Look(*saved);
+    if (sight && sight->same) return kHeld;
+    return refuse(kNotDeterministic, "does not show the crash");
+  }
+  const auto result = sim::Run(*saved, OptionsOf(*saved));
+  if (!result.ok() || DigestText(result->digest) != digest_) {
+    return refuse(kNotDeterministic, "does not repeat the shrunk run");
+  }
+  const sim::Verdict verdict = Judge(*saved, *result);
+  if (verdict.undecided()) {
+    return refuse(kInconclusive, absl::StrCat("is inconclusive: ",
+                                              sim::WhyUndecided(verdict)));
+  }
+  const auto fails = [&](const reports::Violation& violation) {
+    return violation.id == failure_.id && !violation.excused;
+  };
+  const bool shown = verdict.expected == failure_.id
+                         ? verdict.passed()
+                         : absl::c_any_of(verdict.violations, fails);
+  if (shown) return kHeld;
+  return refuse(kInconclusive, absl::StrCat("does not show ", failure_.id));
+}
+
+int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
   // The final output needs some more runs, even after Ctrl-C.
   closing_ = true;
   prober_->Extend(kClosingBudget);
-  bool verified = false;
-  const std::string story_text = Verify(shrunk.scenario, &verified);
   sim::Tolerance tolerance;
   if (options_.probe && interrupted == 0) {
     tolerance = sim::ProbeTolerance(shrunk.scenario, prober_.get());
   }
   ClearLine();
+  const std::string story_text = Examine(&shrunk);
   const ShrinkStory story{shrunk, tolerance,  failure_, subject_,
                           seed_,  story_text, besides_};
   const std::string path = OutputPath();
@@ -370,6 +416,9 @@ int ShrinkSession::Finish(const sim::ShrinkResult& shrunk) {
   if (!folder.empty()) std::filesystem::create_directories(folder, ignored);
   const absl::Status written = WriteFile(path, RegressionToml(story));
   if (!written.ok()) return Complain(written.message());
+  const int code = Verify(path);
+  const bool verified = code == kHeld;
+  ClearLine();
   if (common_.json) {
     PrintJson(shrunk, path, verified);
   } else {
@@ -385,8 +434,7 @@ int ShrinkSession::Finish(const sim::ShrinkResult& shrunk) {
         "\n\n", NeededText(story), "\n", NotNeededText(story), "\nSaved    ",
         path, "\n  ", ProgramName(), " run ", ShellQuoted(path), "\n"));
   }
-  if (interrupted != 0) return kInterrupted;
-  return verified ? kHeld : kNotDeterministic;
+  return interrupted != 0 ? kInterrupted : code;
 }
 
 void ShrinkSession::PrintJson(const sim::ShrinkResult& shrunk,

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/terminal.h"
+#include "sim/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 
@@ -147,6 +148,36 @@ std::string SeedsText(const sim::Tolerance& tolerance) {
                       tolerance.seeds_tried, " other seeds.");
 }
 
+// Makes the failure the expected violation, and removes the expectations that
+// contradict it.
+void ExpectFailure(const ShrinkStory& story, sim::ExpectSpec* expect) {
+  expect->violation = story.failure.id;
+  expect->also = story.besides;
+  if (story.failure.id == "safety/lost-ack" ||
+      absl::c_linear_search(story.besides, "safety/lost-ack")) {
+    expect->lost_acks.reset();
+  }
+  if (story.failure.id == "safety/non-linearizable" &&
+      expect->consistency == sim::Consistency::kLinearizable) {
+    expect->consistency.reset();
+  }
+}
+
+// The original scenario may expect other violations than the failure. Keeps
+// only those that would fail the shrunk run, so that it passes after the fix.
+void KeepAllowedViolations(const ShrinkStory& story, sim::ExpectSpec* expect) {
+  const auto violation = std::exchange(expect->violation, std::nullopt);
+  const auto also = std::exchange(expect->also, {});
+  for (const std::string& id : story.besides) {
+    if (id != violation && !absl::c_linear_search(also, id)) continue;
+    if (expect->violation) {
+      expect->also.push_back(id);
+    } else {
+      expect->violation = id;
+    }
+  }
+}
+
 }  // namespace
 
 std::string NeededText(const ShrinkStory& story) {
@@ -210,21 +241,23 @@ sim::Scenario RegressionScenario(const ShrinkStory& story) {
   s.tags = {"shrunk"};
   s.matrix.reset();
   s.capsule.reset();
-  if (!s.mutants.empty() || s.expect.violation) {
+  s.regression.reset();
+  // A scenario with one replica must not expect convergence.
+  if (sim::DesignOf(s).CopiesOfAKey(s) == 1) s.expect.converges.reset();
+  if (!s.mutants.empty() || s.expect.violation == story.failure.id) {
     s.tags.push_back("planted");
-    s.expect.violation = story.failure.id;
-    s.expect.also = story.besides;
-    // expect.violation already expects the lost write, so drop
-    // expect.lost_acks.
-    if (story.failure.id == "safety/lost-ack") s.expect.lost_acks.reset();
-  } else {
-    s.tags.push_back("regression");
-    s.regression =
-        sim::RegressionSpec{.violation = story.failure.id,
-                            .found = absl::StrCat("seed ", SeedText(story.seed),
-                                                  ", ", Build().commit),
-                            .fixed_in = ""};
+    ExpectFailure(story, &s.expect);
+    return s;
   }
+  s.tags.push_back("regression");
+  KeepAllowedViolations(story, &s.expect);
+  // A file cannot have both [regression] and expect.violation.
+  if (s.expect.violation) return s;
+  s.regression =
+      sim::RegressionSpec{.violation = story.failure.id,
+                          .found = absl::StrCat("seed ", SeedText(story.seed),
+                                                ", ", Build().commit),
+                          .fixed_in = ""};
   return s;
 }
 

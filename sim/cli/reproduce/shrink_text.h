@@ -31,8 +31,8 @@ std::string NeededText(const ShrinkStory& story);
 std::string NotNeededText(const ShrinkStory& story);
 
 // The regression file: a comment, the scenario in short form, and its
-// expectation. A file with mutants must show the violation; a file without
-// must pass.
+// expectation. If the scenario has mutants or expected this violation, the file
+// expects it. Otherwise the file fails until the bug is fixed.
 std::string RegressionToml(const ShrinkStory& story);
 // The scenario in that file.
 sim::Scenario RegressionScenario(const ShrinkStory& story);

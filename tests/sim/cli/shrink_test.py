@@ -235,6 +235,25 @@ class Shrink(Cli):
             self.assertIn(words, text)
         self.assertLess(len(text), 4000)
 
+    def test_the_saved_file_expects_nothing_that_it_cannot_test(self):
+        small = self.path("small.toml")
+        done = self.wringer("shrink", "scenarios/gallery/visibility-before-ack"
+                            ".toml", "--no-probe", "-o", small)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        again = self.wringer("run", small)
+        self.assertEqual(again.returncode, 0, again.stdout + again.stderr)
+
+    def test_a_saved_file_that_does_not_load_is_not_verified(self):
+        # The file repeats the name of a fault in its comment, so it gets larger
+        # than a scenario may be.
+        with open(self.path("big.toml"), "w", encoding="utf-8") as file:
+            file.write(DEAD.replace('"fire"', '"' + "f" * (3 << 20) + '"'))
+        done = self.wringer("shrink", self.path("big.toml"), "--for", "3s",
+                            "--no-probe", "--json")
+        self.assertEqual(done.returncode, 4, done.stderr[:500])
+        self.assertIn("larger than 4 MiB", done.stderr)
+        self.assertFalse(json.loads(done.stdout)["verified"])
+
     def test_a_capsule_is_shrunk_beside_itself(self):
         capsule = self.capsule()
         done = self.wringer("shrink", capsule, "--no-probe", "-j", "1")

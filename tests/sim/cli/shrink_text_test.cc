@@ -80,5 +80,33 @@ TEST_F(ShrinkText, OfAPlantedBugMustShowIt) {
   EXPECT_FALSE(read.scenario->regression);
 }
 
+TEST_F(ShrinkText, AnUnexpectedViolationDoesNotBecomeExpected) {
+  shrunk_.scenario.expect.violation = "safety/stale-read";
+  ShrinkStory story = Story();
+  auto read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
+  EXPECT_FALSE(read.scenario->expect.violation);
+  EXPECT_TRUE(read.scenario->regression);
+  // The violation of the original stays allowed if the shrunk run shows it.
+  story.besides = {"safety/phantom", "safety/stale-read"};
+  read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
+  EXPECT_EQ(read.scenario->expect.violation, "safety/stale-read");
+  EXPECT_TRUE(read.scenario->expect.also.empty());
+}
+
+TEST_F(ShrinkText, APlantedBugKeepsNothingThatContradictsIt) {
+  sim::Scenario& s = shrunk_.scenario;
+  s.mutants = {Mutant::kWalAckBeforeSync};
+  s.regression = sim::RegressionSpec{"safety/lost-ack", "", ""};
+  s.expect.lost_acks = 0;
+  s.expect.consistency = sim::Consistency::kLinearizable;
+  failure_.id = "safety/non-linearizable";
+  ShrinkStory story = Story();
+  story.besides = {"safety/lost-ack"};
+  const auto read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  EXPECT_TRUE(read.ok()) << settings::Render(read.diagnostics);
+}
+
 }  // namespace
 }  // namespace wringer::cli
