@@ -4,9 +4,9 @@
 //
 // A revision is bad if it shows the violation that the capsule names. Without a
 // capsule, the violation of the given bad revision is used. If the file expects
-// a violation, a revision is bad exactly when that violation appears. Revisions
-// that do not build, cannot read the scenario or fail in another way are
-// skipped (exit code 125).
+// a violation and no other one is named, a revision is bad exactly when that
+// violation appears. Revisions that do not build, cannot read the scenario or
+// fail in another way are skipped (exit code 125).
 #include <signal.h>
 
 #include <cstdlib>
@@ -27,6 +27,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
+#include "sim/verdict/failure.h"
 
 namespace wringer::cli {
 namespace {
@@ -100,19 +101,24 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
     return Skip(absl::StrCat("ended with ", ended.code, ": no verdict"));
   }
   const sim::ParseResult file = Load(options.scenario, options.settings);
-  if (file.ok() && file.scenario->expect.violation) {
-    const std::string& id = *file.scenario->expect.violation;
-    const std::vector<std::string> seen = ViolationsIn(ended.out);
-    const bool shown = absl::c_linear_search(seen, id);
-    Err(absl::StrCat("wringer:   ", shown ? "shows " : "does not show ", id,
-                     "\n"));
-    return shown ? kFinding : kHeld;
+  const std::string expected =
+      file.ok() ? file.scenario->expect.violation.value_or("") : "";
+  std::vector<std::string> ids = ViolationsIn(ended.out);
+  const bool shown = absl::c_linear_search(ids, expected);
+  if (!expected.empty() &&
+      (options.violation.empty() || options.violation == expected)) {
+    if (died && expected != "engine/crash") {
+      return Skip(absl::StrCat("crashes instead of showing ", expected));
+    }
+    Err(absl::StrCat("wringer:   ", shown || died ? "shows " : "does not show ",
+                     expected, "\n"));
+    return shown || died ? kFinding : kHeld;
   }
   if (ended.code == kHeld) {
     Err("wringer:   holds\n");
     return kHeld;
   }
-  std::vector<std::string> ids = ViolationsIn(ended.out);
+  if (!expected.empty() && !shown) ids.emplace_back(sim::kNotSeen);
   if (died) ids = {"engine/crash"};
   const bool other = !options.violation.empty() &&
                      !absl::c_linear_search(ids, options.violation);
