@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "sim/explore/run_record.h"
 
 namespace wringer::sim {
@@ -77,10 +78,19 @@ absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text,
   return seeds;
 }
 
-std::string SeedCorpusText(std::vector<CorpusSeed> seeds) {
+std::string SeedCorpusText(std::vector<CorpusSeed> seeds, Slice former) {
   std::sort(seeds.begin(), seeds.end());
   seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
-  std::string text = "# Seeds worth running again: see wringer corpus.\n";
+  if (former.empty())
+    former = "# Seeds worth running again: see wringer corpus.";
+  std::string text;
+  for (const Slice line :
+       absl::StrSplit(absl::StripSuffix(former, "\n"), '\n')) {
+    const auto old = ParseSeedCorpus(line, "");
+    const bool is_seed = old.ok() && !old->empty();
+    if (is_seed && std::erase(seeds, old->front()) == 0) continue;
+    absl::StrAppend(&text, line, "\n");
+  }
   for (const CorpusSeed& seed : seeds) {
     absl::StrAppend(&text, Quoted(seed.scenario), " ", SeedName(seed.seed), " ",
                     seed.why);

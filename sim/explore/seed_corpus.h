@@ -41,8 +41,10 @@ std::optional<std::vector<std::string>> ShellWords(Slice line);
 // Skips comments and empty lines. kInvalidArgument with the number of the
 // invalid line.
 absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text, Slice name);
-// The text of a corpus file: sorted, without duplicates.
-std::string SeedCorpusText(std::vector<CorpusSeed> seeds);
+// The text of a corpus file with these seeds. Comments and seeds of the
+// `former` text keep their places. New seeds follow, sorted, without
+// duplicates.
+std::string SeedCorpusText(std::vector<CorpusSeed> seeds, Slice former = "");
 
 }  // namespace wringer::sim
 

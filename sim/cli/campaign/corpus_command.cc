@@ -9,6 +9,7 @@
 #include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
+#include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/fingerprint.h"
 #include "sim/verdict/run_and_judge.h"
@@ -303,16 +304,37 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   return code;
 }
 
+// Complains and returns false if the scenario of a seed exists but has errors.
+// Such a seed cannot run, so nobody knows whether it still fails.
+bool SourcesLoad(const Corpus& corpus) {
+  for (const CorpusSeed& seed : corpus.seeds) {
+    if (corpus.sources.count(SourceOf(seed)) > 0) continue;
+    std::error_code error;
+    const bool gone = !fs::exists(seed.scenario, error) && !error;
+    if (gone && seed.scenario != kSwarmPath) continue;
+    Complain(absl::StrCat("cannot load ", SourceOf(seed),
+                          ", so no seed was dropped"),
+             "correct the scenario or its flags, or delete the lines of its "
+             "seeds");
+    return false;
+  }
+  return true;
+}
+
 int Prune(const CommonOptions& common, const CorpusOptions& options) {
   auto corpus = LoadCorpus(common, options);
-  if (!corpus) return kUsage;
+  if (!corpus || !SourcesLoad(*corpus)) return kUsage;
   const auto runs = RunCorpus(*corpus, /*seeds_only=*/true);
   if (!runs.ok()) return FailTool(runs.status());
   const std::size_t before = corpus->seeds.size();
   std::vector<std::string> dropped;
   std::erase_if(corpus->seeds, [&](const CorpusSeed& seed) {
     const auto run = runs->find({SourceOf(seed), seed.seed});
-    if (run != runs->end() && StillShows(seed, run->second)) return false;
+    // A run has no record if its worker was killed from outside.
+    const bool keep = run == runs->end()
+                          ? corpus->sources.count(SourceOf(seed)) > 0
+                          : StillShows(seed, run->second);
+    if (keep) return false;
     dropped.push_back(absl::StrCat(
         SourceOf(seed), " seed ", SeedText(seed.seed), ": ",
         run == runs->end() ? "its scenario is gone" : "no longer shows ",

@@ -162,7 +162,11 @@ absl::Status WriteSeeds(const std::string& path,
   std::error_code error;
   const fs::path folder = fs::path(path).parent_path();
   if (!folder.empty()) fs::create_directories(folder, error);
-  return WriteFile(path, sim::SeedCorpusText(std::move(seeds)));
+  std::string former;
+  if (fs::exists(path, error)) {
+    WR_ASSIGN_OR_RETURN(former, ReadFile(path));
+  }
+  return WriteFile(path, sim::SeedCorpusText(std::move(seeds), former));
 }
 
 std::string RegressionText(const sim::Scenario& scenario, std::uint64_t seed,

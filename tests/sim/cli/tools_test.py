@@ -137,6 +137,18 @@ class Corpus(InScratch):
         self.assertIn("1 of 1 seeds dropped", done.stdout)
         self.assertIn("no longer shows", done.stdout)
 
+    def test_prune_keeps_comments_and_the_seeds_of_a_scenario_with_a_typo(self):
+        broken = self.write("bug.toml", BROKEN)
+        self.write("seeds", "# mine\ngone.toml 0x1 safety/lost-ack\n")
+        self.corpus("add", broken, "--seed", "9")
+        self.write("bug.toml", BROKEN.replace("clients", "clinets"))
+        done = self.corpus("prune")
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.write("bug.toml", BROKEN)
+        self.assertIn("1 of 2 seeds dropped", self.corpus("prune").stdout)
+        with open(self.path("seeds"), encoding="utf-8") as file:
+            self.assertRegex(file.read(), r"^# mine\n\S+bug.toml 0x9 \S+\n$")
+
     def test_a_passing_seed_is_not_kept(self):
         fine = self.write("fine.toml", BROKEN.replace("mutants =", "tags ="))
         done = self.corpus("add", fine, "--seed", "9")
@@ -302,6 +314,30 @@ class BisectAmongOthers(History):
         self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
         self.assertIn("could be any of", done.stdout)
         self.assertIn(self.commits[3], done.stdout)
+
+
+class BisectAStory(History):
+    """The scenario expects a violation, and every commit shows it."""
+
+    def tool(self, ids):
+        found = json.dumps({"verdict": {"violations": [
+            {"id": i} for i in [*ids, "safety/stale-read"]]}})
+        return f"#!/bin/sh\necho '{found}'\nexit {1 if ids else 0}\n"
+
+    def setUp(self):
+        super().setUp()
+        self.write("s.toml", 'format = 1\nname = "x"\nseed = 1\n'
+                             'expect.violation = "safety/stale-read"\n')
+
+    def test_another_violation_can_be_looked_for(self):
+        self.assert_names(6, self.bisect("--good", self.commits[0],
+                                         "--violation", "safety/lost-ack"))
+
+    def test_a_crash_is_never_good(self):
+        self.repo_file("tool", "#!/bin/sh\nkill -ABRT $$\n")
+        self.assertEqual(self.bisect("--step").returncode, 125)
+        done = self.bisect("--step", "--violation", "engine/crash")
+        self.assertEqual(done.returncode, 1, done.stderr)
 
 
 class BisectForReal(History):
