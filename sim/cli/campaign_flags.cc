@@ -150,6 +150,17 @@ bool SettleSeeds(CampaignFlags* flags, std::string* complaint) {
   return true;
 }
 
+// A resumed sweep reads its runs from the results directory.
+bool SettleResume(const SweepOptions& sweep, std::string* complaint) {
+  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
+                            !sweep.settings.empty() || !sweep.corpus.empty();
+  if (sweep.resume.empty() || !chooses_runs) return true;
+  *complaint =
+      "--resume continues the runs that the sweep began with: omit --seeds, "
+      "--seeds-from, --set and --corpus, or start a new sweep";
+  return false;
+}
+
 bool SettleGuide(const SweepOptions& sweep, std::string* complaint) {
   if (!sweep.guided) return true;
   const bool budget = sweep.runs || sweep.real_ns;
@@ -257,7 +268,8 @@ bool SettleCampaign(CampaignFlags* flags, std::string* complaint) {
       return false;
     }
   }
-  return SettleSeeds(flags, complaint) && SettleGuide(*sweep, complaint);
+  return SettleSeeds(flags, complaint) && SettleResume(*sweep, complaint) &&
+         SettleGuide(*sweep, complaint);
 }
 
 std::optional<int> RunCampaignCommand(const std::string& name,

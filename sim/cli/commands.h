@@ -93,7 +93,7 @@ struct SweepOptions {
   std::optional<std::int64_t> real_ns;     // --for
   std::optional<std::uint64_t> runs;       // --runs
   int workers = 0;                         // 0: one for each core
-  std::uint64_t worker_bytes = std::uint64_t{2} << 30;
+  std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
   // A run that takes longer counts as hung. Unset: the limits of the scenarios.
   std::optional<std::int64_t> run_ns;
   std::vector<std::string> settings;

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
+#include "sim/explore/record_log.h"
 
 namespace wringer::sim {
 namespace {
@@ -73,20 +74,46 @@ bool IsIdle(const std::string& path) {
   return idle;
 }
 
-// Removes the folder, or all but its findings if it has some. False if nothing
-// was left to remove.
+// Whether a sweep recorded a failure after it last wrote its findings. This
+// happens if it was killed, or if nobody has collected its shards.
+bool HasUnreportedFailure(const fs::path& folder) {
+  std::error_code error;
+  if (!fs::exists(folder / "invocation.json", error)) return false;
+  // The earliest possible time if the file does not exist.
+  const auto reported = fs::last_write_time(folder / "findings.json", error);
+  bool failed = false;
+  const auto note = [&failed](const RunRecord& record) {
+    failed |= record.verdict == RunVerdict::kFailed;
+  };
+  for (const auto& entry : fs::directory_iterator(folder / "shards", error)) {
+    if (entry.path().extension() != ".jsonl") continue;
+    if (entry.last_write_time(error) <= reported) continue;
+    if (!ReadRecords(entry.path().string(), note).ok() || failed) return true;
+  }
+  return false;
+}
+
+// Removes the records. If the folder has no findings, also removes the
+// summaries, and then the folder unless it contains files of the user. False if
+// nothing was left to remove.
 bool RemoveRecords(const fs::path& folder) {
   std::error_code error;
   const fs::path findings = folder / "findings";
   const bool found =
       fs::is_directory(findings, error) && !fs::is_empty(findings, error);
-  if (!found) return fs::remove_all(folder, error) > 0 && !error;
+  std::vector<const char*> names = {"shards", "logs", "index.sqlite",
+                                    "index.sqlite-journal", ".lock"};
+  if (!found) {
+    names.insert(names.end(),
+                 {"findings", "findings.json", "invocation.json", "junit.xml",
+                  "report.html", "summary.json", "summary.md"});
+  }
   std::uintmax_t removed = 0;
-  for (const char* name : {"shards", "logs", "index.sqlite", ".lock"}) {
+  for (const char* name : names) {
     const std::uintmax_t files = fs::remove_all(folder / name, error);
     if (!error) removed += files;
   }
-  return removed > 0;
+  return fs::remove(folder, error) || removed > 0;
 }
 
 }  // namespace
@@ -150,9 +177,16 @@ absl::StatusOr<Shard> ParseShard(Slice text) {
 
 std::string ResolvedResults(const std::string& path) {
   std::error_code error;
-  if (!fs::is_symlink(path, error)) return path;
-  return (fs::path(path).parent_path() / fs::read_symlink(path, error))
-      .string();
+  fs::path link = path;
+  // "latest/" and "latest/." name the link, too.
+  while (link.has_parent_path() && link.has_relative_path() &&
+         (!link.has_filename() || link.filename() == ".")) {
+    link = link.parent_path();
+  }
+  // A link without a target may be part of a loop.
+  if (!fs::is_symlink(link, error) || !fs::exists(link, error)) return path;
+  return ResolvedResults(
+      (link.parent_path() / fs::read_symlink(link, error)).string());
 }
 
 namespace {
@@ -262,7 +296,7 @@ std::vector<std::string> ListResults(const std::string& root) {
 }
 
 std::size_t PruneResults(const std::string& root, Slice command,
-                         std::size_t keep) {
+                         std::size_t keep, const std::string& baseline) {
   std::error_code error;
   const fs::path latest = fs::read_symlink(fs::path(root) / "latest", error);
   std::size_t seen = 0;
@@ -272,6 +306,10 @@ std::size_t PruneResults(const std::string& root, Slice command,
     const Slice label = Slice(name).substr(kDateShape.size());
     if (!absl::StartsWith(label, absl::StrCat(command, "-"))) continue;
     if (++seen <= keep || name == latest || !IsIdle(path)) continue;
+    const bool is_baseline =
+        fs::equivalent(path, baseline, error) ||
+        fs::equivalent(path + "/findings.json", baseline, error);
+    if (is_baseline || HasUnreportedFailure(path)) continue;
     if (RemoveRecords(path)) ++gone;
   }
   return gone;

@@ -105,10 +105,12 @@ class ResultsDir {
 // Removes the run records of old dated folders below `root` whose label begins
 // with `command`, and keeps those of the newest `keep`. Their findings stay,
 // because their paths were printed and may be written down elsewhere. A folder
-// without findings is removed. Never touches the target of `latest` or a folder
-// in use. Returns the number of folders from which something was removed.
+// without findings is removed, except for files of the user. Never touches the
+// target of `latest`, a folder in use, a sweep with failures that it has not
+// reported yet, or `baseline` (a folder or its findings.json). Returns the
+// number of folders from which something was removed.
 std::size_t PruneResults(const std::string& root, Slice command,
-                         std::size_t keep);
+                         std::size_t keep, const std::string& baseline = "");
 // Dated folders below `root`, newest first.
 std::vector<std::string> ListResults(const std::string& root);
 

@@ -35,6 +35,7 @@ namespace {
 // For at most this many kinds of failure, one run is repeated to verify the
 // printed replay command.
 constexpr std::size_t kVerifiedKinds = 16;
+constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 
 // Errors in the arguments are reported as wrong usage, all others as failures
 // of the tool.
@@ -111,8 +112,8 @@ class Sweep {
     const auto add = [&](const char* flag, const std::string& value) {
       sharded.words.insert(sharded.words.end(), {flag, value});
     };
-    if (options_.worker_bytes != SweepOptions().worker_bytes) {
-      add("--worker-memory", absl::StrCat(options_.worker_bytes, "B"));
+    if (options_.worker_bytes) {
+      add("--worker-memory", absl::StrCat(*options_.worker_bytes, "B"));
     }
     if (options_.run_ns)
       add("--run-limit", absl::StrCat(*options_.run_ns, "ns"));
@@ -193,7 +194,8 @@ class Sweep {
     const absl::Status written = WriteFile(results_->File("invocation.json"),
                                            InvocationJson(options_, *plan_));
     if (!written.ok()) return FailTool(written);
-    sim::PruneResults(common_.out, "sweep", options_.keep_runs);
+    sim::PruneResults(common_.out, "sweep", options_.keep_runs,
+                      baseline_.place);
     return kHeld;
   }
 
@@ -205,7 +207,8 @@ class Sweep {
   sim::CampaignOptions CampaignLimits() const {
     sim::CampaignOptions limits;
     limits.pool.workers = Workers();
-    limits.pool.worker_bytes = options_.worker_bytes;
+    limits.pool.worker_bytes =
+        options_.worker_bytes.value_or(kDefaultWorkerBytes);
     limits.pool.job_real_ns = 0;
     for (const sim::PlannedScenario& planned : plan_->scenarios()) {
       limits.pool.job_real_ns = std::max<std::int64_t>(

@@ -137,6 +137,12 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&line, " --set ", ShellQuoted(setting));
   }
+  if (options.run_ns) {
+    absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");
+  }
+  if (options.worker_bytes) {
+    absl::StrAppend(&line, " --worker-memory ", *options.worker_bytes, "B");
+  }
   return line;
 }
 
@@ -172,8 +178,10 @@ absl::Status KeepFindings(const SweepOptions& options,
       outcome->pages[listed.Id()] = folder + "/report.html";
     }
     outcome->replays[listed.Id()] =
-        absl::StrCat(ProgramName(), " replay ",
-                     ShellQuoted(capsule.empty() ? scenario : capsule));
+        capsule.empty()
+            ? absl::StrCat(ProgramName(), " replay ", ShellQuoted(scenario),
+                           " --seed ", SeedText(kind.seed))
+            : absl::StrCat(ProgramName(), " replay ", ShellQuoted(capsule));
     WR_RETURN_IF_ERROR(
         WriteFile(folder + "/KIND.txt", KindStory(*outcome, listed)));
   }
@@ -214,9 +222,10 @@ absl::Status UpdateCorpus(const SweepOptions& options,
                           const SweepOutcome& outcome) {
   const std::string& path = options.corpus;
   std::vector<sim::CorpusSeed> seeds;
+  std::string text;
   std::error_code error;
   if (fs::exists(path, error)) {
-    WR_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
+    WR_ASSIGN_OR_RETURN(text, ReadFile(path));
     WR_ASSIGN_OR_RETURN(seeds, sim::ParseSeedCorpus(text, path));
   }
   const std::size_t before = seeds.size();
@@ -229,7 +238,7 @@ absl::Status UpdateCorpus(const SweepOptions& options,
   if (seeds.size() == before) return absl::OkStatus();
   const fs::path folder = fs::path(path).parent_path();
   if (!folder.empty()) WR_RETURN_IF_ERROR(MakeFolder(folder.string()));
-  return WriteFile(path, sim::SeedCorpusText(std::move(seeds)));
+  return WriteFile(path, sim::SeedCorpusText(std::move(seeds), text));
 }
 
 }  // namespace wringer::cli

@@ -63,6 +63,7 @@ std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
   for (const sim::PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
     if (planned.pinned || ran == tally.scenarios.end()) continue;
+    if (ran->second.inconclusive == ran->second.runs) continue;
     for (const Mark mark : planned.scenario.expect.marks) {
       const std::string name(Info(mark).name);
       if (ran->second.marks.count(name) > 0) continue;

@@ -135,6 +135,20 @@ void ReadBudget(const Json& json, SweepOptions* options) {
   if (value != nullptr && value->GetInt(&real_ns)) options->real_ns = real_ns;
 }
 
+// A limit on the command line takes precedence over the stored one.
+void ReadLimits(const Json& json, SweepOptions* options) {
+  std::int64_t run_ns = 0;
+  std::uint64_t bytes = 0;
+  const Json* value = json.Find("run_limit_ns");
+  if (!options->run_ns && value != nullptr && value->GetInt(&run_ns)) {
+    options->run_ns = run_ns;
+  }
+  value = json.Find("worker_bytes");
+  if (!options->worker_bytes && value != nullptr && value->GetUint(&bytes)) {
+    options->worker_bytes = bytes;
+  }
+}
+
 bool Seed(const Json* text, std::uint64_t* seed) {
   if (text == nullptr) return false;
   const auto parsed = ParseSeed(text->text);
@@ -176,6 +190,8 @@ std::string InvocationJson(const SweepOptions& options,
   if (last) json.Field("last_seed", Slice(SeedText(*last)));
   if (options.runs) json.Field("runs", *options.runs);
   if (options.real_ns) json.Field("for_ns", *options.real_ns);
+  if (options.run_ns) json.Field("run_limit_ns", *options.run_ns);
+  if (options.worker_bytes) json.Field("worker_bytes", *options.worker_bytes);
   json.Field("swarm", options.swarm.on);
   json.Field("beyond", options.swarm.beyond);
   json.Field("guided", options.guided);
@@ -205,6 +221,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   if (Seed(json->Find("last_seed"), &last)) options->last_seed = last;
   const bool budget = options->runs || options->real_ns;
   if (!options->last_seed && !budget) ReadBudget(*json, options);
+  ReadLimits(*json, options);
   const auto flag = [&](const char* name) {
     const Json* value = json->Find(name);
     return value != nullptr && value->boolean;

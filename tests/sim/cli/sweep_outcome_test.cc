@@ -192,6 +192,11 @@ TEST_F(SweepOutcomeTest, AMarkOneRunReachedIsNotMissed) {
   EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
 }
 
+TEST_F(SweepOutcomeTest, InconclusiveRunsMissNoMark) {
+  tally_.scenarios["a.toml"].inconclusive = 10;
+  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
+}
+
 TEST_F(SweepOutcomeTest, AScenarioThatNeverRanMissesNoMark) {
   tally_.scenarios.clear();
   EXPECT_TRUE(MarksMissed(plan_, tally_).empty());

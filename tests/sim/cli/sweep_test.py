@@ -4,6 +4,7 @@ Usage: sweep_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import json
 import os
+import shlex
 import signal
 import sqlite3
 import subprocess
@@ -156,6 +157,28 @@ class Resume(InScratch):
         code, doc = self.sweep_json("--resume", self.latest(), "--runs", "133")
         self.assertEqual((code, doc["runs"], doc["resumed"]), (0, 133, 130))
 
+    def test_the_limit_of_a_run_is_kept_and_a_hang_can_be_replayed(self):
+        self.sweep(self.tiny, "--seeds", "1..1", "--set", "run.length=20s",
+                   "--run-limit", "1ms", "--worker-memory", "3GiB", "--runs",
+                   "0")
+        done = self.sweep("--resume", self.latest())
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("engine/hang", done.stdout)
+        [line] = [line for line in done.stdout.splitlines()
+                  if "scenario.toml" in line]
+        words = shlex.split(line[line.rindex("replay "):])
+        again = house.wringer(*words, "--until", "100ms")
+        self.assertEqual(again.returncode, 0, again.stderr)
+        with open(self.latest("invocation.json"), encoding="utf-8") as file:
+            self.assertEqual(json.load(file)["worker_bytes"], 3 << 30)
+
+    def test_other_runs_cannot_be_asked_for(self):
+        self.sweep(self.tiny, "--seeds", "1..2")
+        for args in (["--seeds", "1..9"], ["--seeds-from", "commit"], MUTANT,
+                     ["--corpus", self.path("seeds")]):
+            done = self.sweep("--resume", self.latest(), *args)
+            self.assertEqual(done.returncode, 2, (args, done.stdout))
+
     def test_a_lost_index_is_made_again_from_the_records(self):
         self.sweep(self.tiny, "--seeds", "1..4")
         with open(self.latest("index.sqlite"), "wb") as file:
@@ -245,6 +268,15 @@ class Kinds(InScratch):
                    '{"format":"wringer-findings-1","runs":1,"kinds":[]}')
         done = self.sweep(*bad, "--baseline", self.path("clean"))
         self.assertEqual(done.returncode, 1, done.stdout)
+
+    def test_old_sweeps_are_removed_but_not_the_baseline(self):
+        folders = []
+        for _ in range(2):
+            self.sweep(self.tiny, "--runs", "1")
+            folders.append(os.path.realpath(self.latest()))
+        self.sweep(self.tiny, "--runs", "1", "--keep-runs", "1", "--baseline",
+                   os.path.join(folders[1], "findings.json"))
+        self.assertEqual([os.path.exists(f) for f in folders], [False, True])
 
     def test_failing_seeds_enter_the_corpus_and_run_first(self):
         corpus = self.path("seeds")

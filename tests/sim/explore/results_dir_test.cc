@@ -41,6 +41,16 @@ TEST(ResultsDir, IsFoundThroughLatest) {
   EXPECT_TRUE(fs::equivalent(opened->path(), path));
 }
 
+TEST(ResultsDir, EverySpellingOfLatestIsResolved) {
+  const Scratch scratch;
+  const std::string path =
+      ResultsDir::Create(scratch.path(), "sweep-a")->path();
+  fs::create_symlink("latest", scratch.path("mine"));
+  for (const char* name : {"latest/", "latest//", "latest/.", "mine"}) {
+    EXPECT_EQ(ResolvedResults(scratch.path(name)), path) << name;
+  }
+}
+
 TEST(ResultsDir, AFolderWithoutResultsIsAnError) {
   const Scratch scratch;
   EXPECT_EQ(ResultsDir::Open(scratch.path()).status().code(),
@@ -61,6 +71,24 @@ TEST(ResultsDir, PruningKeepsTheNewestAndForeignFolders) {
   EXPECT_TRUE(fs::exists(scratch.path("2026-01-03-000000-sweep-a")));
   EXPECT_TRUE(fs::exists(scratch.path("2025-01-01-000000-run-a")));
   EXPECT_TRUE(fs::exists(scratch.path("my-notes")));
+}
+
+TEST(ResultsDir, PruningKeepsUnreportedFailuresAndFilesOfTheUser) {
+  const Scratch scratch;
+  const fs::path killed = scratch.path("2026-01-01-000000-sweep-a");
+  const fs::path passed = scratch.path("2026-01-02-000000-sweep-a");
+  for (const fs::path& folder : {killed, passed}) {
+    fs::create_directories(folder / "shards");
+    std::ofstream(folder / "invocation.json") << "{}";
+    RunRecord record;
+    if (folder == killed) record.verdict = RunVerdict::kFailed;
+    std::ofstream(folder / "shards/0.jsonl") << EncodeRecord(record) << "\n";
+  }
+  std::ofstream(passed / "notes.txt") << "mine";
+  EXPECT_EQ(PruneResults(scratch.path(), "sweep", 0), 1u);
+  EXPECT_TRUE(fs::exists(killed / "shards/0.jsonl"));
+  EXPECT_TRUE(fs::exists(passed / "notes.txt"));
+  EXPECT_FALSE(fs::exists(passed / "shards"));
 }
 
 TEST(ResultsDir, PruningKeepsFindings) {
