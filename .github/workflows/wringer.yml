@@ -75,12 +75,26 @@ jobs:
         env:
           DURATION: ${{ github.event_name == 'schedule' && '4h' ||
             inputs.duration || '3min' }}
+          EVENT: ${{ github.event_name }}
         run: |
-          set --
-          if [ -e .wringer/baseline/findings.json ]; then
-            set -- --baseline .wringer/baseline/findings.json
+          baseline=.wringer/baseline/findings.json
+          # A second attempt of a push restores the findings of the first one.
+          # It must use the same baseline as the first one, or it would pass.
+          if [ "$EVENT" = push ] && [ -e .wringer/baseline/commit ] &&
+             [ "$(cat .wringer/baseline/commit)" = "$(git rev-parse HEAD)" ]; then
+            baseline=.wringer/baseline/before.json
           fi
-          scripts/wringer sweep scenarios/ --seeds-from commit \
+          set --
+          if [ -e "$baseline" ]; then
+            set -- --baseline "$baseline"
+          fi
+          if [ "$EVENT" = schedule ]; then
+            now=$(date +%s)
+            set -- --seeds "${now}000000..${now}999999" "$@"
+          else
+            set -- --seeds-from commit "$@"
+          fi
+          scripts/wringer sweep scenarios/ \
             --for "$DURATION" --github --junit junit.xml "$@"
 
       - name: Keep this as the next baseline
@@ -88,7 +102,11 @@ jobs:
         run: |
           mkdir -p .wringer/baseline
           if [ -e results/latest/findings.json ]; then
+            if [ -e .wringer/baseline/findings.json ]; then
+              mv .wringer/baseline/findings.json .wringer/baseline/before.json
+            fi
             cp results/latest/findings.json .wringer/baseline/
+            git rev-parse HEAD > .wringer/baseline/commit
           fi
       - name: Save the baseline
         if: always() && github.event_name == 'push'

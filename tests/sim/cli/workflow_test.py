@@ -113,8 +113,9 @@ class Asks(unittest.TestCase):
     def test_flags_added_on_a_condition_are_known_too(self):
         known = wringer("sweep", "--help").stdout
         added = re.findall(r"set -- (--[\w-]+)", step("Sweep")["run"])
-        self.assertEqual(added, ["--baseline"])
-        self.assertIn("--baseline", known)
+        self.assertEqual(added, ["--baseline", "--seeds", "--seeds-from"])
+        for flag in added:
+            self.assertIn(flag, known)
 
     def test_what_a_sweep_is_given_is_there(self):
         [words] = [w for n, w in calls_of_ours() if n == "Sweep"]
@@ -176,16 +177,16 @@ class Steps(InScratch):
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
-    def sh(self, script):
-        env = house.environment({"DURATION": "2s",
+    def sh(self, script, event="pull_request"):
+        env = house.environment({"DURATION": "2s", "EVENT": event,
                                  "GIT_CONFIG_GLOBAL": self.path("gitconfig"),
                                  "GITHUB_WORKSPACE": self.checkout})
         return subprocess.run(["sh", "-e", "-c", script], cwd=self.checkout,
                               env=env, capture_output=True, text=True,
                               timeout=1200, check=False)
 
-    def run_step(self, name):
-        return self.sh(step(name)["run"])
+    def run_step(self, name, event="pull_request"):
+        return self.sh(step(name)["run"], event)
 
     def there(self, *names):
         return [n for n in names
@@ -218,6 +219,18 @@ class Steps(InScratch):
         self.run_step("Keep this as the next baseline")
         done = self.run_step("Sweep")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        # A second attempt of the same push stays red; the next push does not.
+        self.assertEqual(self.run_step("Sweep", "push").returncode, 1)
+        self.sh("git -c user.name=a -c user.email=a@b commit -q -a -m two")
+        self.assertEqual(self.run_step("Sweep", "push").returncode, 0)
+        self.run_step("Keep this as the next baseline")
+        self.assertEqual(self.run_step("Sweep", "push").returncode, 0)
+
+    def test_every_night_has_other_seeds(self):
+        nights = [self.run_step("Sweep", "schedule") for _ in range(2)]
+        self.assertEqual([night.returncode for night in nights], [0, 0])
+        self.assertNotEqual(*(re.search(r"seeds from (\S+)", night.stdout)[1]
+                              for night in nights))
 
     def uploaded(self):
         """The number of uploaded paths that match a file."""
