@@ -376,7 +376,7 @@ std::string Figures(const RunReport& r) {
        absl::StrCat(CountText(r.called), ": ", CountText(r.answered),
                     " answered, ", CountText(r.failed), " failed, ",
                     CountText(r.unknown), " without an answer")},
-      {"Simulated time", DurationText(r.end_ns)},
+      {"Simulated time", DurationText(r.boot_ns + r.end_ns)},
       {"Events", CountText(r.events)},
       {"Messages", CountText(r.messages_sent)},
       {"Rare paths reached", marks.empty() ? "none" : marks},

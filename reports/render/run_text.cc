@@ -70,12 +70,13 @@ std::string MembersText(const RunReport& run) {
 std::string FiguresText(const CheckedRun& checked,
                         const RunTextOptions& options, const Style& style) {
   const RunReport& run = checked.report;
-  std::string out =
-      absl::StrCat("  time      ", ShortDuration(run.end_ns), " simulated");
+  std::string out = absl::StrCat(
+      "  time      ", ShortDuration(run.boot_ns + run.end_ns), " simulated");
   if (run.real_ns > 0) {
-    absl::StrAppend(
-        &out, " in ", ShortDuration(run.real_ns), " real (",
-        CountText(static_cast<std::uint64_t>(run.end_ns / run.real_ns)), "x)");
+    absl::StrAppend(&out, " in ", ShortDuration(run.real_ns), " real (",
+                    CountText(static_cast<std::uint64_t>(
+                        (run.boot_ns + run.end_ns) / run.real_ns)),
+                    "x)");
   }
   absl::StrAppend(&out, ", ", CountText(run.events), " events\n");
   absl::StrAppend(&out, "  clients   ", CountText(run.called),
@@ -294,7 +295,7 @@ std::string RunJson(const CheckedRun& run) {
   json.Field("seed", Slice(r.seed));
   json.Key("digest").Hex(r.digest);
   json.Field("events", r.events);
-  json.Field("simulated_ns", r.end_ns);
+  json.Field("simulated_ns", r.boot_ns + r.end_ns);
   json.Field("passed", r.verdict == ReportVerdict::kPass);
   WriteVerdict(r, &json);
   json.Key("checks");

@@ -251,6 +251,8 @@ struct RunReport {
   std::string seed;          // "0x1f"
   std::uint64_t digest = 0;  // hash of all events
   std::uint64_t events = 0;
+  // Duration of boot and preload. All other times count from its end.
+  std::int64_t boot_ns = 0;
   std::int64_t end_ns = 0;
   std::int64_t real_ns = 0;  // 0: not shown, because it differs from run to run
   std::uint64_t called = 0;  // operations

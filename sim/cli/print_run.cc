@@ -64,7 +64,8 @@ void FillFigures(const PrintedRun& run, reports::RunReport* report) {
   report->seed = SeedText(r.seed);
   report->digest = r.digest;
   report->events = r.events;
-  report->end_ns = r.ended;
+  report->boot_ns = r.load_began;
+  report->end_ns = r.ended - r.load_began;
   report->real_ns = run.real_ns;
   report->called = ops.called;
   report->answered = ops.ok;
@@ -89,7 +90,7 @@ void FillFaults(const sim::RunResult& result, reports::RunReport* report) {
       fault.from_ns = entry.fired_at;
       fault.to_ns = entry.instantaneous   ? entry.fired_at
                     : entry.ended_at >= 0 ? entry.ended_at
-                                          : result.ended;
+                                          : report->end_ns;
     }
     fault.effect = entry.effect.text;
     fault.masked = entry.effect.masked;
@@ -129,18 +130,19 @@ void FillShards(const sim::RunResult& result, reports::RunReport* report) {
       });
     };
     for (reports::ReportShard& shard : report->shards) {
-      if (shard.to_ns == result.ended && !stays(shard)) shard.to_ns = now.since;
+      if (shard.to_ns == report->end_ns && !stays(shard))
+        shard.to_ns = now.since;
     }
     for (const reports::ReportShard& row : rows) {
       const bool known = absl::c_any_of(
           report->shards, [&](const reports::ReportShard& shard) {
-            return shard.to_ns == result.ended && row.begin == shard.begin &&
+            return shard.to_ns == report->end_ns && row.begin == shard.begin &&
                    row.end == shard.end;
           });
       if (known) continue;
       report->shards.push_back(row);
       report->shards.back().from_ns = now.since;
-      report->shards.back().to_ns = result.ended;
+      report->shards.back().to_ns = report->end_ns;
     }
   }
 }

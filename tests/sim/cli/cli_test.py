@@ -252,6 +252,15 @@ class Runs(unittest.TestCase):
         self.assertTrue(doc["passed"])
         self.assertRegex(doc["digest"], "^[0-9a-f]{16}$")
 
+    def test_times_in_a_report_do_not_include_the_preload(self):
+        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+            file.write('format = 1\nname = "x"\nrun.length = "2s"\n'
+                       'cluster.groups = 2\nreplication.model = "raft"\n'
+                       'workload.preload = true\n')
+            file.flush()
+            doc = json_of("run", file.name, "--seed", "5")[1]
+        self.assertLess(doc["shards"][0]["to_ns"], doc["simulated_ns"])
+
     def test_looking_changes_nothing(self):
         plain = json_of("run", SMOKE, "--seed", "5")[1]["digest"]
         with tempfile.TemporaryDirectory() as folder:
