@@ -34,7 +34,7 @@ namespace {
 struct Latest {
   daemon::ExportedGroups groups;
   absl::btree_map<GroupId, const DeployedNode*> nodes;
-  absl::btree_map<const DeployedNode*, daemon::IndexOrders> indexes;
+  absl::btree_map<std::string, daemon::IndexOrders> indexes;  // by node
 
   void Add(const DeployedNode& node, GroupId id,
            const daemon::ExportedGroup& group) {
@@ -71,7 +71,7 @@ absl::StatusOr<Latest> ExportAll(const Order& order,
       continue;
     }
     for (const auto& [id, group] : *groups) latest.Add(node, id, group);
-    latest.indexes[&node] = daemon::ReadIndexLines(*summary);
+    latest.indexes[node.name] = daemon::ReadIndexLines(*summary);
   }
   if (!latest.groups.empty()) return latest;
   return absl::DataLossError("no node has data that can be read");
@@ -111,7 +111,7 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
         group.upto.index.value(), ", with ", Counted(group.keys, "key"), "\n"));
     WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
     commands.keys += group.keys;
-    const daemon::IndexOrders& indexes = latest.indexes.at(node);
+    const daemon::IndexOrders& indexes = latest.indexes.at(node->name);
     commands.indexes.insert(indexes.begin(), indexes.end());
   }
   out << daemon::CommittedWrites(latest.groups);
