@@ -52,6 +52,11 @@ void CheckId(Slice id, const Ids& ids, Slice self, const std::string& path,
   }
 }
 
+bool NamesClients(const Target& target) {
+  return (target.kind == Target::Kind::kNode && IsClient(target.node)) ||
+         target == Target::Of(Role::kClients);
+}
+
 void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
                   const std::string& path, DiagnosticsByPath* diagnostics) {
   const FaultTrigger& trigger = fault.trigger;
@@ -98,6 +103,13 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
                                       NameOf(trigger.node->role), "\""),
                          "name a node, \"leader\", \"followers\" or \"all\"");
     }
+    if (NamesClients(*trigger.node) &&
+        (trigger.kind == FaultTrigger::Kind::kEvent ||
+         trigger.kind == FaultTrigger::Kind::kRole)) {
+      diagnostics->Error(when + ".node",
+                         "this milestone never happens on a client",
+                         "name a node of the cluster, or leave `node` out");
+    }
   }
 }
 
@@ -129,10 +141,7 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
   for (std::size_t i = 0; i < fault.nodes.size(); ++i) {
     const Target& target = fault.nodes[i];
     const std::string at = ItemPath(path + ".node", i, *diagnostics);
-    const bool clients =
-        (target.kind == Target::Kind::kNode && IsClient(target.node)) ||
-        (target.kind == Target::Kind::kRole && target.role == Role::kClients);
-    if (clients && fault.kind != FaultKind::kPause) {
+    if (NamesClients(target) && fault.kind != FaultKind::kPause) {
       diagnostics->Error(
           at,
           absl::StrCat("a ", NameOf(fault.kind), " fault cannot hit clients"),

@@ -359,6 +359,26 @@ void CheckLatency(const Scenario& s, DiagnosticsByPath* diagnostics) {
   warn("nodes", nodes.wait, nodes.key);
 }
 
+void CheckReorder(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  if (s.network.order != MessageOrder::kFifo) return;
+  const auto check = [&](Ppm reorder, const std::string& path) {
+    if (reorder == 0 || !diagnostics->IsWritten(path)) return;
+    diagnostics->Warning(
+        path,
+        "order = \"fifo\" keeps messages in order; `reorder` does nothing",
+        "set network.order = \"any\"");
+  };
+  check(s.network.quality.reorder, "network.reorder");
+  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
+    check(s.network.links[i].reorder.value_or(0),
+          absl::StrCat("network.links.", i, ".reorder"));
+  }
+  for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
+    check(s.faults.timeline[i].link.reorder,
+          absl::StrCat("faults.timeline.", i, ".reorder"));
+  }
+}
+
 void CheckWorld(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckLatency(s, diagnostics);
   CheckSector("disk.sector", s.disk.sector, diagnostics);
@@ -385,13 +405,7 @@ void CheckWorld(const Scenario& s, DiagnosticsByPath* diagnostics) {
       }
     }
   }
-  if (s.network.quality.reorder > 0 && s.network.order == MessageOrder::kFifo &&
-      diagnostics->IsWritten("network.reorder")) {
-    diagnostics->Warning(
-        "network.reorder",
-        "order = \"fifo\" keeps messages in order; `reorder` does nothing",
-        "set order = \"any\"");
-  }
+  CheckReorder(s, diagnostics);
 }
 
 void CheckExpectations(const Scenario& s, DiagnosticsByPath* diagnostics) {

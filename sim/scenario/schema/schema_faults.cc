@@ -184,11 +184,12 @@ const std::vector<Field>& NetworkFields() {
           .Between(0, kAlways)
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::reorder>(
-          "reorder", "messages that take a detour", "\"5%\"")
+          "reorder", "messages that take a detour (network.order = \"any\")",
+          "\"5%\"")
           .Between(0, kAlways)
           .For(kLinks),
       Value<NewBandwidthCodec, &S::link, &L::bandwidth>(
-          "bandwidth", "replaces the bandwidth of the link", "\"1Mbit/s\"")
+          "bandwidth", "limits the bandwidth of the link", "\"1Mbit/s\"")
           .AtLeast(1)
           .For(kLinks),
       Value<FlagCodec, &S::link, &L::hold>(
