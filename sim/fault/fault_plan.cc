@@ -72,7 +72,7 @@ std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,
     fault.duration = NanosRange{length, length};
   }
   if (spec.random) {
-    for (FaultSpec& fault : DrawFaults(*spec.random, input)) {
+    for (FaultSpec& fault : DrawFaults(*spec.random, input, plan)) {
       plan.push_back(std::move(fault));
     }
   }

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "sim/scenario/names.h"
@@ -31,6 +33,60 @@ bool MayStopNodes(FaultKind kind) {
   return InfoOf(kind).causes != NodeState::kRunning;
 }
 
+// An old disk counts as a wipe, because the node also loses data that it has
+// acknowledged.
+bool Forgets(FaultKind kind) {
+  return kind == FaultKind::kWipe || kind == FaultKind::kOldDisk;
+}
+
+// REQUIRES for both: the fault has a fixed time.
+Nanos BeginOf(const FaultSpec& fault) {
+  return fault.trigger.at + fault.trigger.after;
+}
+Nanos EndOf(const FaultSpec& fault) {
+  return fault.duration ? BeginOf(fault) + fault.duration->high
+                        : std::numeric_limits<Nanos>::max();
+}
+
+// Like EndOf, but one of the `heals` may end the fault earlier.
+Nanos HealedEndOf(const FaultSpec& fault, const std::vector<FaultSpec>& heals) {
+  Nanos end = EndOf(fault);
+  for (const FaultSpec& heal : heals) {
+    const bool names =
+        heal.faults.empty() || absl::c_linear_search(heal.faults, fault.id);
+    if (names && BeginOf(heal) > BeginOf(fault))
+      end = std::min(end, BeginOf(heal));
+  }
+  return end;
+}
+
+// From `begin` to `end`, both included, a fault uses `count` of a limit.
+struct LimitUse {
+  Nanos begin;
+  Nanos end;
+  std::size_t count;
+};
+
+// The greatest sum of the `uses` at one time while `fault` is in force.
+std::size_t MostDuring(const FaultSpec& fault,
+                       const std::vector<LimitUse>& uses) {
+  std::vector<LimitUse> overlapping;
+  for (const LimitUse& use : uses) {
+    if (use.begin <= EndOf(fault) && use.end >= BeginOf(fault))
+      overlapping.push_back(use);
+  }
+  std::size_t most = 0;
+  for (const LimitUse& one : overlapping) {
+    // The sum grows only when a use begins.
+    std::size_t sum = 0;
+    for (const LimitUse& use : overlapping) {
+      if (use.begin <= one.begin && one.begin <= use.end) sum += use.count;
+    }
+    most = std::max(most, sum);
+  }
+  return most;
+}
+
 Nanos DrawIn(const NanosRange& range, RandomStream* random) {
   return random->Between(range.low, range.high);
 }
@@ -55,6 +111,16 @@ class Nemesis {
         spec.at_most.down.minority ? (count - 1) / 2 : spec.at_most.down.count;
   }
 
+  void LeaveRoomFor(const std::vector<FaultSpec>& timeline) {
+    std::vector<FaultSpec> heals;
+    for (const FaultSpec& fault : timeline) {
+      const bool timed = fault.trigger.kind == FaultTrigger::Kind::kAt;
+      if (timed && fault.kind == FaultKind::kHeal) heals.push_back(fault);
+    }
+    for (const FaultSpec& fault : timeline)
+      Count(fault, HealedEndOf(fault, heals));
+  }
+
   std::vector<FaultSpec> Draw() {
     const Nanos until =
         std::min(spec_.until.value_or(input_.run_length), input_.run_length);
@@ -68,7 +134,9 @@ class Nemesis {
       const Family* family = Winner(slot);
       if (family == nullptr) break;
       FaultSpec fault = DrawFault(*family, slot, at);
-      if (Allowed(fault)) result_.push_back(std::move(fault));
+      if (!Allowed(fault)) continue;
+      Count(fault, EndOf(fault));
+      result_.push_back(std::move(fault));
     }
     return std::move(result_);
   }
@@ -276,74 +344,92 @@ class Nemesis {
     return on;
   }
 
-  static Nanos EndOf(const FaultSpec& fault) {
-    return fault.trigger.at + (fault.duration ? fault.duration->high : 0);
-  }
-
-  static bool HitsConfig(const FaultSpec& fault) {
-    if (fault.nodes.empty()) return false;
-    const Target& target = fault.nodes.front();
-    return target.kind == Target::Kind::kRole
-               ? target.role == Role::kConfigLeader
-               : IsConfigNode(target.node);
-  }
-
-  // Counts the drawn faults with a `same` kind that are in force when `fault`
-  // fires. Replicas and the config group are counted separately.
-  std::uint32_t InForce(const FaultSpec& fault, bool (*same)(FaultKind)) const {
-    std::uint32_t count = 0;
-    for (const FaultSpec& other : result_) {
-      if (same(other.kind) && HitsConfig(other) == HitsConfig(fault) &&
-          EndOf(other) >= fault.trigger.at) {
-        ++count;
-      }
+  // How many replicas, or members of the config group, a target may name.
+  std::size_t CountOf(const Target& target, bool config) const {
+    const std::size_t replicas = config ? 0 : input_.replicas.size();
+    if (target.kind == Target::Kind::kNode) {
+      return config ? IsConfigNode(target.node) : IsReplica(target.node);
     }
+    if (target.kind == Target::Kind::kZone) return replicas;
+    switch (target.role) {
+      case Role::kClients:
+        return 0;
+      case Role::kConfig:
+        return config ? input_.config_nodes.size() : 0;
+      case Role::kConfigLeader:
+        return config ? 1 : 0;
+      case Role::kLeader:
+      case Role::kOldLeader:
+      case Role::kAny:
+        return config ? 0 : 1;
+      case Role::kMinority:
+        return config ? 0 : (replicas - 1) / 2;
+      case Role::kFollowers:
+        return config ? 0 : replicas - 1;
+      case Role::kAll:
+      case Role::kOthers:
+      case Role::kLeaders:
+        break;
+    }
+    return replicas;
+  }
+
+  std::size_t CountOf(const FaultSpec& fault, bool config) const {
+    std::size_t count = 0;
+    for (const Target& target : fault.nodes) count += CountOf(target, config);
     return count;
   }
 
+  // Makes the fault count against the limits. `end`: when it ends at the
+  // latest.
+  void Count(const FaultSpec& fault, Nanos end) {
+    if (Forgets(fault.kind))
+      wiped_ += CountOf(fault, false) + CountOf(fault, true);
+    if (fault.trigger.kind != FaultTrigger::Kind::kAt) return;
+    const Nanos begin = BeginOf(fault);
+    if (fault.kind == FaultKind::kPartition) {
+      partitions_.push_back({begin, end, 1});
+    } else if (MayStopNodes(fault.kind)) {
+      replicas_down_.push_back({begin, end, CountOf(fault, false)});
+      config_down_.push_back({begin, end, CountOf(fault, true)});
+    }
+  }
+
+  // Replicas and the config group are counted separately.
   bool Allowed(const FaultSpec& fault) const {
     const FaultLimits& limits = spec_.at_most;
-    const std::uint32_t down_limit =
-        HitsConfig(fault)
-            ? (static_cast<std::uint32_t>(input_.config_nodes.size()) - 1) / 2
-            : down_limit_;
-    if (MayStopNodes(fault.kind) &&
-        InForce(fault, &MayStopNodes) >= down_limit) {
-      return false;
+    if (fault.kind == FaultKind::kPartition) {
+      return MostDuring(fault, partitions_) < limits.partitions;
     }
-    const auto is_partition = [](FaultKind k) {
-      return k == FaultKind::kPartition;
-    };
-    if (is_partition(fault.kind) &&
-        InForce(fault, is_partition) >= limits.partitions) {
-      return false;
+    if (Forgets(fault.kind) && wiped_ >= limits.wiped) return false;
+    if (!MayStopNodes(fault.kind)) return true;
+    if (CountOf(fault, /*config=*/true) > 0) {
+      return MostDuring(fault, config_down_) <
+             (input_.config_nodes.size() - 1) / 2;
     }
-    // An old disk counts as a wipe, because the node also loses data that it
-    // has acknowledged.
-    const auto forgets = [](FaultKind k) {
-      return k == FaultKind::kWipe || k == FaultKind::kOldDisk;
-    };
-    if (!forgets(fault.kind)) return true;
-    std::uint32_t wiped = 0;
-    for (const FaultSpec& other : result_) {
-      if (forgets(other.kind)) ++wiped;
-    }
-    return wiped < limits.wiped;
+    return MostDuring(fault, replicas_down_) < down_limit_;
   }
 
   const RandomFaultsSpec& spec_;
   const NemesisInput& input_;
   std::vector<Family> families_;
   std::uint32_t down_limit_ = 0;
+  std::vector<LimitUse> replicas_down_;
+  std::vector<LimitUse> config_down_;
+  std::vector<LimitUse> partitions_;
+  std::size_t wiped_ = 0;
   std::vector<FaultSpec> result_;
 };
 
 }  // namespace
 
 std::vector<FaultSpec> DrawFaults(const RandomFaultsSpec& spec,
-                                  const NemesisInput& input) {
+                                  const NemesisInput& input,
+                                  const std::vector<FaultSpec>& timeline) {
   if (input.replicas.empty()) return {};
-  return Nemesis(spec, input).Draw();
+  Nemesis nemesis(spec, input);
+  if (spec.at_most.with_timeline) nemesis.LeaveRoomFor(timeline);
+  return nemesis.Draw();
 }
 
 }  // namespace wringer::sim

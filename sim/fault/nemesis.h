@@ -9,7 +9,9 @@
 // slots that it had won: times, kinds and draws of the others stay the same.
 //
 // A drawn fault that would exceed `at_most` is dropped; the others do not
-// change.
+// change. The faults of the timeline count too, also those that begin later. A
+// fault that waits for a milestone has no known time, so it counts only for
+// `at_most.wiped`.
 #ifndef WR_SIM_FAULT_NEMESIS_H_
 #define WR_SIM_FAULT_NEMESIS_H_
 
@@ -30,9 +32,11 @@ struct NemesisInput {
   std::vector<NodeId> config_nodes{};
 };
 
-// Timed faults in order of time, ids "crash-r7": kind and slot.
+// Timed faults in order of time, ids "crash-r7": kind and slot. `timeline` has
+// each repetition as a separate fault.
 std::vector<FaultSpec> DrawFaults(const RandomFaultsSpec& spec,
-                                  const NemesisInput& input);
+                                  const NemesisInput& input,
+                                  const std::vector<FaultSpec>& timeline = {});
 
 }  // namespace wringer::sim
 

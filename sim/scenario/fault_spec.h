@@ -82,7 +82,7 @@ struct LinkParams {
   Ppm loss = 0;
   Ppm duplicate = 0;
   Ppm reorder = 0;
-  std::uint64_t bandwidth = 0;  // replaces the link's, if not 0
+  std::uint64_t bandwidth = 0;  // limits the link's, if not 0
   bool hold = false;            // hold all messages until the fault ends
   bool operator==(const LinkParams&) const = default;
 };
@@ -240,7 +240,8 @@ struct NodeLimit {
 struct FaultLimits {
   NodeLimit down;  // crashed, without power, paused, wiped or hanging
   std::uint32_t partitions = 1;
-  std::uint32_t wiped = 1;  // in the whole run
+  std::uint32_t wiped = 1;    // in the whole run
+  bool with_timeline = true;  // false: drawn faults ignore the timeline
   bool operator==(const FaultLimits&) const = default;
 };
 

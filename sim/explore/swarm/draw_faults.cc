@@ -50,6 +50,9 @@ void DrawPace(std::uint64_t seed, const SwarmOptions& options,
   random->gap = {low, low * draw.Between(2, 6)};
   random->at_most.partitions = options.beyond ? 2 : 1;
   random->at_most.wiped = options.beyond ? 2 : 1;
+  // Random faults shall overlap the drawn timeline. ReconcileFaults removes the
+  // combinations that a design need not survive.
+  random->at_most.with_timeline = false;
   const Ppm config = draw.Count(0, 40) * 10'000;
   random->config = config;
 }

@@ -164,6 +164,9 @@ const Table& AtMostTable() {
                   .Between(0, 100),
               Value<Count32, &S::wiped>("wiped", "in the whole run")
                   .Between(0, 999),
+              Value<FlagCodec, &S::with_timeline>(
+                  "with_timeline",
+                  "random faults leave room for those of the timeline"),
           },
       .defaults = DefaultOf<S>};
   return kTable;

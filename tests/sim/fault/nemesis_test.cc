@@ -118,6 +118,54 @@ TEST(Nemesis, KeepsWithinWhatMayBeDownAtOneTime) {
   EXPECT_EQ(wipes, 1);
 }
 
+FaultSpec OnTwoNodes(FaultKind kind, Nanos at, Nanos length) {
+  FaultSpec fault;
+  fault.id = "mine";
+  fault.kind = kind;
+  fault.trigger.at = at;
+  fault.nodes = {Target::Node(NodeId(1)), Target::Of(Role::kLeader)};
+  fault.duration = NanosRange{length, length};
+  return fault;
+}
+
+TEST(Nemesis, LeavesRoomForTheTimeline) {
+  constexpr Nanos kBegin = 100 * kSecond;
+  constexpr Nanos kHealed = 200 * kSecond;
+  FaultSpec heal;
+  heal.kind = FaultKind::kHeal;
+  heal.trigger.at = kHealed;
+  for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kPartition}) {
+    FaultsSpec spec;
+    spec.timeline = {OnTwoNodes(kind, kBegin, 400 * kSecond), heal};
+    RandomFaultsSpec& random = spec.random.emplace();
+    RandomFault& drawn =
+        kind == FaultKind::kCrash ? random.crash : random.partition;
+    drawn.weight = 1;
+    drawn.duration = {10 * kSecond, 10 * kSecond};
+    const auto begin_between = [&](Nanos from, Nanos to) {
+      const std::vector<FaultSpec> plan = BuildFaultPlan(spec, Five());
+      return std::count_if(plan.begin() + 2, plan.end(),
+                           [&](const FaultSpec& f) {
+                             return from <= f.trigger.at && f.trigger.at <= to;
+                           });
+    };
+    EXPECT_GT(begin_between(0, kBegin), 0);
+    EXPECT_EQ(begin_between(kBegin - 10 * kSecond, kHealed), 0);
+    EXPECT_GT(begin_between(kHealed, kHealed + 10 * kSecond), 0);
+    random.at_most.with_timeline = false;
+    EXPECT_GT(begin_between(kBegin, kHealed), 0);
+  }
+}
+
+TEST(Nemesis, CountsTheWipesOfTheTimeline) {
+  FaultsSpec spec;
+  spec.timeline = {OnTwoNodes(FaultKind::kWipe, 0, kSecond)};
+  spec.timeline[0].trigger.kind = FaultTrigger::Kind::kEvent;
+  spec.random.emplace().wipe.weight = 1;
+  spec.random->at_most.wiped = 3;
+  EXPECT_EQ(BuildFaultPlan(spec, Five()).size(), 2u);
+}
+
 TEST(FaultPlan, ListsTheTimelineThenTheNemesisWithDurationsDrawn) {
   FaultsSpec spec;
   FaultSpec timed;
