@@ -71,7 +71,7 @@ Nanos LoadCurve::NextChange(Nanos elapsed) const {
 Nanos LoadCurve::Stretch(Nanos from, Nanos pause) const {
   if (spec_.changes.empty() && spec_.day.length == 0) return pause;
   auto left = static_cast<unsigned __int128>(pause) * kUsualLoad;
-  for (Nanos at = from; at < kForever;) {
+  for (Nanos at = from; at < horizon_;) {
     const std::uint64_t factor = At(at);
     const Nanos next = NextChange(at);
     const auto until_next = static_cast<unsigned __int128>(next - at) * factor;
@@ -81,7 +81,7 @@ Nanos LoadCurve::Stretch(Nanos from, Nanos pause) const {
     left -= until_next;
     at = next;
   }
-  return kForever;
+  return horizon_;
 }
 
 }  // namespace wringer::sim

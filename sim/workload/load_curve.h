@@ -21,13 +21,16 @@ class LoadCurve {
   // Longer than every run; means that the load has stopped permanently.
   static constexpr Nanos kForever = std::numeric_limits<Nanos>::max() / 4;
 
-  // REQUIRES: `spec` outlives this.
-  explicit LoadCurve(const WorkloadSpec* spec) : spec_(*spec) {}
+  // `horizon` is a time after the end of the load. REQUIRES: `spec` outlives
+  // this.
+  explicit LoadCurve(const WorkloadSpec* spec, Nanos horizon = kForever)
+      : spec_(*spec), horizon_(horizon) {}
 
   // The factor at a time since the load began.
   std::uint64_t At(Nanos elapsed) const;
   // The actual length of a pause that begins at `from` and would last `pause`
-  // at the normal load.
+  // at the normal load. Follows the curve only up to the horizon, because a
+  // curve may change for ever and stay at 0. Returns the horizon then.
   Nanos Stretch(Nanos from, Nanos pause) const;
 
  private:
@@ -35,6 +38,7 @@ class LoadCurve {
   Nanos NextChange(Nanos elapsed) const;
 
   const WorkloadSpec& spec_;
+  const Nanos horizon_;
 };
 
 }  // namespace wringer::sim

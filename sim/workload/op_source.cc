@@ -30,7 +30,7 @@ std::uint64_t EightLetters(std::uint64_t bits) {
 
 }  // namespace
 
-OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed)
+OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon)
     : spec_(spec),
       seed_(seed),
       transactions_(spec_, seed),
@@ -38,6 +38,7 @@ OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed)
       weight_total_(spec.mix.get + spec.mix.put + spec.mix.del + spec.mix.cas +
                     spec.mix.scan + spec.mix.merge + spec.mix.transfer +
                     spec.mix.multi + spec.mix.pair + spec.mix.lock),
+      curve_(&spec_, horizon),
       newest_(static_cast<std::size_t>(spec.keys.count)),
       schedule_(std::size_t{spec.clients} + 1) {
   WR_CHECK(spec.clients > 0);

@@ -48,7 +48,9 @@ struct PlannedOp {
 
 class OpSource {
  public:
-  OpSource(const WorkloadSpec& spec, std::uint64_t seed);
+  // `horizon`: see LoadCurve.
+  OpSource(const WorkloadSpec& spec, std::uint64_t seed,
+           Nanos horizon = LoadCurve::kForever);
 
   // True if the client has an operation `ordinal`; always true without a
   // script.
@@ -112,7 +114,7 @@ class OpSource {
   std::uint32_t weight_total_ = 0;
   // The script, by client and time; empty if operations are drawn.
   std::vector<std::vector<ScriptedOp>> scripts_;
-  const LoadCurve curve_{&spec_};
+  const LoadCurve curve_;
   std::vector<OpId> newest_;  // by key number
   std::vector<std::vector<Nanos>> schedule_;
 };

@@ -54,6 +54,13 @@ TEST(LoadCurve, NothingIsAskedWhileTheLoadIsZero) {
   EXPECT_EQ(LoadCurve(&spec).Stretch(0, 2 * kSecond), LoadCurve::kForever);
 }
 
+TEST(LoadCurve, ALoadThatStaysZeroIsFollowedOnlyToTheHorizon) {
+  WorkloadSpec spec;
+  spec.changes = {{.at = kSecond, .load = 0}};
+  spec.day = {.length = kSecond};
+  EXPECT_EQ(LoadCurve(&spec, 9 * kSecond).Stretch(kSecond, 1), 9 * kSecond);
+}
+
 TEST(LoadCurve, ADayIsBusyAtNoon) {
   WorkloadSpec spec;
   spec.day = {.length = 24 * kSecond, .low = 200'000};
