@@ -18,16 +18,43 @@
 namespace wringer::sim {
 namespace {
 
+constexpr Slice kCell = "/log/meta";
+
 // Adds the "restored" marker file to each log folder, as wringerd does when it
 // starts in a copied folder.
 void MarkRestored(DurableImage* image) {
-  constexpr Slice kCell = "/log/meta";
   for (const std::string& path : image->Files()) {
     if (!absl::EndsWith(path, kCell)) continue;
     const std::string folder = path.substr(0, path.rfind('/') + 1);
     image->AddFile(folder + log_store::kRestoredName,
                    image->AddContents(PageTable()));
   }
+}
+
+// The node that the meta cell at `path` names; kNoNode if there is none.
+NodeId OwnerOf(const DurableImage& image, const std::string& path) {
+  constexpr std::uint64_t kBytes = log_store::kMetaCopyBytes;
+  const std::string bytes = image.Read(path).value_or("");
+  for (std::uint32_t i = 0; (i + 1) * kBytes <= bytes.size(); ++i) {
+    const auto copy = log_store::DecodeMetaCopy(
+        {path, i}, Slice(bytes).substr(i * kBytes, kBytes));
+    if (copy && copy->contents.node != kNoNode) return copy->contents.node;
+  }
+  return kNoNode;
+}
+
+// Whether `node` has replicas on its `own` disk, and each of them would find
+// the meta cell of another node on the `foreign` disk.
+bool RefusesDisk(NodeId node, const DurableImage& own,
+                 const DurableImage& foreign) {
+  bool refuses = false;
+  for (const std::string& path : own.Files()) {
+    if (!absl::EndsWith(path, kCell)) continue;
+    const NodeId owner = OwnerOf(foreign, path);
+    if (owner == kNoNode || owner == node) return false;
+    refuses = true;
+  }
+  return refuses;
 }
 
 constexpr std::uint32_t kPatientAttempts = 20;
@@ -74,7 +101,7 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       directory_(world, born_),
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
-      source_(scenario.workload, world->seed()),
+      source_(scenario.workload, world->seed(), 2 * scenario.run.length),
       recorder_(world, history, this,
                 DesignOf(scenario).facts().has_log
                     ? 0
@@ -282,6 +309,10 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
     OnDamagedRead(*process, path);
   });
   node->node_disk().ends_log = EndsJournal;
+  node->node_disk().refuses = [id](const DurableImage& own,
+                                   const DurableImage& foreign) {
+    return RefusesDisk(id, own, foreign);
+  };
   if (IsConfigNode(id) || capabilities_.restores_state) {
     node->node_disk().mark_copy = MarkRestored;
   }

@@ -231,6 +231,7 @@ class Cluster final : public FaultTarget,
   // Tells the oracles which lost writes the next boot of the node may notice.
   void TellLosses(NodeId node, const DiskLosses& losses);
   void SetLinks();
+  void Boot(SimNode* process);  // also tells the oracles
   void SetClocks(NodeRuntime* runtime) const;
   void BuildClients();
   void BuildShardOperator();

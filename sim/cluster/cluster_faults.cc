@@ -79,9 +79,12 @@ bool Cluster::Paused(NodeId node) const {
 
 DeathReport Cluster::Kill(NodeId node, Death death,
                           const PowerLossChoice& choice) {
-  WR_CHECK(Up(node));
   DeathReport report;
   SimNode* process = FindProcess(node);
+  // A node that is down boots, and dies before its first step. So its disk and
+  // the oracles see what they see when a start is interrupted.
+  const bool was_up = Up(node);
+  if (!was_up) Boot(process);
   // A read-only file system must be mounted again before the process can
   // restart. That loses the data not yet written back, so treat it as an OS
   // crash.
@@ -100,6 +103,10 @@ DeathReport Cluster::Kill(NodeId node, Death death,
                              .disk_wiped = death == Death::kWipe};
     TellGroups(node, [&notice](GroupWatch* watch) { watch->OnDeath(notice); });
   }
+  if (!was_up) {
+    report.fibers = 0;
+    return report;
+  }
   fallen_.insert(node);
   Note(node, reports::NodeEventKind::kDown);
   if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeDown, node);
@@ -114,7 +121,13 @@ void Cluster::Restart(NodeId node) {
     config_host_->Boot();
     return;
   }
+  Boot(process);
+}
+
+void Cluster::Boot(SimNode* process) {
+  WR_CHECK(process != nullptr);
   process->Boot();
+  const NodeId node = process->id();
   const Incarnation incarnation = process->runtime().incarnation();
   TellOracles(node, [&](Oracle* oracle) { oracle->OnBoot(node, incarnation); });
 }

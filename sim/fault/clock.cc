@@ -11,6 +11,20 @@ namespace {
 
 constexpr std::int64_t kPpbPerPpm = 1000;
 
+// Sets the clocks for the node's faults of `kind`. The latest drift decides the
+// rate, and the clocks stand still until the last freeze ends.
+void Apply(FaultKind kind, const NodeFaults& faults, NodeRuntime* runtime) {
+  const FaultSpec* const latest = faults.Latest(kind);
+  if (kind == FaultKind::kClockDrift) {
+    runtime->SetDrift(latest != nullptr ? latest->rate * kPpbPerPpm
+                                        : faults.own_drift);
+  } else if (latest != nullptr) {
+    runtime->Freeze();
+  } else {
+    runtime->Unfreeze();
+  }
+}
+
 class ClockInjector : public Injector {
  public:
   explicit ClockInjector(const InjectorContext& context) : context_(context) {}
@@ -20,14 +34,17 @@ class ClockInjector : public Injector {
     for (const NodeId node : context_.fault->nodes) {
       NodeRuntime* runtime = context_.cluster->Runtime(node);
       if (runtime == nullptr) continue;
-      victims_.push_back({runtime, Error(*runtime), runtime->drift()});
+      victims_.push_back({runtime, Error(*runtime)});
       if (fault.kind == FaultKind::kClockStep) {
         runtime->StepWall(fault.by);
-      } else if (fault.kind == FaultKind::kClockDrift) {
-        runtime->SetDrift(fault.rate * kPpbPerPpm);
-      } else {
-        runtime->Freeze();
+        continue;
       }
+      NodeFaults& faults = context_.FaultsOn(node);
+      if (!faults.Has(FaultKind::kClockDrift)) {
+        faults.own_drift = runtime->drift();
+      }
+      faults.Add(&fault);
+      Apply(fault.kind, faults, runtime);
     }
     if (fault.kind == FaultKind::kClockStep) Measure();
   }
@@ -38,11 +55,9 @@ class ClockInjector : public Injector {
     Measure();
     ended_ = true;
     for (const Victim& victim : victims_) {
-      if (kind == FaultKind::kClockDrift) {
-        victim.runtime->SetDrift(victim.former_drift);
-      } else {
-        victim.runtime->Unfreeze();
-      }
+      NodeFaults& faults = context_.FaultsOn(victim.runtime->id());
+      faults.Remove(&context_.fault->pinned);
+      Apply(kind, faults, victim.runtime);
     }
   }
 
@@ -62,7 +77,6 @@ class ClockInjector : public Injector {
   struct Victim {
     NodeRuntime* runtime = nullptr;
     Nanos error_before = 0;
-    std::int64_t former_drift = 0;
   };
 
   // The node's wall clock minus true time, plus a constant.

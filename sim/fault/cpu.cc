@@ -1,5 +1,6 @@
 // The fault slow-cpu models a busy neighbour on the same machine, an overheated
 // CPU or a small quota. Its effect in the ledger is the extra computing time.
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -19,7 +20,8 @@ class CpuInjector : public Injector {
       NodeRuntime* runtime = context_.cluster->Runtime(node);
       if (runtime == nullptr) continue;
       victims_.push_back({runtime, runtime->cpu_lost()});
-      runtime->SetCpuFactor(kUsualPercent * context_.fault->pinned.factor);
+      context_.FaultsOn(node).Add(&context_.fault->pinned);
+      SetSpeed(runtime);
     }
   }
 
@@ -27,7 +29,8 @@ class CpuInjector : public Injector {
     lost_ = Lost();
     ended_ = true;
     for (const Victim& victim : victims_) {
-      victim.runtime->SetCpuFactor(kUsualPercent);
+      context_.FaultsOn(victim.runtime->id()).Remove(&context_.fault->pinned);
+      SetSpeed(victim.runtime);
     }
   }
 
@@ -45,6 +48,17 @@ class CpuInjector : public Injector {
     NodeRuntime* runtime = nullptr;
     Nanos lost_before = 0;
   };
+
+  // If several slow-cpu faults overlap, the greatest factor applies.
+  void SetSpeed(NodeRuntime* runtime) const {
+    std::uint32_t factor = 1;
+    for (const FaultSpec* fault : context_.FaultsOn(runtime->id()).all()) {
+      if (fault->kind == FaultKind::kSlowCpu) {
+        factor = std::max(factor, fault->factor);
+      }
+    }
+    runtime->SetCpuFactor(kUsualPercent * factor);
+  }
 
   Nanos Lost() const {
     Nanos lost = 0;

@@ -128,6 +128,13 @@ void FaultDriver::OnMark(void* driver, Mark mark, NodeId node) {
 }
 
 void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
+  if (event == FaultEvent::kNodeDown) {
+    for (const Fault& fault : faults_) {
+      if (fault.state == State::kInForce && fault.injector != nullptr) {
+        fault.injector->OnNodeDown(node);
+      }
+    }
+  }
   if (!WaitsFor(event)) return;
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
@@ -162,6 +169,8 @@ bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   if (trigger.node->kind == Target::Kind::kNode) {
     return trigger.node->node == node;
   }
+  // A trigger draws no node: "any" matches every replica.
+  if (trigger.node == Target::Of(Role::kAny)) return IsReplica(node);
   FaultSpec probe;
   probe.nodes = {*trigger.node};
   const ResolvedFault wanted = Resolve(probe, *cluster_, OldLeader(), 0);
@@ -178,11 +187,17 @@ void FaultDriver::Occurred(std::size_t index, NodeId node) {
 }
 
 void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
-                                    const std::string& id) {
+                                    const Fault& cause) {
   if (!waits_for_fault_) return;
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
-    if (trigger.kind == kind && trigger.fault == id) Occurred(i, kNoNode);
+    if (trigger.kind != kind || trigger.fault != cause.spec.id) continue;
+    // A trigger with a node waits for a fault that names this node.
+    const std::vector<NodeId>& named = cause.resolved.nodes;
+    const auto match =
+        std::find_if(named.begin(), named.end(),
+                     [&](NodeId node) { return Matches(trigger, node); });
+    Occurred(i, match == named.end() ? kNoNode : *match);
   }
 }
 
@@ -233,16 +248,16 @@ void FaultDriver::Fire(std::size_t index) {
   if (fault.spec.kind == FaultKind::kHeal) {
     if (!inert) Heal(fault.spec, &entry);
   } else {
-    fault.injector = inert
-                         ? NewInertInjector()
-                         : NewInjector({cluster_, &fault.resolved, fault.key});
+    fault.injector =
+        inert ? NewInertInjector()
+              : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
     fault.injector->Begin();
     if (entry.nodes.empty() && entry.fault.kind != FaultKind::kLink &&
         !IsShardFault(entry.fault.kind)) {
       entry.effect.masked = "no node has that role";
     }
   }
-  TriggerDependents(FaultTrigger::Kind::kFault, fault.spec.id);
+  TriggerDependents(FaultTrigger::Kind::kFault, fault);
   if (entry.instantaneous) {
     End(index);
   } else if (fault.spec.duration) {
@@ -267,7 +282,7 @@ void FaultDriver::End(std::size_t index) {
   entry.ended_at = world_->scenario_now();
   if (fault.injector != nullptr) fault.injector->End();
   TraceFault("fault.end", entry);
-  TriggerDependents(FaultTrigger::Kind::kEnd, fault.spec.id);
+  TriggerDependents(FaultTrigger::Kind::kEnd, fault);
 }
 
 void FaultDriver::Heal(const FaultSpec& heal, LedgerEntry* entry) {

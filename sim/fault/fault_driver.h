@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -95,7 +96,7 @@ class FaultDriver {
   void Fire(std::size_t index);
   void End(std::size_t index);
   void Heal(const FaultSpec& heal, LedgerEntry* entry);
-  void TriggerDependents(FaultTrigger::Kind kind, const std::string& id);
+  void TriggerDependents(FaultTrigger::Kind kind, const Fault& cause);
   void TraceFault(Slice word, const LedgerEntry& entry);
   NodeId OldLeader() const;
 
@@ -104,6 +105,7 @@ class FaultDriver {
   FaultDriverOptions options_;
   // Parallel to ledger_.entries(). Injectors point into it.
   std::deque<Fault> faults_;
+  std::map<NodeId, NodeFaults> by_node_;
   Ledger ledger_;
   bool waits_for_[std::size_t(FaultEvent::kShardGranted) + 1] = {};
   bool waits_for_mark_ = false;

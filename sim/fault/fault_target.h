@@ -86,7 +86,8 @@ class FaultTarget {
   // ---- processes ----
   virtual bool Up(NodeId node) const = 0;  // booted, perhaps paused
   virtual bool Paused(NodeId node) const = 0;
-  // REQUIRES: Up(node). `choice` is for kPowerLoss and kOsCrash.
+  // `choice` is for kPowerLoss and kOsCrash. If the node is already down, only
+  // its disk is hit. REQUIRES: Up(node) || Disk(node) != nullptr.
   virtual DeathReport Kill(NodeId node, Death death,
                            const PowerLossChoice& choice) = 0;
   // REQUIRES: !Up(node).

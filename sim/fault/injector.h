@@ -7,10 +7,12 @@
 #define WR_SIM_FAULT_INJECTOR_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 
 #include "sim/fault/fault_target.h"
 #include "sim/fault/ledger.h"
+#include "sim/fault/node_faults.h"
 #include "sim/fault/resolve.h"
 
 namespace wringer::sim {
@@ -22,14 +24,19 @@ class Injector {
   virtual void Begin() = 0;
   // Ends lasting effects. Called at most once, after Begin.
   virtual void End() = 0;
+  // A node has died between Begin and End, by any fault.
+  virtual void OnNodeDown(NodeId /*node*/) {}
   // What the fault has done so far.
   virtual FaultEffect effect() const = 0;
 };
 
 struct InjectorContext {
   FaultTarget* cluster = nullptr;
-  const ResolvedFault* fault = nullptr;  // outlives the injector
-  std::uint64_t key = 0;                 // FaultKey of the fault
+  const ResolvedFault* fault = nullptr;             // outlives the injector
+  std::uint64_t key = 0;                            // FaultKey of the fault
+  std::map<NodeId, NodeFaults>* by_node = nullptr;  // shared by all injectors
+
+  NodeFaults& FaultsOn(NodeId node) const { return (*by_node)[node]; }
 };
 
 // Never null. REQUIRES: the kind is not kHeal, which the driver does itself.

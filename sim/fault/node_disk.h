@@ -48,6 +48,10 @@ class NodeDisk {
   // Marks an image of this disk so that the node detects that its files were
   // restored from a backup. Empty if the node cannot detect that.
   std::function<void(DurableImage*)> mark_copy;
+  // Whether each replica of the node, whose files are `own`, would notice that
+  // `foreign` is the disk of another node.
+  std::function<bool(const DurableImage& own, const DurableImage& foreign)>
+      refuses = [](const DurableImage&, const DurableImage&) { return true; };
 
   // The condition holds until Lift.
   void Impose(const DiskCondition* condition);

@@ -24,6 +24,12 @@ std::uint64_t FilesThatDiffer(const DurableImage& a, const DurableImage& b) {
   return count;
 }
 
+constexpr char kHadForeignDisk[] = " had the disk of another node";
+
+bool HasForeignDisk(const InjectorContext& context, NodeId node) {
+  return context.FaultsOn(node).Has(FaultKind::kForeignDisk);
+}
+
 class OldDiskInjector : public Injector {
  public:
   explicit OldDiskInjector(const InjectorContext& context)
@@ -35,6 +41,8 @@ class OldDiskInjector : public Injector {
       NodeDisk* const disk = context_.cluster->Disk(node);
       if (disk == nullptr) {
         Mask(node, " has no disk");
+      } else if (HasForeignDisk(context_, node)) {
+        Mask(node, kHadForeignDisk);
       } else {
         copies_.push_back({node, disk->disk().SyncedImage()});
       }
@@ -48,6 +56,10 @@ class OldDiskInjector : public Injector {
     for (const auto& [node, copy] : copies_) {
       if (!cluster.Up(node)) {
         Mask(node, " was down when the copy was restored");
+        continue;
+      }
+      if (HasForeignDisk(context_, node)) {
+        Mask(node, kHadForeignDisk);
         continue;
       }
       const DeathReport death = cluster.Kill(node, Death::kPowerLoss, {});
@@ -103,11 +115,9 @@ class ForeignDiskInjector : public Injector {
   void Begin() override {
     FaultTarget& cluster = *context_.cluster;
     const FaultSpec& fault = context_.fault->pinned;
+    const DurableImage copy = cluster.Disk(fault.disk_of)->disk().SyncedImage();
     for (const NodeId node : context_.fault->nodes) {
-      const char* const why = node == fault.disk_of ? " has this disk already"
-                              : !cluster.Up(node)   ? " was already down"
-                                                    : nullptr;
-      if (why != nullptr) {
+      if (const char* const why = WhyNotHit(node, copy)) {
         absl::StrAppend(&effect_.masked, effect_.masked.empty() ? "" : ", ",
                         NodeName(node), why);
         continue;
@@ -115,7 +125,8 @@ class ForeignDiskInjector : public Injector {
       cluster.Kill(node, Death::kProcess, {});
       SimDisk& disk = cluster.Disk(node)->disk();
       swapped_.push_back({node, disk.VisibleImage()});
-      disk.Restore(cluster.Disk(fault.disk_of)->disk().SyncedImage());
+      context_.FaultsOn(node).Add(&fault);
+      disk.Restore(copy);
       cluster.Restart(node);
     }
     effect_.count = swapped_.size();
@@ -127,6 +138,7 @@ class ForeignDiskInjector : public Injector {
   void End() override {
     FaultTarget& cluster = *context_.cluster;
     for (const auto& [node, own] : swapped_) {
+      context_.FaultsOn(node).Remove(&context_.fault->pinned);
       const bool up = cluster.Up(node);
       if (up) cluster.Kill(node, Death::kProcess, {});
       cluster.Disk(node)->disk().Restore(own);
@@ -138,6 +150,20 @@ class ForeignDiskInjector : public Injector {
   FaultEffect effect() const override { return effect_; }
 
  private:
+  // Null if the fault hits the node.
+  const char* WhyNotHit(NodeId node, const DurableImage& copy) const {
+    if (node == context_.fault->pinned.disk_of) return " has this disk already";
+    NodeDisk* const disk = context_.cluster->Disk(node);
+    if (disk == nullptr) return " has no disk";
+    if (!context_.cluster->Up(node)) return " was already down";
+    if (HasForeignDisk(context_, node)) return kHadForeignDisk;
+    // A replica that finds no files would start as after a wipe, which is
+    // another fault.
+    return disk->refuses(disk->disk().VisibleImage(), copy)
+               ? nullptr
+               : " would find no data of its groups on that disk";
+  }
+
   InjectorContext context_;
   std::vector<std::pair<NodeId, DurableImage>> swapped_;  // their own disks
   FaultEffect effect_;

@@ -1,5 +1,6 @@
 // crash, power-loss, os-crash, wipe: kill the node, and restart it when the
 // fault ends. pause: the node runs nothing while time passes for the others.
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -22,6 +23,15 @@ Death DeathOf(FaultKind kind) {
   return kind == FaultKind::kWipe ? Death::kWipe : Death::kProcess;
 }
 
+// The worst state that the faults cause.
+NodeState StateOf(const NodeFaults& faults) {
+  NodeState state = NodeState::kRunning;
+  for (const FaultSpec* fault : faults.all()) {
+    state = std::max(state, InfoOf(fault->kind).causes);
+  }
+  return state;
+}
+
 class DeathInjector : public Injector {
  public:
   explicit DeathInjector(const InjectorContext& context) : context_(context) {}
@@ -30,10 +40,12 @@ class DeathInjector : public Injector {
     FaultTarget& cluster = *context_.cluster;
     const FaultSpec& fault = context_.fault->pinned;
     for (const NodeId node : context_.fault->nodes) {
-      if (!cluster.Up(node)) {
-        Mask(node, " was already down");
+      if (const char* const why = WhyNotHit(node)) {
+        Mask(node, why);
         continue;
       }
+      ended_process_ |= cluster.Up(node);
+      context_.FaultsOn(node).Add(&fault);
       const DeathReport report = cluster.Kill(
           node, DeathOf(fault.kind),
           {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
@@ -54,6 +66,10 @@ class DeathInjector : public Injector {
 
   void End() override {
     for (const NodeId node : killed_) {
+      NodeFaults& faults = context_.FaultsOn(node);
+      faults.Remove(&context_.fault->pinned);
+      // Another fault may still keep the node down.
+      if (StateOf(faults) != NodeState::kRunning) continue;
       if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
     }
   }
@@ -82,18 +98,35 @@ class DeathInjector : public Injector {
     }
     AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
     AppendPart(&effect.text, total_.fibers, "fiber unwound", "fibers unwound");
-    if (effect.text.empty()) effect.text = "the process ended";
+    if (effect.text.empty()) {
+      effect.text =
+          ended_process_ ? "the process ended" : "the node stayed down";
+    }
     return effect;
   }
 
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
+  // Null if the fault hits the node. A node that is down may still have a page
+  // cache or a disk to lose.
+  const char* WhyNotHit(NodeId node) const {
+    const NodeFaults& faults = context_.FaultsOn(node);
+    if (wipes() && faults.Has(FaultKind::kForeignDisk)) {
+      return " had the disk of another node";
+    }
+    if (context_.cluster->Up(node)) return nullptr;
+    const NodeState state = std::max(StateOf(faults), NodeState::kCrashed);
+    const bool reached = context_.cluster->Disk(node) != nullptr &&
+                         InfoOf(context_.fault->pinned.kind).reaches >= state;
+    return reached ? nullptr : " was already down";
+  }
   void Mask(NodeId node, Slice why) {
     absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
   }
 
   InjectorContext context_;
   std::vector<NodeId> killed_;
+  bool ended_process_ = false;  // false: all of them were already down
   DeathReport total_;
   std::string masked_;
 };
@@ -106,8 +139,7 @@ class PauseInjector : public Injector {
     began_ = context_.cluster->world().now();
     for (const NodeId node : context_.fault->nodes) {
       if (!context_.cluster->Up(node) || context_.cluster->Paused(node)) {
-        absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node),
-                        " was not running");
+        Mask(node, " was not running");
         continue;
       }
       context_.cluster->Pause(node);
@@ -116,20 +148,26 @@ class PauseInjector : public Injector {
   }
 
   void End() override {
-    ended_ = context_.cluster->world().now();
     for (const NodeId node : paused_) {
-      // The node may have died since, and may be up again.
-      if (!context_.cluster->Up(node) || !context_.cluster->Paused(node)) {
-        continue;
-      }
-      waited_ += context_.cluster->Resume(node);
+      if (context_.cluster->Paused(node))
+        waited_ += context_.cluster->Resume(node);
     }
+    if (!paused_.empty()) ended_ = context_.cluster->world().now();
+    paused_.clear();
+  }
+
+  // A death ends the pause of its node.
+  void OnNodeDown(NodeId node) override {
+    if (std::erase(paused_, node) == 0) return;
+    ended_ = context_.cluster->world().now();
+    if (ended_ == began_) Mask(node, " died at once");
   }
 
   FaultEffect effect() const override {
     FaultEffect effect{.count = 0, .text = {}, .masked = masked_};
-    if (paused_.empty()) return effect;
-    const Nanos until = ended_ < 0 ? context_.cluster->world().now() : ended_;
+    if (paused_.empty() && ended_ < 0) return effect;
+    const Nanos until =
+        paused_.empty() ? ended_ : context_.cluster->world().now();
     effect.count = static_cast<std::uint64_t>(until - began_);
     effect.text = absl::StrCat("stood still for ",
                                (until - began_) / kMillisecond, " ms");
@@ -141,10 +179,14 @@ class PauseInjector : public Injector {
   }
 
  private:
+  void Mask(NodeId node, Slice why) {
+    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
+  }
+
   InjectorContext context_;
-  std::vector<NodeId> paused_;
+  std::vector<NodeId> paused_;  // nodes that this fault still holds
   Nanos began_ = 0;
-  Nanos ended_ = -1;
+  Nanos ended_ = -1;  // when the pause of a node last ended
   std::uint64_t waited_ = 0;
   std::string masked_;
 };

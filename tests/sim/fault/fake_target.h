@@ -72,6 +72,7 @@ class FakeTarget : public FaultTarget {
   }
   DeathReport Kill(NodeId node, Death death, const PowerLossChoice&) override {
     log.push_back(absl::StrCat("kill ", NodeName(node), " ", int(death)));
+    if (!Up(node)) runtimes_.at(node)->Boot();
     buses_.erase(node);
     runtimes_.at(node)->Fence();
     Machine* const machine = MachineOf(node);

@@ -216,8 +216,8 @@ TEST(FaultDriver, ACrashOfANodeThatIsDownIsMasked) {
   FakeTarget cluster;
   FaultDriver driver(
       &cluster,
-      {Timed("a", FaultKind::kCrash, 10, {Target::Node(N(2))}),
-       Timed("b", FaultKind::kPowerLoss, 20, {Target::Node(N(2))}),
+      {Timed("a", FaultKind::kPowerLoss, 10, {Target::Node(N(2))}),
+       Timed("b", FaultKind::kCrash, 20, {Target::Node(N(2))}),
        Timed("c", FaultKind::kPause, 30, {Target::Node(N(2))})},
       {});
   driver.Start();
@@ -228,6 +228,58 @@ TEST(FaultDriver, ACrashOfANodeThatIsDownIsMasked) {
   EXPECT_EQ(ledger.Find("b")->effect.masked, "n2 was already down");
   EXPECT_EQ(ledger.Find("c")->effect.masked, "n2 was not running");
   EXPECT_TRUE(ledger.WithoutEffect().empty());
+}
+
+TEST(FaultDriver, AWorseDeathHitsANodeThatIsDownAndTheLastEndRestartsIt) {
+  FakeTarget cluster;
+  const std::vector<Target> n2{Target::Node(N(2))};
+  FaultDriver driver(&cluster,
+                     {Timed("a", FaultKind::kCrash, 10, n2, Nanos{30}),
+                      Timed("b", FaultKind::kPowerLoss, 20, n2, Nanos{30}),
+                      Timed("c", FaultKind::kWipe, 30, n2, Nanos{5})},
+                     {});
+  driver.Start();
+  cluster.RunTo(49);
+  EXPECT_EQ(cluster.log, (Log{"kill n2 0", "kill n2 1", "kill n2 3"}));
+  cluster.RunTo(50);
+  EXPECT_TRUE(cluster.Up(N(2)));
+}
+
+TEST(FaultDriver, AFaultTriggerWithANodeWaitsForAFaultOnThatNode) {
+  for (const auto kind :
+       {FaultTrigger::Kind::kFault, FaultTrigger::Kind::kEnd}) {
+    for (const NodeId watched : {N(2), N(4)}) {
+      FakeTarget cluster;
+      FaultSpec next = Timed("b", FaultKind::kCrash, 0, {Target::Node(N(3))});
+      next.trigger = Trigger(kind);
+      next.trigger.fault = "a";
+      next.trigger.node = Target::Node(watched);
+      FaultDriver driver(
+          &cluster,
+          {Timed("a", FaultKind::kPause, 10,
+                 {Target::Node(N(1)), Target::Node(N(2))}, Nanos{10}),
+           next},
+          {});
+      driver.Start();
+      cluster.RunTo(30);
+      EXPECT_EQ(driver.Audit().Find("b")->fired, watched == N(2));
+    }
+  }
+}
+
+TEST(FaultDriver, ATriggerOnAnyNodeMatchesEveryReplica) {
+  for (const NodeId node : {N(1), N(2), N(3), N(4), N(5), M(1)}) {
+    FakeTarget cluster;
+    FaultSpec fault = Timed("e", FaultKind::kCrash, 0, {Target::Node(N(3))});
+    fault.trigger = Trigger(FaultTrigger::Kind::kEvent);
+    fault.trigger.event = FaultEvent::kDiskSync;
+    fault.trigger.node = Target::Of(Role::kAny);
+    FaultDriver driver(&cluster, {fault}, {});
+    driver.Start();
+    driver.OnEvent(FaultEvent::kDiskSync, node);
+    cluster.RunTo(10);
+    EXPECT_EQ(driver.Audit().Find("e")->fired, node != M(1));
+  }
 }
 
 TEST(FaultDriver, ARemovedFaultDoesNotChangeOtherTargets) {

@@ -174,5 +174,39 @@ TEST(Clocks, GoBackToTheirOwnDriftAndRunOnAfterAFreeze) {
   }
 }
 
+// Two faults on n2: from 1 s to 3 s, and from 2 s to 4 s.
+std::vector<FaultSpec> Overlapping(FaultKind kind) {
+  return {Timed("a", kind, kSecond, {Target::Node(N(2))}, 2 * kSecond),
+          Timed("b", kind, 2 * kSecond, {Target::Node(N(2))}, 2 * kSecond)};
+}
+
+TEST(Clocks, KeepTheLatestDriftUntilItEnds) {
+  FakeTarget cluster;
+  cluster.uses_disks = false;
+  cluster.Runtime(N(2))->SetDrift(7000);
+  std::vector<FaultSpec> plan = Overlapping(FaultKind::kClockDrift);
+  plan[0].rate = 500;
+  plan[1].rate = 1;
+  FaultDriver driver(&cluster, plan, {});
+  driver.Start();
+  cluster.RunTo(3 * kSecond);
+  EXPECT_EQ(cluster.Runtime(N(2))->drift(), 1000);
+  cluster.RunTo(4 * kSecond);
+  EXPECT_EQ(cluster.Runtime(N(2))->drift(), 7000);
+}
+
+TEST(Clocks, StandStillUntilTheLastFreezeEnds) {
+  FakeTarget cluster;
+  cluster.uses_disks = false;
+  FaultDriver driver(&cluster, Overlapping(FaultKind::kClockFreeze), {});
+  driver.Start();
+  cluster.RunTo(kSecond);
+  const Nanos frozen = cluster.Runtime(N(2))->Wall();
+  cluster.RunTo(4 * kSecond - 1);
+  EXPECT_EQ(cluster.Runtime(N(2))->Wall(), frozen);
+  cluster.RunTo(4 * kSecond);
+  EXPECT_EQ(cluster.Runtime(N(2))->Wall(), frozen + 3 * kSecond);
+}
+
 }  // namespace
 }  // namespace wringer::sim

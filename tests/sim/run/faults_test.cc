@@ -168,6 +168,98 @@ TEST(ClusterFaults, ANodeRefusesTheDiskOfAnother) {
   }
 }
 
+// A fault on n2 that lasts kFaultFor.
+FaultSpec OnN2(std::string id, FaultKind kind, Nanos at) {
+  FaultSpec fault = Sample(kind);
+  fault.id = std::move(id);
+  fault.trigger.at = at;
+  return fault;
+}
+
+RunResult RunHealthy(std::vector<FaultSpec> timeline) {
+  Scenario scenario = With({});
+  scenario.faults.timeline = std::move(timeline);
+  RunResult result = MustRun(scenario);
+  ExpectHealthy(result);
+  return result;
+}
+
+TEST(ClusterFaults, AForeignDiskNeedsADiskWithAnOwnerAndANodeWithADisk) {
+  const auto masked = [](const FaultSpec& fault) {
+    return RunHealthy({fault}).ledger.entries()[0].effect.masked;
+  };
+  EXPECT_EQ(masked(OnN2("f", FaultKind::kForeignDisk, 0)),
+            "n2 would find no data of its groups on that disk");
+  FaultSpec config = Sample(FaultKind::kForeignDisk);
+  config.nodes = {Target::Of(Role::kConfig)};
+  EXPECT_EQ(masked(config), "m1 has no disk");
+}
+
+TEST(ClusterFaults, AForeignDiskNeedsEveryGroupOfTheNode) {
+  FaultSpec fault = At("f", FaultKind::kForeignDisk, kFaultAt,
+                       {Target::Node(NodeId(1))}, kFaultFor);
+  fault.disk_of = NodeId(4);
+  Scenario scenario = With(fault);
+  scenario.replication.model = ReplicationModel::kRaft;
+  scenario.cluster.config_service = ConfigServiceKind::kNone;
+  scenario.cluster.nodes = 5;
+  scenario.cluster.groups = 3;
+  const RunResult result = MustRun(scenario);
+  ExpectHealthy(result);
+  EXPECT_EQ(result.ledger.entries()[0].verdict(), FaultVerdict::kMasked);
+}
+
+TEST(ClusterFaults, ANodeGetsItsOwnDiskBackWhateverHitsTheForeignOne) {
+  for (const FaultKind kind :
+       {FaultKind::kForeignDisk, FaultKind::kWipe, FaultKind::kOldDisk}) {
+    const RunResult result =
+        RunHealthy({Sample(FaultKind::kForeignDisk),
+                    OnN2("g", kind, kFaultAt + kFaultFor / 2)});
+    EXPECT_EQ(result.ledger.Find("g")->effect.masked,
+              "n2 had the disk of another node");
+  }
+}
+
+TEST(ClusterFaults, APowerLossAfterACrashLosesThePageCache) {
+  Scenario scenario = With(Sample(FaultKind::kCrash));
+  scenario.faults.timeline.push_back(
+      OnN2("g", FaultKind::kPowerLoss, kFaultAt + kMillisecond));
+  scenario.wal.sync = SyncPolicy::kNone;
+  const RunResult result = MustRun(scenario);
+  ExpectHealthy(result);
+  EXPECT_GT(result.ledger.Find("g")->effect.lost_on_disk, 0u);
+}
+
+TEST(ClusterFaults, ACrashEndsAPause) {
+  FaultSpec crash =
+      OnN2("crash", FaultKind::kCrash, kFaultAt + 50 * kMillisecond);
+  crash.duration = NanosRange{kMillisecond, kMillisecond};
+  const RunResult result = RunHealthy(
+      {Sample(FaultKind::kPause), crash,
+       OnN2("again", FaultKind::kPause, kFaultAt + 100 * kMillisecond)});
+  EXPECT_EQ(result.ledger.Find("f")->effect.text, "stood still for 50 ms");
+  for (const reports::NodeEvent& event : result.history.node_events()) {
+    if (event.kind != reports::NodeEventKind::kResumed) continue;
+    EXPECT_EQ(event.ns, result.ledger.Find("again")->ended_at);
+  }
+}
+
+TEST(ClusterFaults, AMildSlowCpuDoesNotEndASevereOne) {
+  FaultSpec mild = OnN2("mild", FaultKind::kSlowCpu, kFaultAt + kMillisecond);
+  mild.factor = 2;
+  mild.duration = NanosRange{kMillisecond, kMillisecond};
+  const FaultSpec severe = Sample(FaultKind::kSlowCpu);
+  EXPECT_EQ(RunHealthy({severe, mild}).ledger.Find("f")->effect.count,
+            RunHealthy({severe}).ledger.Find("f")->effect.count);
+}
+
+TEST(ClusterFaults, ARunEndsIfItsLoadStaysZero) {
+  Scenario scenario = Small();
+  scenario.workload.changes = {{.at = kFaultAt, .load = 0}};
+  scenario.workload.day.length = kSecond;
+  ExpectHealthy(MustRun(scenario));
+}
+
 // When n2 was started again during the load.
 std::vector<Nanos> StartsOfN2(const RunResult& result) {
   std::vector<Nanos> starts;

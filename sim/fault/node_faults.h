@@ -1,0 +1,41 @@
+// The faults that act on one node at this moment. Faults may overlap, so a
+// fault that ends must keep the effects of the others.
+#ifndef WR_SIM_FAULT_NODE_FAULTS_H_
+#define WR_SIM_FAULT_NODE_FAULTS_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/scenario/fault_spec.h"
+
+namespace wringer::sim {
+
+// Has the faults of process.cc (deaths only), cpu.cc and clock.cc, and
+// foreign-disk. NodeDisk has the conditions of the disk.
+class NodeFaults {
+ public:
+  // `fault` must stay valid until Remove.
+  void Add(const FaultSpec* fault) { faults_.push_back(fault); }
+  void Remove(const FaultSpec* fault) { std::erase(faults_, fault); }
+
+  // In the order in which they began.
+  const std::vector<const FaultSpec*>& all() const { return faults_; }
+  // The fault of this kind that began last; null if there is none.
+  const FaultSpec* Latest(FaultKind kind) const {
+    for (auto fault = faults_.rbegin(); fault != faults_.rend(); ++fault) {
+      if ((*fault)->kind == kind) return *fault;
+    }
+    return nullptr;
+  }
+  bool Has(FaultKind kind) const { return Latest(kind) != nullptr; }
+
+  // The drift of the node's clocks before the first clock-drift, in ppb.
+  std::int64_t own_drift = 0;
+
+ private:
+  std::vector<const FaultSpec*> faults_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_FAULT_NODE_FAULTS_H_
