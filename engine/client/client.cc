@@ -18,14 +18,14 @@ namespace {
 
 // Timer cookies are sequence numbers, which begin at 1.
 constexpr std::uint64_t kQueueTimer = 0;
-// Transactions hold their locks for about two rounds of messages. So the first
-// pause for a lock is this long; later ones double, up to backoff_max.
+// The first pause before a retry on a locked key; later pauses double, up to
+// backoff_max. Transactions hold their locks for about two round trips.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
 
 // Returns an id that is unique across clients, restarts and sessions. It is
 // random because a counter on disk could repeat after a restore from a backup,
-// and a new session would then get the answers of an old one. The id has 55
-// bits, which as a varint take two bytes less than 64.
+// and a new session would then get the answers of an old one. The id has only
+// 55 bits, which saves two bytes in its varint encoding.
 ClientId MakeClientId(const env::Env& env, const ClientOptions& options,
                       std::uint32_t generation) {
   const std::uint64_t life = options.incarnation.value();
@@ -322,25 +322,26 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
     if (ours) OpenSession(/*pause=*/0);
     return;
   }
-  // Other nodes may have space.
+  // A full disk is final only with a single node. Otherwise another node may
+  // have space, so retry.
   const bool full = outcome == Outcome::kNoSpace && options_.nodes.size() == 1;
   if (outcome == Outcome::kUnsupported || full) return GiveUp(it);
   if (outcome == Outcome::kWrongShard) {
-    // The group's log already contains the entry that gives the key away, so
-    // the group will refuse all earlier attempts too.
+    // The group's log already contains the entry that moves the key to another
+    // group, so the group will refuse all earlier attempts too.
     request.open.clear();
     return GiveUp(it);
   }
   if (outcome == Outcome::kNotLeader && WR_MUTANT(kClientNotLeaderIsFailure)) {
     return Finish(it, Fate::kFailed, from, nullptr);
   }
-  // An answer to an older attempt does not end the latest one.
+  // Ignore the refusal if it is not for the attempt that is in flight.
   if (request.waiting || reply.attempt != request.attempts) return;
   if (outcome == Outcome::kLocked) return AwaitUnlock(it);
   if (outcome == Outcome::kOtherBoot) return SendToOtherBoot(it);
   const NodeId next = router_.Next(request.operation, from, reply.hint,
                                    env_->clock->Monotonic(), &request.search);
-  // All attempts were answered, and the request must not be sent again.
+  // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
   const bool prompt =
       next == reply.hint && ++request.redirects <= options_.prompt_redirects;

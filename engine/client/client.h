@@ -12,10 +12,10 @@
 //  4. Without sessions, a write with an open attempt is never sent again: the
 //     cluster could execute it twice. Each attempt carries the boot number of
 //     the target node, so the node rejects a late copy after it restarts.
-//  5. The client merges the tokens of all answers and sends them with every
-//     request. Reads of level `session` need them (read-your-writes, monotonic
-//     reads), and so do leaderless coordinators to number writes (monotonic
-//     writes).
+//  5. Every answer has a token: how new the state is that the client has seen.
+//     The client merges all tokens and sends the result with every request.
+//     Reads of level `session` need it (read-your-writes, monotonic reads).
+//     Leaderless coordinators need it to number writes (monotonic writes).
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -49,8 +49,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
 
   // Registers as receiver of the bus and opens the first session.
   void Start();
-  // Never calls the sink before it returns. Operations submitted before Start()
-  // are queued until then.
+  // The sink is never called from inside Submit. Operations submitted before
+  // Start() are queued until Start().
   void Submit(Operation operation);
 
   // Replaces options.nodes, when a node has joined or left the cluster.
@@ -71,8 +71,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     Nanos called = 0;
     std::uint32_t attempts = 0;
     std::uint32_t redirects = 0;
-    std::uint32_t locked = 0;  // attempts that met the lock of a transaction
-    std::uint32_t boot = 0;    // boot number in the latest attempt
+    std::uint32_t locked = 0;      // attempts refused because of a lock
+    std::uint32_t boot = 0;        // boot number in the latest attempt
     std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
     NodeId target;                 // node of the latest attempt
     Router::Search search;
@@ -94,7 +94,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OpenSession(Nanos pause);
   void OnSessionOpened(bool ok);
   void Launch(Queued&& queued, Nanos pause);
-  // Only a leader can open a session, and some reads need none.
+  // Returns true if `operation` can be sent now. Most operations must wait for
+  // the session, which only a leader can open; some reads need no session.
   bool MayLaunch(const Operation& operation) const;
   void LaunchQueued();
   // Launches the queued reads that do not need an open session.
@@ -125,7 +126,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
               wire::ClientReply* reply);
   void Rearm(RequestSeq seq, Pending& request, Nanos after);
   Nanos Backoff(std::uint32_t attempts);
-  // All requests up to this one were answered or given up.
+  // Returns the highest sequence number up to which all requests were answered
+  // or given up.
   RequestSeq Acknowledged() const;
 
   ClientOptions options_;  // only `nodes` changes

@@ -1,11 +1,11 @@
 // Reads and changes the directory of shards (engine/shard/directory.h), which
 // is data of group 1, through an ordinary client of that group.
 //
-// A change is a function of the newest directory. If another client has changed
-// the directory in the meantime, the function is called again with the newer
-// one.
+// The caller gives a change as a function that edits the newest directory. If
+// another client has changed the directory in the meantime, the function is
+// called again with the newer directory.
 //
-// Uses only handlers and timers, no fiber.
+// This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_DIRECTORY_CLIENT_H_
 #define WR_ENGINE_CLIENT_DIRECTORY_CLIENT_H_
 
@@ -52,13 +52,13 @@ class DirectoryClient final : private CompletionSink {
   // The directory as it was last read.
   const shard::Directory& known() const { return known_; }
 
-  // Reads the newest directory. `called`: when the caller began to wait, by the
-  // monotonic clock; 0 means now. kUnavailable if no answer comes within the
-  // client's deadline.
+  // Reads the newest directory. `called` is the monotonic time at which the
+  // caller began to wait; 0 means now. `done` gets kUnavailable if no answer
+  // comes within the client's deadline.
   void Refresh(Nanos called, Done done);
-  // Changes are made one after the other. Returns what `edit` returned, or
-  // kUnavailable, in which case the directory may have been changed. REQUIRES:
-  // next_op.
+  // Changes are made one after the other. `done` gets the status that `edit`
+  // returned, or kUnavailable. After kUnavailable the directory may or may not
+  // have been changed. REQUIRES: `next_op` was given to the constructor.
   void Change(Edit edit, Done done);
 
  private:

@@ -100,7 +100,7 @@ void IndexRunner::OnCompleted(const Completion& completion) {
       query::DecodeIndexAnswer(completion.reply.value, &answer).ok();
   if (!answered) return Finish(FailureOf(completion));
   const absl::Status status = StatusOf(order_, answer.status);
-  // After an interrupted order, only some groups have the index.
+  // After an interrupted command, only some groups may have the index.
   const bool dropped_before =
       order_.kind == IndexOrder::Kind::kDrop && absl::IsNotFound(status);
   if (!status.ok() && !dropped_before) return Finish(status);

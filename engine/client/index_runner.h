@@ -5,7 +5,7 @@
 // If the runner stops before the index is complete, each group finishes its own
 // part (engine/replica/index_builder.h).
 //
-// Handlers only, no fiber.
+// This class never yields: it uses only handlers.
 #ifndef WR_ENGINE_CLIENT_INDEX_RUNNER_H_
 #define WR_ENGINE_CLIENT_INDEX_RUNNER_H_
 
@@ -57,7 +57,7 @@ class IndexRunner final {
   OpId op_;
   Done done_;
   std::size_t open_ = 0;  // groups that have not finished
-  bool found_ = false;    // a group has carried out the order
+  bool found_ = false;    // a group has executed the command
   // The indexes of each group.
   absl::btree_map<GroupId, std::vector<query::Index>> indexes_;
 };

@@ -29,11 +29,12 @@ struct Operation {
   Nanos called = 0;
   NodeId node{};          // the first node to ask; 0: the client chooses
   bool to_group = false;  // see ShardedClient::SubmitTo
-  // It has several keys, and a move may put them into different groups. So it
-  // is not routed again by a newer table; the caller gets the refusal.
+  // True if the operation has several keys, which a shard move may put into
+  // different groups. Such an operation is not routed again with a newer table;
+  // the caller gets the refusal.
   bool several_keys = false;
   std::optional<std::int64_t> time{};  // see wire::Command
-  // How often it was sent to groups that did not own its key.
+  // The number of attempts that went to groups that did not own the key.
   std::uint32_t refused_attempts = 0;
   std::uint64_t cookie = 0;  // comes back with the completion
 };
@@ -57,7 +58,7 @@ struct Completion {
   Nanos returned = 0;
   GroupId group{};             // the group that was asked
   NodeId node;                 // the node that answered; 0 if none did
-  std::uint32_t attempts = 0;  // sent to any group
+  std::uint32_t attempts = 0;  // total over all groups
   // Position of the command in its MULTI, from 1; 0 if not in a MULTI.
   std::uint32_t place = 0;
   ClientId client;  // the session in which it was executed

@@ -51,8 +51,8 @@ struct ClientOptions {
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
   std::uint32_t max_attempts = 100;
-  // The pause before the n-th retry is random, between a quarter of
-  // min(backoff_max, backoff_min << (n - 1)) and all of it.
+  // The pause before the n-th retry is random in [b / 4, b], where b =
+  // min(backoff_max, backoff_min << (n - 1)).
   Nanos backoff_min = 5 * kMillisecond;
   Nanos backoff_max = 200 * kMillisecond;
   // How long a coordinator that failed is avoided: first shun_min, then twice
@@ -62,8 +62,8 @@ struct ClientOptions {
   // How many redirects of one request are followed immediately. Later ones wait
   // like any retry.
   std::uint32_t prompt_redirects = 3;
-  // Limit of operations sent and not yet answered. More of them wait in the
-  // client.
+  // Limit of operations sent and not yet answered. Further operations wait in
+  // the client's queue.
   std::size_t max_outstanding = 256;
 };
 

@@ -6,7 +6,7 @@
 // is safe, because a query changes nothing. A snapshot query also starts again
 // if it could not read all groups at the same point in time.
 //
-// Handlers and timers only, no fiber.
+// QueryRunner never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_QUERY_RUNNER_H_
 #define WR_ENGINE_CLIENT_QUERY_RUNNER_H_
 
@@ -32,17 +32,19 @@ class QueryGroups {
   virtual ~QueryGroups() = default;
   // The newest shard table. Valid until the next call.
   virtual const shard::Table& Table() = 0;
-  // All groups, even those that own no keys. Empty: Table() names all of them.
+  // Returns all groups, even those that own no keys. May return an empty list
+  // if Table() already names all groups.
   virtual std::vector<GroupId> Groups() { return {}; }
-  // Sends `operation` to `group`. Pass the completion to the runner, in a later
-  // event.
+  // Sends `operation` to `group`. The implementation must pass the completion
+  // to the runner in a later event.
   virtual void SubmitTo(GroupId group, Operation operation) = 0;
 };
 
 struct QueryOptions {
-  wire::ReadLevel level;         // if the query names none
-  Nanos deadline = 3 * kSecond;  // if the query names none
-  // For the locks of a snapshot query: they must survive the loss of a leader.
+  wire::ReadLevel level;         // default if the query sets none
+  Nanos deadline = 3 * kSecond;  // default if the query sets none
+  // Write level for the pins of a snapshot query, which must survive the loss
+  // of a leader.
   wire::WriteLevel pin_level{wire::WriteLevelKind::kQuorum, 0};
   // Limit of keys that one page reads.
   std::uint32_t examine = query::kMostExamined;
@@ -96,8 +98,8 @@ class QueryRunner final : private env::TimerTarget {
   Done done_;
   Nanos started_ = 0;
   wire::ReadLevel given_;
-  std::unique_ptr<query::Run> run_;  // null between two rounds
-  std::uint32_t round_ = 0;          // answers to earlier rounds are dropped
+  std::unique_ptr<query::Run> run_;  // null in the pause before a restart
+  std::uint32_t round_ = 0;          // counts starts, to drop old answers
   std::optional<txn::Pin> pin_;      // only for a snapshot of several groups
   env::TimerId deadline_;
   env::TimerId pause_;

@@ -112,7 +112,7 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
     search->followed.clear();
   }
   const NodeId next = believable ? hint : search->asked;
-  // Keep home_: an operation leaves its home node only for a while.
+  // Never change home_: later operations return to the home node.
   if (&believed != &home_) believed = next;
   return next;
 }

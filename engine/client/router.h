@@ -28,7 +28,7 @@ class Router {
   // node, even if two nodes name each other as leader.
   struct Search {
     NodeId asked;  // position in the ring; starts at the result of First()
-    absl::InlinedVector<NodeId, 4> followed;  // hints, since `asked` changed
+    absl::InlinedVector<NodeId, 4> followed;  // hints tried at this position
   };
 
   // True if `operation` need not go to the leader.
@@ -44,7 +44,7 @@ class Router {
   // again: a node that is cut off may still name a dead leader.
   void OnSilence(NodeId node) { silent_.insert(node); }
   void OnHeard(NodeId node) { silent_.erase(node); }
-  // `node` has executed `operation`.
+  // Call when `node` has executed `operation`.
   void OnAnswered(const Operation& operation, NodeId node);
   // Call after a change of options.nodes.
   void OnNodesChanged();
@@ -58,7 +58,8 @@ class Router {
     Nanos span = 0;
   };
 
-  // The probable node for this operation: leader_, reader_ or home_.
+  // Returns the best guess of the node for `operation`: leader_, reader_ or
+  // home_.
   NodeId& Believed(const Operation& operation);
   NodeId After(NodeId node) const;
   void Shun(NodeId node, Nanos now);

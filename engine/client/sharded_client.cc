@@ -119,9 +119,9 @@ void ShardedClient::OnCompleted(Completion& completion) {
     }
     return sink_->OnCompleted(completion);
   }
-  // The group executed the operation, so it has owned the key since `since`. If
-  // it had lost the key and got it back after the table was read, it would have
-  // refused the epoch as too old.
+  // If the group executed the operation, it has owned the key since epoch
+  // `since`. Had the group lost the key and got it back after we read the
+  // table, it would have refused our epoch as too old.
   completion.reply.since = completion.operation.since;
   if (!elsewhere) return Return(completion);
   refused_.push_back(std::move(completion));

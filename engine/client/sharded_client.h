@@ -6,14 +6,13 @@
 // and will never execute the operation. Then this client reads the newest table
 // from the directory in group 1 and tries again until the operation's deadline.
 // While a range moves, which takes milliseconds, no group accepts its keys. If
-// group 1 is down, all clients go on with the tables that they have. The
-// directory also says which nodes are members of which group, if that can
-// change.
+// group 1 is down, all clients go on with the tables that they have. If the
+// members of groups can change, the directory also lists them.
 //
 // This class translates user keys to routing keys (engine/shard/placement.h).
 // Completions contain the user keys again.
 //
-// Uses only handlers and timers, no fiber.
+// This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_SHARDED_CLIENT_H_
 #define WR_ENGINE_CLIENT_SHARDED_CLIENT_H_
 
@@ -34,7 +33,7 @@ struct GroupNodes {
 };
 
 struct ShardedOptions {
-  ClientOptions client;  // for every group's client, except `group` and `nodes`
+  ClientOptions client;  // for all groups; `group` and `nodes` are replaced
   // If empty, the data is not sharded, and `client` names the nodes.
   std::vector<GroupNodes> groups;
   std::vector<NodeId> directory;  // the replicas of group 1, ascending
@@ -50,15 +49,16 @@ class ShardedClient final : public env::MessageReceiver,
                             private CompletionSink,
                             private env::TimerTarget {
  public:
-  // REQUIRES: as for Client. `env` and `sink` must outlive the client.
+  // REQUIRES: valid options, as for Client. `env` and `sink` must outlive the
+  // client.
   ShardedClient(const ShardedOptions& options, env::Env* env,
                 CompletionSink* sink);
 
   // Registers as receiver of the bus and opens a session in each group.
   void Start();
-  // An operation on several keys goes to the group that owns its `key`. Never
-  // calls the sink before it returns. REQUIRES: started; with hash placement,
-  // see ToRoutingKeys.
+  // An operation on several keys goes to the group that owns its `key`. The
+  // sink is never called from inside Submit. REQUIRES: Start() was called; with
+  // hash placement, the requirements of ToRoutingKeys hold.
   void Submit(Operation operation);
   // Sends an operation without `key` to `group`. All keys in its value are
   // routing keys. Used for work that is divided by group: shard moves, queries
@@ -71,7 +71,7 @@ class ShardedClient final : public env::MessageReceiver,
   const shard::Table& Table() const;
   // Includes the groups that own no keys.
   std::vector<GroupId> Groups() const;
-  // There are several groups, and a directory that says which keys they own.
+  // True if there are several groups and a directory.
   bool sharded() const { return directory_ != nullptr; }
   // REQUIRES: sharded().
   DirectoryClient& directory() { return *directory_; }
@@ -80,7 +80,8 @@ class ShardedClient final : public env::MessageReceiver,
 
  private:
   Client& LaneOf(GroupId group) const;
-  // Sends an operation with routing keys.
+  // Sends `operation` to the group that owns its key. Its keys must already be
+  // routing keys.
   void Route(Operation operation);
   // Gives the completion to the caller.
   void Return(Completion& completion);
@@ -91,7 +92,7 @@ class ShardedClient final : public env::MessageReceiver,
   void SendRefused();
   // Reads the directory periodically, every options_.look_every.
   void LookForMembers();
-  // Uses the members that the directory names.
+  // Gives each group's client the members that the directory lists.
   void AdoptMembers();
 
   const ShardedOptions options_;
@@ -99,7 +100,7 @@ class ShardedClient final : public env::MessageReceiver,
   CompletionSink* const sink_;
   absl::btree_map<GroupId, std::unique_ptr<Client>> lanes_;
   std::unique_ptr<DirectoryClient> directory_;
-  // Refused by a group that does not own their key; in the order of refusal.
+  // Operations refused by a group that does not own their key, oldest first.
   std::vector<Completion> refused_;
   bool looking_ = false;
 };

@@ -135,7 +135,8 @@ void SpreadClient::ReadKeys(Operation operation,
         MultiReadResult result;
         std::size_t bytes = 0;
         for (const std::string& key : wanted) {
-          // A key may be named many times. The caller asks again for the rest.
+          // Stop at the size limit; the caller asks again for the rest. The
+          // limit can be reached here because a key may be named many times.
           result.more = bytes >= txn::kMostAnswerBytes;
           if (result.more) break;
           const auto at = std::lower_bound(keys.begin(), keys.end(), key);
@@ -169,7 +170,7 @@ void SpreadClient::ReadRange(Operation operation, const MultiRead& read) {
   runner->Start(
       op, [this, op, called, operation = std::move(operation)](
               absl::StatusOr<query::Answer> answer, wire::ReadLevel) mutable {
-        const auto ended = scans_.extract(op);  // alive until we return
+        const auto ended = scans_.extract(op);  // keeps the runner alive
         Completion completion;
         completion.fate = answer.ok() ? Fate::kOk : Fate::kFailed;
         completion.attempts = 1;

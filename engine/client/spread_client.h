@@ -1,5 +1,5 @@
-// A client that hides the groups from its caller, for example the gateway. One
-// operation may use keys of several groups.
+// A client for callers that do not want to deal with groups, such as the
+// gateway. One operation may use keys of several groups. It is executed as:
 //
 //   a batch          one entry of a log, or a transaction (txn_client.h)
 //   a read of keys   one request, or one to each group. At level `strong` all

@@ -15,7 +15,7 @@ using txn::Coordinator;
 using wire::OpKind;
 using wire::Outcome;
 
-// Cookie of the forget timer. All other timer cookies are ids of runs.
+// Cookie of forget_timer_. All other timer cookies are keys of runs_.
 constexpr std::uint64_t kForgetTimer = 0;
 // How often groups are told which transactions they may forget.
 constexpr Nanos kForgetEvery = 100 * kMillisecond;
@@ -286,8 +286,8 @@ void TxnClient::Answer(Run& run, Fate fate) {
   if (done) done(run.result);
 }
 
-// The coordinator of this attempt stays under `id`, until all groups know that
-// it was aborted. The next attempt gets another number.
+// Retries the transaction after a pause, under a new id. The coordinator of the
+// aborted attempt stays under `id` until all groups know of the abort.
 void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
   const Nanos bound =
       std::min(kLongestPause,

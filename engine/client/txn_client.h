@@ -5,14 +5,14 @@
 //   ... OnCompleted(completion):  if (transactions.Takes(completion)) return;
 //
 // If all keys are in one group, the batch is one entry of its log. Otherwise
-// each group gets a part, and votes (engine/txn/coordinator.h): the answer
-// comes after one replicated round, as for one group. Afterwards the client
-// sends the decision to the groups.
+// each group gets its part of the batch, and votes (engine/txn/coordinator.h).
+// The caller gets the answer after one round of replication, as with one group.
+// Afterwards the client sends the decision to the groups.
 //
 // If a key is locked by another transaction, or its shard moves, the client
 // tries again until the deadline. All transactions are strict serializable.
 //
-// Uses only handlers and timers, no fiber.
+// This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_TXN_CLIENT_H_
 #define WR_ENGINE_CLIENT_TXN_CLIENT_H_
 
@@ -34,7 +34,7 @@ namespace wringer::client {
 
 struct TxnOptions {
   wire::WriteLevel write_level;  // for batches in one group
-  // For votes, which must survive the loss of a leader.
+  // Write level for votes, which must survive the loss of a leader.
   wire::WriteLevel vote_level;
   Nanos deadline = 3 * kSecond;
   // Transactions get this number and the following ones. No other client may
@@ -72,7 +72,7 @@ class TxnClient final : private env::TimerTarget {
   // Lets `group` forget an aborted transaction whose part can no longer arrive.
   void Forget(GroupId group, OpId txn);
 
-  // Handles the completion and returns true if this object sent the operation.
+  // If this object sent the operation, handles the completion and returns true.
   bool Takes(const Completion& completion);
 
   // Number of transactions that are undecided, or whose decision has not yet

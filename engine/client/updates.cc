@@ -16,7 +16,8 @@ using wire::OpKind;
 using wire::Outcome;
 using wire::ReadLevelKind;
 
-// The pause before keys are read again, after others have changed them.
+// The first and the largest limit of the pause before a retry reads the keys
+// again.
 constexpr Nanos kReadAgainAfter = 2 * kMillisecond;
 constexpr Nanos kReadAgainWithin = 50 * kMillisecond;
 

@@ -38,7 +38,8 @@ namespace wringer::client {
 struct UpdateOptions {
   TxnOptions txn;
   txn::Isolation isolation = txn::Isolation::kSerializable;
-  // For `serializable` and `snapshot`. Must return the newest state.
+  // The read level for `serializable` and `snapshot`. It must be a level that
+  // returns the newest state.
   wire::ReadLevel read_level;
 };
 
@@ -76,7 +77,7 @@ class Updates final : private env::TimerTarget {
   // the reason kOk.
   void Read(OpId op, std::vector<std::string> keys, wire::ReadLevel level,
             Done done);
-  // Handles the completion and returns true if this object sent the operation.
+  // If this object sent the operation, handles the completion and returns true.
   bool Takes(const Completion& completion);
   TxnClient& transactions() { return transactions_; }
   const TxnClient& transactions() const { return transactions_; }
@@ -93,7 +94,7 @@ class Updates final : private env::TimerTarget {
     UpdateResult result{};
     std::vector<OpId> first_tags{};  // tags of the previous read, if any
     std::size_t unread = 0;          // answers that are missing
-    bool failed = false;             // a group did not answer this reading
+    bool failed = false;             // a group failed in the current read
     env::TimerId timer{};
   };
   struct Asked {

@@ -26,8 +26,7 @@ void ConfigJudge::Begin(Nanos now, bool successor) {
   led_at_ = -1;
   leased_until_ = -1;
   awaited_until_ = -1;
-  // The former leader of the group may have granted a lease until now. Assume
-  // that it did.
+  // Assume that the former leader of the config group granted a lease just now.
   if (successor && options_.lease > 0 && !WR_MUTANT(kConfigForgetsLease)) {
     leased_until_ = now + options_.lease;
   }
@@ -202,8 +201,8 @@ bool ConfigJudge::Silent(Nanos now, Nanos heard_at,
 
 bool ConfigJudge::PrimarySilent(Nanos now) const {
   // If the network delay is longer than failover_after, no primary could ever
-  // begin its epoch in time. So each attempt gets twice the time of the one
-  // before it.
+  // begin its epoch in time. So each newly appointed primary gets twice the
+  // time of the previous one that failed to begin.
   constexpr int kDoublingsMost = 6;
   const Nanos grace = options_.failover_after
                       << std::min(unbegun_, kDoublingsMost);

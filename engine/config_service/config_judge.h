@@ -1,17 +1,17 @@
 // Decides which members are alive, which may lead, and when to appoint a new
-// primary. It knows only the heartbeats that it receives. So it may replace a
-// primary that still runs but is cut off. That is safe because the new epoch
-// fences the old primary.
+// primary. The judge knows only the heartbeats that it receives, so it may
+// replace a primary that still runs but is cut off. That is safe because the
+// new epoch fences the old primary: replicas reject messages of older epochs.
 //
 // Its state is neither replicated nor durable. Each new leader of the config
 // group begins with an empty judge. The judge produces a ConfigCommand, which
 // takes effect only when it is executed on the ConfigState.
 //
 // Failover rule. If no primary has claimed to lead the current epoch for
-// `failover_after`, the service appoints the in-sync member with the highest
-// durable log position among those heard from recently. A member is no
-// candidate if its durable position went back, or if it reports that it lost
-// data, until it has caught up.
+// `failover_after`, the service appoints an in-sync member with a recent
+// heartbeat. It chooses the one with the highest durable log position. A member
+// whose durable position went back, or that reports lost data, is no candidate
+// until it has caught up.
 //
 // With semi-synchronous replication, an acknowledged write is on the primary
 // and on `copies` of the in-sync backups only, so the chosen member might lack
@@ -22,8 +22,8 @@
 //           compares only members that have stored the new epoch and therefore
 //           accept nothing from the old primary. No seal is needed if the
 //           primary itself reports that it does not lead any more.
-//   count   The service waits until it has heard from in_sync - copies members.
-//           At least one of them holds any given acknowledged write.
+//   count   The service waits for reports from (in-sync members - copies)
+//           members. For each acknowledged write, one of them then holds it.
 //   floor   Writes of earlier epochs were acknowledged by earlier in-sync sets.
 //           Each primary held all of them when it was appointed, but perhaps no
 //           other member did. So the log of the next primary must be at least
@@ -35,13 +35,13 @@
 // If the copies are not synced, a power loss of all members may destroy
 // acknowledged writes permanently, and these rules would block the failover
 // forever. So, as a last resort, the service appoints the member with the
-// highest position if all of this is true: it has heard from every in-sync
-// member, all have stored the seal (if there is one), and the rules exclude
+// highest position if three conditions hold: every in-sync member sends
+// heartbeats, all have stored the seal (if there is one), and the rules exclude
 // them all.
 //
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge
-// assumes that its predecessor granted a lease just before it took over.
+// assumes that the previous judge granted a lease just before the change.
 //
 // With `shared_leases`, every in-sync member gets a lease. A former primary
 // that stays in sync is harmless, because no write commits without its
@@ -95,8 +95,8 @@ class ConfigJudge {
 
   explicit ConfigJudge(const ConfigServiceOptions& options);
 
-  // Starts with an empty state. `successor`: a former judge may have granted a
-  // lease until now.
+  // Starts with an empty state. Set `successor` if a previous judge may have
+  // granted a lease just now.
   void Begin(Nanos now, bool successor);
 
   // Handles a message from a replica. `view` is the current view. Returns a
@@ -123,14 +123,14 @@ class ConfigJudge {
   struct Member {
     explicit Member(Nanos heartbeat) : arrivals(heartbeat) {}
     Nanos heard_at = -1;
-    // As reported in the last message.
+    // The next four fields are copied from the member's last ConfigRequest.
     Epoch known;
     Epoch kept;
     bool leads = false;
     LogPosition durable;
     Nanos leased_until = -1;  // if leases are shared
-    // The highest durable position before it went back: the member has lost
-    // acknowledged entries.
+    // If the durable position went back, the member has lost acknowledged
+    // entries. This is its highest position before the loss.
     LogPosition forgot;
     bool amnesiac = false;
     bool says_forgot = false;
@@ -147,15 +147,15 @@ class ConfigJudge {
   Epoch TakenByHand(const View& view) const;
   bool Silent(Nanos now, Nanos heard_at,
               const failure_detector::PhiEstimator& arrivals) const;
-  // The primary has stopped, or has never begun to lead its epoch.
+  // True if the primary has stopped, or has never begun to lead its epoch.
   bool PrimarySilent(Nanos now) const;
   bool MayLead(NodeId node, Nanos now) const;
   // Whether acknowledged writes are only on some of the in-sync backups, so
   // that the "count" rule is needed.
   bool Counts() const { return options_.copies > 0 && !options_.all_copies; }
-  // The primary knows that it was appointed and reports that it does not lead.
-  // Then it has stopped for good, because no primary resumes an epoch. A
-  // primary that does not know yet of its appointment may still begin.
+  // True if the primary knows that it was appointed and reports that it does
+  // not lead. Then it has stopped permanently, because no primary resumes an
+  // epoch. A primary that does not know yet of its appointment may still begin.
   bool Resigned(Nanos now, const View& view) const;
   // Returns the member to appoint, or kNoNode if no choice is safe yet.
   // `fenced`: consider only members that have stored the current epoch.

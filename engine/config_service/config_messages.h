@@ -24,13 +24,14 @@ struct ConfigRequest {
   Epoch known;  // epoch of the view that the sender knows
   Epoch kept;   // epoch that the sender has stored; it accepts nothing older
   LogPosition durable;  // how far the sender's log is durable
-  // The sender acts as primary of epoch `known`. False for a primary that has
-  // restarted: it may have lost what it accepted, and waits for a new epoch.
+  // True if the sender acts as primary of epoch `known`. False for a primary
+  // that has restarted: it may have lost writes, and waits for a new epoch.
   bool leads = false;
-  // The sender knows that it has lost data that it had acknowledged.
+  // True if the sender knows that it has lost data that it had acknowledged.
   bool forgot = false;
-  // Set to ask for a lease: the sender's clock when it sent this. The lease is
-  // counted from that time (Gray, Cheriton 1989). The answer returns the value.
+  // Set to ask for a lease. The value is the send time by the sender's clock.
+  // The lease is counted from that time (Gray, Cheriton 1989). The answer
+  // returns the value.
   std::optional<Nanos> lease_from;
   // Set to ask for a new view. Granted only if epoch `expected` is still
   // current.

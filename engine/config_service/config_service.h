@@ -1,14 +1,14 @@
 // A config service on a single node that never crashes, for teaching and tests.
-// It combines a judge (config_judge.h), which decides, with a state
-// (config_state.h), on which it executes the decisions immediately. The real
-// config service is a Raft group whose nodes run the same two parts with a
-// replicated log between them (engine/replica/links/config_member.h).
+// A judge (config_judge.h) decides on commands, and they are executed
+// immediately on the state (config_state.h). The real config service is a Raft
+// group. Its nodes run the same two parts, but the commands go through a
+// replicated log (engine/replica/links/config_member.h).
 //
 // The service grants each epoch only once, to one primary, and epochs only
 // grow. So an old primary is fenced after a failover.
 //
-// Pure: inputs are heartbeats, proposals and the time; outputs are the replies
-// to send.
+// This class does no I/O. Its inputs are heartbeats, proposals and the time;
+// its outputs are the replies to send.
 #ifndef WR_ENGINE_CONFIG_SERVICE_CONFIG_SERVICE_H_
 #define WR_ENGINE_CONFIG_SERVICE_CONFIG_SERVICE_H_
 

@@ -71,7 +71,7 @@ ConfigVerdict Execute(const ConfigCommand& command, ClusterView* view) {
 
 namespace {
 
-// Flag in the byte of the kind: the field `above` follows.
+// This bit is set in the `kind` byte if the field `above` is encoded.
 constexpr std::uint8_t kJumps = 0x80;
 
 }  // namespace

@@ -3,9 +3,9 @@
 //
 // The state is one view: the current epoch, its primary, the members, and which
 // of them are in sync. It changes only by commands. Each command begins the
-// next epoch, or an epoch of the next round if a replica was promoted by hand
-// (see kEpochsPerRound). Everyone who executes the same commands gets the same
-// view. The config group replicates the commands through its log.
+// next epoch. If a replica was promoted by hand, the epoch jumps to the next
+// multiple of kEpochsPerRound instead. All nodes that execute the same commands
+// get the same view. The config group replicates the commands through its log.
 //
 // A command names the epoch that it replaces. If two commands replace the same
 // epoch, the second one has no effect. So each epoch is granted only once, to
@@ -52,7 +52,7 @@ struct ConfigCommand {
 enum class ConfigVerdict : std::uint8_t {
   kInstalled,
   kLate,     // `expected` is not the current epoch any more
-  kRefused,  // it violates a rule
+  kRefused,  // the command violates a rule
 };
 
 // The view before any command: epoch 1, with all members in sync.

@@ -23,15 +23,16 @@
 
 namespace wringer::daemon {
 
-// A point in the logs of a cluster: "5f21c0:2=1700,3=90@1800000000000" is entry
-// 1700 of group 2 and 90 of group 3, read at that time.
+// A point in the logs of a cluster. "5f21c0:2=1700,3=90@1800000000000" means
+// cluster 5f21c0, entry 1700 of group 2 and entry 90 of group 3. The number
+// after "@" is the Unix time of the read in milliseconds.
 struct BackupPlace {
   std::uint64_t cluster = 0;
   absl::btree_map<GroupId, LogIndex> entries{};
   std::int64_t unix_ms = 0;  // 0 if written by an older version of Wringer
 };
 std::string PlaceText(const BackupPlace& place);
-// Returns nothing if `text` is not in the format of PlaceText.
+// Returns nullopt if `text` is not in the format of PlaceText.
 std::optional<BackupPlace> ReadPlace(Slice text);
 
 // Replaces the contents of `folder` with a backup of the data from `views`. If

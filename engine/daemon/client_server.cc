@@ -146,8 +146,8 @@ void ClientServer::OnAccept(int fd, std::string from, bool is_operator) {
 void ClientServer::Drop(std::uint64_t id) {
   const auto link = links_.find(id);
   if (link == links_.end()) return;
-  // This is called from the link's own socket, which must exist until the call
-  // returns. So destroy it in the next turn.
+  // The link's own socket calls Drop, and the socket must exist until the call
+  // returns. So destroy the link in the next turn of the event loop.
   loop_->Post([dead = std::move(link->second)]() mutable { dead.reset(); });
   links_.erase(link);
 }

@@ -307,7 +307,8 @@ absl::Status DataFolder::SetHasServed() {
 absl::Status DataFolder::NoticeCopy() {
   const std::string now = OriginOf(path_);
   const std::string before = ReadLine(OriginPath(path_));
-  // A snapshot of a disk keeps the inodes, so the operator marks it by hand.
+  // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
+  // The operator must then create the marker file by hand.
   const std::string mark =
       absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
   const bool marked = ::access(mark.c_str(), F_OK) == 0;

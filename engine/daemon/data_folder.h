@@ -1,7 +1,7 @@
 // The folder of one node. Stores which node it belongs to, and makes sure that
 // only one process uses it.
 //
-//   node.id     the identity: two copies, written in turn, so that a crash
+//   node.id     the identity: two copies, written alternately, so that a crash
 //               during a write leaves one intact
 //   lock        locked while a process uses the folder; contains its process id
 //   node.toml   options, edited by people
@@ -9,19 +9,19 @@
 //   committed   a log entry that is known to be committed, see NoteCommitted;
 //               further groups use g3-committed, ...
 //   exported    exists once the node must not run again, see SetExported
-//   lost        exists if the node was created to replace one with data: no
-//               group may trust its empty log
+//   lost        exists if the node replaces a node that had data. Its empty
+//               logs then mean lost data, not a new cluster
 //   origin      inode and creation time of node.id, see NoticeCopy
 //   split_at    how the keys are divided among groups, see KeepSplit
 //   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group
 //
-// A copy of node.id, little-endian, at 0 and at 4096:
+// node.id has one copy at offset 0 and one at 4096. Each is, little-endian:
 //   magic "WRID" · format u32 · version u64 · cluster u64 · node u32 · lives
-//   u32 · flags u8 · CRC-32C u32 of all before it
-// Flags: 1 = born · 2 = the replication model is "quorum", else "raft". The
-// format is 2 if flag 2 is set, so that an older wringerd refuses the folder,
-// and else 1.
+//   u32 · flags u8 · CRC-32C u32 of the preceding bytes
+// Flags: 1 = born; 2 = the replication model is "quorum", not "raft". The
+// format is normally 1. It is 2 if flag 2 is set, so that an older wringerd
+// refuses the folder.
 //
 // `lives` counts the starts of the node. It can repeat after a restore from a
 // backup, so no code may rely on it being unique. `born` is true once the node
@@ -59,12 +59,12 @@ std::string EncodeIdentity(const Identity& identity);
 // newer wringerd wrote them.
 absl::StatusOr<Identity> DecodeIdentity(Slice bytes);
 
-// A mark is an empty file in the folder of a node. It is durable when
-// CreateMark returns.
+// A mark here is an empty file in the folder of a node (not a WR_MARK). It is
+// durable when CreateMark returns.
 absl::Status CreateMark(const std::string& folder, Slice name);
 bool HasMark(const std::string& folder, Slice name);
 
-// What the folder of a new node contains.
+// The initial contents of a new node's folder.
 struct NewNode {
   Identity identity;
   std::string options;  // node.toml
@@ -75,13 +75,13 @@ struct NewNode {
 absl::StatusOr<Identity> ReadIdentity(const std::string& folder);
 absl::StatusOr<std::string> ReadSecret(const std::string& folder);
 
-// Remembers that this entry of the group's log is committed. After a restart
-// the node can then execute the log up to it, and answer reads, without a
-// leader. Not synced: a lost note only means that the node executes these
-// entries later. Any thread may call it.
+// Writes a note that this entry of the group's log is committed. After a
+// restart the node can then execute the log up to the entry, and answer reads,
+// without a leader. The note is not synced: if it is lost, the node only
+// executes these entries later. Any thread may call this function.
 void NoteCommitted(const std::string& folder, GroupId group,
                    LogPosition committed);
-// Zero if there is no valid note.
+// Returns position zero if there is no valid note.
 LogPosition ReadCommitted(const std::string& folder, GroupId group);
 
 class DataFolder {
@@ -115,12 +115,12 @@ class DataFolder {
   // When the node first started with this copy of the folder, in milliseconds
   // of Unix time; 0 if that is not known.
   std::int64_t FirstStartMs() const;
-  // Stores the option `split_at`. kInvalidArgument if the node has served with
-  // another value.
+  // Stores the option `split_at`. Returns kInvalidArgument if the node has
+  // already served with another value.
   absl::Status KeepSplit(const std::string& split_at);
 
-  // The data was exported together with log entries that the other nodes of the
-  // cluster may never have committed. The node must not join them again.
+  // Marks the node so that it never runs again. An export executes log entries
+  // that the other nodes of the cluster may never have committed.
   absl::Status SetExported() const { return CreateMark(path_, "exported"); }
   static bool IsExported(const std::string& path) {
     return HasMark(path, "exported");

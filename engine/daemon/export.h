@@ -1,8 +1,7 @@
-// Writes the data of a stopped node as commands of Redis clients:
+// Writes the data of a stopped node as Redis commands:
 //
 //   wringerd export --data n1 --to saved.resp
-//   redis-cli --pipe < saved.resp               into any other cluster, or
-//   Redis
+//   redis-cli --pipe < saved.resp      loads it into another cluster or Redis
 //
 // The export needs no other node, so it can also rescue the data of a cluster
 // that has lost the majority of its disks. The log does not show which of its
@@ -31,8 +30,8 @@ struct Exported {
   bool retired = false;  // the node must not run again
 };
 
-// Returns kAlreadyExists if there is a file `to`, and kUnimplemented for
-// leaderless nodes. A file that is not complete is removed.
+// Returns kAlreadyExists if the file `to` exists, and kUnimplemented for
+// leaderless nodes. Removes the incomplete file if the export fails.
 absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
                                 const NodeFile& options, const std::string& to);
 

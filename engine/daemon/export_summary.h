@@ -23,38 +23,38 @@
 
 namespace wringer::daemon {
 
-// Orders that create indexes, such as "create index a on user:* field city".
+// Commands that create indexes, such as "create index a on user:* field city".
 using IndexOrders = absl::btree_set<std::string>;
 
-// One line `index = ORDER` for each, with the escapes of C. Backups have these
-// lines, too.
+// Returns one line `index = ORDER` for each index, where ORDER is the command
+// with C escapes. Backups have these lines, too.
 std::string IndexLines(const IndexOrders& indexes);
-// Ignores all other lines of the text.
+// Parses the lines that IndexLines writes, and ignores all other lines.
 IndexOrders ReadIndexLines(Slice text);
 
 // A group has voted yes in a transaction over several groups.
 struct YesVote {
-  std::vector<GroupId> groups{};  // all that take part
-  // Its writes, if the group has not learned the result yet.
+  std::vector<GroupId> groups{};  // all groups in the transaction
+  // The group's writes as Redis commands, if it does not know the outcome yet.
   std::string commands{};
 };
 
 struct ExportedGroup {
   LogPosition upto{};  // the last log entry that was executed
   std::uint64_t keys = 0;
-  std::uint64_t offset = 0;  // of its commands in the file
+  std::uint64_t offset = 0;  // file offset of the group's commands
   std::uint64_t bytes = 0;
   absl::btree_map<OpId, YesVote> votes{};
 };
 using ExportedGroups = absl::btree_map<GroupId, ExportedGroup>;
 
-// The writes of transactions in which all groups have voted yes. These are
-// committed, even if some groups have not learned the result. The commands
-// belong behind those of all groups.
+// Returns the writes of transactions in which all groups have voted yes. These
+// are committed, even if some groups do not know the outcome yet. Append the
+// result after the commands of all groups.
 std::string CommittedWrites(const ExportedGroups& groups);
 
 std::string GroupLines(const ExportedGroups& groups);
-// Ignores lines of other kinds. Returns nothing if a line is damaged.
+// Ignores lines of other kinds. Returns nullopt if a line is damaged.
 std::optional<ExportedGroups> ReadGroupLines(Slice text);
 
 }  // namespace wringer::daemon

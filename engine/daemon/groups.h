@@ -44,7 +44,7 @@ class Groups {
   // see node::TxnResolverOptions.
   node::NodeOptions NodeOf(const replica::ReplicaOptions& first,
                            Incarnation incarnation, OpId first_op);
-  // Null for the first data group.
+  // Returns null for the first data group.
   replica::ReplicaObserver* ObserverOf(GroupId group) const;
 
  private:

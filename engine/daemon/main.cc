@@ -75,7 +75,7 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
   return absl::InvalidArgumentError(absl::StrCat(path, ": cannot be read"));
 }
 
-// Reads the options in a file, and says where a mistake is.
+// Reads the options in a file. An error message includes the location.
 absl::Status ReadOptions(const std::string& path, NodeFile* file) {
   WR_ASSIGN_OR_RETURN(const std::string text, ReadText(path));
   return ReadNodeFile(text, path, file);
@@ -163,7 +163,7 @@ absl::StatusOr<NodeFile> OptionsOf(const CommandLine& line) {
 absl::Status Create(const CommandLine& line) {
   NodeFile file;
   Replace(line, &file);
-  file.log = NodeFile().log;  // only for this start
+  file.log = NodeFile().log;  // --log is not saved in node.toml
   NewNode node = FirstNode();
   WR_RETURN_IF_ERROR(CheckOptions(file, node.identity));
   node.options = NodeFileText(file);
@@ -182,15 +182,16 @@ void Greet(const Identity& identity, const NodeFile& options,
                std::string(settings::NameOf(options.wal.sync)).c_str());
 }
 
-// Opens the folder and reads its options. The folder must not change if the
-// node cannot start with these options.
+// The result of Open(): a node's folder and its options. Open() must not change
+// the folder if the node cannot start with these options.
 struct Opened {
   std::unique_ptr<DataFolder> folder;
   NodeFile options;
 };
 
 // A witness has the log of a full replica, but no data. If it ever served as a
-// replica, all keys would be missing. So its folder gets a mark.
+// full replica, all keys would be missing. A marker file in its folder prevents
+// that.
 absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
                           const Identity& identity) {
   WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
@@ -228,8 +229,8 @@ int Open(const CommandLine& line, Opened* opened) {
 }
 
 // After data damage a node restarts and fetches its data from the other nodes.
-// After this many restarts within an hour it stops, because the machine may be
-// broken.
+// It stops after kMostRestarts such restarts, because the machine may be
+// broken. An hour without a restart resets the count.
 constexpr int kMostRestarts = 3;
 constexpr Nanos kForgiveAfter = 3600 * kSecond;
 constexpr char kRestarts[] = "WRINGERD_RESTARTS";

@@ -15,7 +15,8 @@ namespace {
 constexpr int kMostTries = 50;
 constexpr Nanos kPause = 20 * kMillisecond;
 constexpr Nanos kLook = kMillisecond / 2;
-// Less than the one second after which the groups release a pin themselves.
+// How long we wait for the replicas. It is below one second, after which the
+// groups release a pin themselves.
 constexpr Nanos kHoldMost = 700 * kMillisecond;
 
 std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
@@ -104,7 +105,7 @@ class Stop final : private gateway::OperationSink {
   absl::btree_map<GroupId, LogIndex> ends_;
 };
 
-// Returns the group's applied log index as seen by a strong read, or nothing if
+// Returns the group's applied log index as seen by a strong read, or nullopt if
 // the read fails. That index covers every acknowledged write. The leader's
 // local state may not, because the leader may be newly elected or already
 // replaced.

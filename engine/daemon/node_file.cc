@@ -198,7 +198,7 @@ NodeFile::NodeFile() {
   replication.model = settings::ReplicationModel::kRaft;
   replication.raft.thrifty = 2 * kMillisecond;
   replication.quorum.versions = replication::VersionScheme::kAbd;
-  // Real nodes may be down for days.
+  // Never remove tombstones, because real nodes may be down for days.
   replication.quorum.gc_grace = 0;
   replication.detector.kind = failure_detector::DetectorKind::kSwim;
   replication.detector.interval = 100 * kMillisecond;

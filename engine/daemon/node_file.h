@@ -33,17 +33,17 @@ struct TlsFiles {
 };
 
 struct NodeFile {
-  // The defaults of a server, which has more memory than a simulated node.
+  // Sets the defaults for a real server, which has more memory than a simulated
+  // node.
   NodeFile();
 
   Listening listen;
   TlsFiles tls;
   std::string log = "info";
-  // All nodes and their addresses for node-to-node traffic: "n1=127.0.0.1:7379
-  // n2=...".
-  // Empty: a cluster of one node.
+  // All nodes and their addresses for node-to-node traffic, such as
+  // "n1=127.0.0.1:7379 n2=...". Empty for a cluster of one node.
   std::string members;
-  // The first keys of further groups; see groups.h. Never changes.
+  // The first key of each group after the first; see groups.h. Never changes.
   std::string split_at;
   // The client addresses of all nodes, shown by CLUSTER SLOTS. May be empty.
   std::string announce;

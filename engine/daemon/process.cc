@@ -22,7 +22,7 @@ namespace {
 constexpr std::size_t kLanes = 16;
 static_assert(kLanes <= posix::kClientsOfNode);
 constexpr Nanos kDrainMax = 5 * kSecond;
-// How long a leader that stops tries to hand over to another node.
+// How long a leader that shuts down tries to transfer its leadership.
 constexpr Nanos kHandOverMax = 2 * kSecond;
 constexpr Nanos kDrainStep = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
@@ -428,8 +428,8 @@ void Process::OnWebRequest(Slice from) {
 
 // ---- events of the replica ----
 
-// The node promises nothing before its log is durable, so until then an empty
-// log is expected.
+// Records durably that the node may have promised something. From now on, an
+// empty log means lost data; before, an empty log is expected.
 void Process::SetHasServed() {
   const absl::Status born = folder_->SetHasServed();
   if (born.ok()) return;
@@ -458,7 +458,7 @@ void Process::Watch() {
 }
 
 void Process::WatchSpace() {
-  // As in Replica::LacksSpace.
+  // The same threshold as in Replica::LacksSpace.
   const std::uint64_t least = 4 * options_.storage.memory.checkpoint_every;
   const std::uint64_t free = env_.files->FreeBytes();
   const bool full = free < least;
@@ -537,7 +537,7 @@ std::string Process::WhyNotServing() const {
         return member.first == self_ ||
                world_->network().connected(member.first);
       }));
-  // Every key needs this many of its n copies.
+  // Reads and writes need this many of the n copies of a key.
   const std::size_t needed = std::max(quorum_.w, quorum_.r);
   if (members_.size() - reached > quorum_.n - needed) {
     return absl::StrCat("reaches only ", reached, " of ", members_.size(),
@@ -614,7 +614,7 @@ std::vector<gateway::GatewayHost::Section> Process::Info() {
         absl::StrCat("uptime_in_seconds:", up / kSecond)}},
       {"Memory", {absl::StrCat("used_memory_dataset:", stats.live_bytes)}},
       {"Persistence", {"loading:0", "aof_enabled:1"}},
-      // Without a leader, every node accepts writes.
+      // In the leaderless model every node accepts writes, so it is a "master".
       {"Replication",
        {Leads() || !HasLeader() ? "role:master" : "role:slave",
         absl::StrCat("connected_slaves:", Leads() ? members_.size() - 1 : 0)}},

@@ -7,9 +7,9 @@
 // Clients may use any node of a cluster: the lanes (the gateway's own cluster
 // clients) find the leader.
 //
-// Each member is declared after the members that it uses. When the process
-// exits, no destructors run. That is safe, because the node must survive kill
-// -9 at any time anyway.
+// The fields of Process are declared in dependency order. No destructors run
+// when the process exits. That is safe, because the node must survive `kill -9`
+// at any time anyway.
 #ifndef WR_ENGINE_DAEMON_PROCESS_H_
 #define WR_ENGINE_DAEMON_PROCESS_H_
 
@@ -54,7 +54,7 @@ class Process final : private replica::ReplicaObserver,
                       private gateway::GatewayHost,
                       private env::TimerTarget {
  public:
-  // `read_again` returns the options as they are now, after SIGHUP.
+  // `read_again` is called after SIGHUP and returns the current options.
   Process(NodeFile options, std::unique_ptr<DataFolder> folder,
           std::function<absl::StatusOr<NodeFile>()> read_again);
   ~Process() override;
@@ -89,7 +89,8 @@ class Process final : private replica::ReplicaObserver,
   // Runs on a fiber. Every second, it saves each group's committed position and
   // records whether the group is making progress.
   void Watch();
-  // Logs when the disk has too little space for writes, and when it has enough.
+  // Logs a line when the disk becomes too full for writes, and when it has
+  // enough space again.
   void WatchSpace();
 
   // replica::ReplicaObserver.
@@ -123,15 +124,15 @@ class Process final : private replica::ReplicaObserver,
   bool Leads() const { return Leads(*replica_); }
   bool LeadsAny() const;
   // Calls `give` for each group that this node leads. Returns the first
-  // refusal.
+  // refusal, or "" if there is none.
   std::string Order(absl::FunctionRef<Slice(replica::Replica*)> give) const;
   NodeId Leader() const;  // 0 if unknown
   bool HasLeader() const { return replica_->capabilities().has_leader; }
-  // Why clients cannot read and write now; empty if they can.
+  // Returns why clients cannot read and write now, or "" if they can.
   std::string WhyNotServing() const;
   // True while the node catches up after data loss or a restore from an old
-  // copy, and may not vote yet. Clients can use it, but the cluster has one
-  // copy less.
+  // copy, and may not vote yet. Clients can use the node, but the cluster has
+  // one copy of the data less.
   bool Recovers() const;
   std::string WhyNoLeader(const replication::Status& status) const;
   // Returns a message if the replica is stuck behind the commit index, else "".
@@ -149,7 +150,7 @@ class Process final : private replica::ReplicaObserver,
   env::Env env_;
   std::optional<Groups> groups_;
   std::unique_ptr<node::Node> node_;
-  replica::Replica* replica_ = nullptr;  // replica of the data group
+  replica::Replica* replica_ = nullptr;  // in the first data group
   replication::QuorumOptions quorum_;    // for the leaderless model
   std::vector<std::unique_ptr<env::MessageBus>> lane_buses_;
   std::vector<std::unique_ptr<env::Env>> lane_envs_;

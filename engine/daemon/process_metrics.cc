@@ -1,4 +1,4 @@
-// What /metrics says about a node.
+// Builds the page /metrics of a node.
 #include "absl/strings/str_cat.h"
 #include "engine/daemon/metrics_text.h"
 #include "engine/daemon/process.h"

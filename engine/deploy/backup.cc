@@ -24,14 +24,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What backup.toml says.
+// The contents of backup.toml.
 struct Manifest {
   std::uint64_t format = 0;
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;
   std::uint64_t crc32c = 0;
-  std::string place;  // of the backup in the logs of the cluster
-  std::string after;  // that of the earlier backup which it continues, if any
+  std::string place;  // the backup's log positions; see daemon::BackupPlace
+  std::string after;  // if incremental: `place` of the previous backup
   daemon::IndexOrders indexes;
 };
 
@@ -93,7 +93,7 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   std::error_code error;
   if (!node.host.empty()) {
     fs::create_directories(to, error);
-    // The folder is complete when it has backup.toml.
+    // Fetch backup.toml last, because it marks the folder as complete.
     for (const Slice file : {"/data.resp", "/backup.toml"}) {
       WR_RETURN_IF_ERROR(
           Fetch(node.host, absl::StrCat(from, file), absl::StrCat(to, file)));
@@ -163,7 +163,7 @@ Outcome BackUp(const Order& order) {
 
 namespace {
 
-// Returns the data files of the backups. Reports an error and returns nothing
+// Returns the data files of the backups. Reports an error and returns nullopt
 // if a backup is damaged or does not continue the previous one.
 std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
   std::vector<Commands> files;

@@ -32,7 +32,8 @@ absl::Status OpenSsl(const std::string& folder, Slice words) {
                    why.ok() ? *why : "is it installed?"));
 }
 
-// For clients that compare the name of the server with its certificate.
+// Returns the subjectAltName of the node's certificate. Clients compare it with
+// the name of the server.
 std::string NameOf(const DeployedNode& node) {
   const std::string& address = node.options.listen.clients;
   const std::string host = address.substr(0, address.rfind(':'));
@@ -45,7 +46,7 @@ std::string NameOf(const DeployedNode& node) {
 
 absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                            const DeployedNode& node) {
-  std::error_code error;  // openssl reports a folder that is missing
+  std::error_code error;  // ignored: openssl reports a missing folder
   fs::create_directories(authority, error);
   if (!fs::exists(authority + "/ca.pem", error)) {
     WR_RETURN_IF_ERROR(OpenSsl(

@@ -4,8 +4,8 @@
 //   2. The new node starts like one that has lost its data. It joins as a
 //      learner: it copies the data and has no vote.
 //   3. When it has caught up, one membership change makes it a voter and
-//      removes
-//      the leaving node. If that node is the leader, it hands over first.
+//      removes the leaving node. If that node is the leader, it first transfers
+//      its leadership.
 //   4. The node that left is stopped. Its folder stays.
 //
 // Every step checks the current state and does only the missing work, so the
@@ -128,7 +128,7 @@ class Changer {
         Names({Stay::kStays, Stay::kJoins, all ? Stay::kLeaves : Stay::kJoins});
     struct Place {
       std::uint64_t term = 0;
-      std::uint64_t index = 0;  // the change is in the log up to here
+      std::uint64_t index = 0;  // the change is at or before this log index
     };
     std::map<std::string, Place> places;  // by group
     const bool changed = AwaitLeaders(
@@ -143,7 +143,8 @@ class Changer {
                                  : "GROUP MEMBERS " + voters);
             return false;
           }
-          // A change that is not committed may be undone when the leader dies.
+          // Wait until the change is committed. Before that, it may be undone
+          // if the leader dies.
           const std::uint64_t now = leader.In(group, "term");
           if (place.index == 0 || now != place.term) {
             place = {.term = now, .index = leader.In(group, "log_index")};
@@ -158,7 +159,7 @@ class Changer {
     return absl::OkStatus();
   }
 
-  // Of the voters that do not leave, the one that has applied the most entries.
+  // Returns the voter that has applied the most entries and is not leaving.
   std::string NextLeader(const NodeState& leader, Slice group) const {
     const DeployedNode* best = nullptr;
     std::uint64_t most = 0;
@@ -221,8 +222,8 @@ class Changer {
   std::string reply_;  // reply to the last command for the leader
 };
 
-// A leader must agree to the change. Right after a failure there may be none
-// for a moment.
+// Returns a refusal if there is no leader to agree to the change. Waits a
+// while, because right after a failure an election may still be running.
 std::optional<Refusal> CheckLeader(const Order& order) {
   std::vector<std::string> down;
   const auto has_leader = [&] {

@@ -1,5 +1,5 @@
-// Which nodes a deployment has, and what `up` must do. Functions without side
-// effects.
+// Computes which nodes a deployment has, and what `up` must do. These functions
+// have no side effects.
 #ifndef WR_ENGINE_DEPLOY_DEPLOYMENT_H_
 #define WR_ENGINE_DEPLOY_DEPLOYMENT_H_
 
@@ -22,8 +22,8 @@ struct DeployedNode {
   std::uint32_t number = 1;
   std::string name;          // "n1"
   std::string folder;        // its data folder
-  std::string host{};        // its machine, for ssh; empty: this one
-  bool systemd = false;      // it is a service of systemd
+  std::string host{};        // its machine, for ssh; empty: the local machine
+  bool systemd = false;      // true if it runs as a systemd service
   daemon::NodeFile options;  // node.toml
   Stay stay = Stay::kStays;
 };
@@ -34,24 +34,25 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const Roster& roster);
 // The address at which the other nodes reach `node`.
 std::string PeerAddressOf(const DeployedNode& node);
-// Why the addresses of the nodes cannot be used; nothing if they can.
+// Returns why the addresses of the nodes cannot be used, or nullopt if they
+// can.
 std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes);
 
 enum class Step : std::uint8_t {
   kNothing,
   kStart,
-  kCreate,   // and start
+  kCreate,   // create the folder, then start
   kRestore,  // as kCreate, but the node has lost its data
-  kRestart,  // it runs with other options
-  kHangs,    // it runs but does not answer: the user must kill it
-  kAway,     // its machine cannot be reached
-  kChange,   // it joins or leaves: left to add, replace or remove
+  kRestart,  // the node runs with outdated options
+  kHangs,    // the node runs but does not answer: the user must kill it
+  kAway,     // the node's machine cannot be reached
+  kChange,   // the node joins or leaves: add, replace or remove handles it
 };
 
 struct Plan {
-  std::vector<Step> steps;  // of each node
-  // Reasons why the nodes cannot run as configured. If any, no step is
-  // executed.
+  std::vector<Step> steps;  // one for each node
+  // Reasons why the nodes cannot run as configured. If there are any, no step
+  // is executed.
   std::vector<Refusal> refusals;
 };
 
@@ -62,7 +63,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
 
 // Whether clients can use the cluster.
 struct Service {
-  std::size_t voters = 0;   // without a leader: all non-joining nodes
+  std::size_t voters = 0;   // leaderless: all nodes that are not joining
   std::size_t serving = 0;  // voters that serve clients
   std::size_t needed = 0;   // voters that must serve
   bool works = false;

@@ -12,15 +12,15 @@
 namespace wringer::deploy {
 
 struct DeploymentSpec {
-  std::string folder;  // n1 .. nN are folders in it
+  std::string folder;  // contains the node folders n1 .. nN
   // Addresses of n1. The port of each further node is one higher.
   std::string clients = "127.0.0.1:6379";
   std::string peers = "127.0.0.1:7379";
   std::string metrics = "127.0.0.1:9379";
   std::string password;
-  // Where ssh finds the machines, as "10.0.0.1 ann@10.0.0.2:2222": n1 runs on
-  // the first, n2 on the second, and so on. The addresses above then have these
-  // hosts. Empty: all nodes run on this machine.
+  // The ssh destinations of the machines, such as "10.0.0.1 ann@10.0.0.2:2222".
+  // n1 runs on the first, n2 on the second, and so on. These hosts replace the
+  // hosts in the addresses above. If empty, all nodes run on this machine.
   std::string hosts;
   // A folder on each of these machines with node.pem, node.key and ca.pem.
   // Empty: `wringer deploy` creates the certificates.
@@ -34,14 +34,14 @@ struct DeploymentSpec {
   bool operator==(const DeploymentSpec&) const = default;
 };
 
-// The address of node `node`, derived from n1's address `first`. Empty if
-// `first` is not "host:port" or the port would be above 65535. REQUIRES: node >
-// 0.
+// Returns the address of node `node`, derived from n1's address `first`.
+// Returns "" if `first` is not "host:port" or the port would be above 65535.
+// REQUIRES: node > 0.
 std::string AddressOfNode(Slice first, std::uint32_t node);
 
 std::vector<std::string> HostsOf(const DeploymentSpec& spec);
-// As AddressOfNode, but on the node's machine, where others can reach it. Empty
-// if there is no host for the node.
+// Like AddressOfNode, but with the node's own host, so that other machines can
+// reach it. Returns "" if `spec.hosts` has no host for the node.
 std::string PublicAddressOf(const DeploymentSpec& spec, Slice first,
                             std::uint32_t node);
 

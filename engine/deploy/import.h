@@ -14,13 +14,13 @@ namespace wringer::deploy {
 
 struct Commands {
   std::string file;
-  std::uint64_t keys = 0;         // that they create or change
-  daemon::IndexOrders indexes{};  // all that the cluster had at that time
+  std::uint64_t keys = 0;         // keys that the commands create or change
+  daemon::IndexOrders indexes{};  // all indexes that the cluster had
 };
 
-// Creates the nodes with which the deployment began, and imports the files in
-// this order. The cluster gets the indexes of the last file. REQUIRES: the
-// folders of the nodes do not exist.
+// Creates a cluster with the initial number of nodes, and imports `files` in
+// order. The cluster gets the indexes of the last file. REQUIRES: the folders
+// of the nodes do not exist.
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files);
 
 }  // namespace wringer::deploy

@@ -78,8 +78,8 @@ int Connect(Slice address) {
   return fd;
 }
 
-// The body of an HTTP answer. Empty if there is none in time; `*accepted` says
-// whether a process listens.
+// Returns the body of the HTTP response, or "" on a timeout. Sets `*accepted`
+// to true if the connection was accepted.
 std::string Fetch(Slice address, Slice path, bool* accepted) {
   const int fd = Connect(address);
   *accepted = fd >= 0;
@@ -130,12 +130,13 @@ bool TakeLines(std::string* replies,
   return false;
 }
 
-// Looks at the process and its metrics.
+// Reads the process id and the metrics.
 NodeState LookAtProcess(const std::string& folder, const std::string& metrics) {
   NodeState state;
   state.pid = PidOf(folder);
   if (state.pid == 0) return state;
-  // The file of the deployment may have changed since the node was started.
+  // Prefer the address in node.toml, because the deployment file may have
+  // changed since the node was started.
   const std::optional<daemon::NodeFile> options = ReadOptions(folder);
   bool accepted = false;
   ReadMetrics(

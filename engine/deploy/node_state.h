@@ -24,14 +24,16 @@ struct NodeState {
   std::string unreachable{};
   // The folder.
   bool formatted = false;
-  std::string name;          // of the node to which it belongs
-  bool served = false;       // it may hold data
+  std::string name;          // the node that the folder belongs to
+  bool served = false;       // true if the folder may hold data
   daemon::NodeFile options;  // node.toml
-  // The process; 0: none runs.
+  // The id of the node's process; 0 if it does not run.
   int pid = 0;
-  // The process accepts connections but does not answer for several seconds.
+  // True if the process accepts connections but does not answer for several
+  // seconds.
   bool hangs = false;
-  // What /metrics says, without "wringer_"; empty if it does not answer.
+  // The values of /metrics, by name without the prefix "wringer_". Empty if the
+  // node does not answer.
   absl::btree_map<std::string, std::uint64_t> metrics;
 
   std::uint64_t Metric(const std::string& metric) const {
@@ -64,12 +66,12 @@ struct NodeState {
     const auto serving = metrics.find("serving{group=\"2\"}");
     return serving == metrics.end() ? leader() != 0 : serving->second == 1;
   }
-  // It copies lost data from the others, and does not vote yet.
+  // True while the node copies lost data from the others and does not vote.
   bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
   // True if the node started from a copy of its folder.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
-  // The node is connected to all nodes but `except`. Leaderless nodes need each
-  // other for every operation.
+  // True if the node is connected to all nodes except `except`. Leaderless
+  // nodes need each other for every operation.
   bool ReachesAllBut(Slice except) const;
 
  private:
@@ -92,13 +94,13 @@ bool AskLeaders(const std::vector<NodeState>& states,
 // Returns the reply, such as "+OK"; empty on timeout.
 std::string GiveOrder(const std::string& folder, Slice order);
 
-// Sends the commands in `file` through the node's admin.sock, many at once.
-// Calls `on_reply` with the first line of each reply. kUnavailable if the
+// Sends the commands in `file` through the node's admin.sock, pipelined. Calls
+// `on_reply` with the first line of each reply. Returns kUnavailable if the
 // connection breaks.
 absl::Status SendCommands(const std::string& folder, const std::string& file,
                           const std::function<void(Slice reply)>& on_reply);
 
-// node.toml of the folder; nothing if it is missing or damaged.
+// Parses the folder's node.toml. Returns nullopt if it is missing or damaged.
 std::optional<daemon::NodeFile> ReadOptions(const std::string& folder);
 
 // The process that uses the folder; 0 if there is none.

@@ -25,7 +25,7 @@ Outcome Order::Fail(const absl::Status& status) const {
 std::size_t Spare(const Order& order, std::size_t nodes) {
   const replication::QuorumOptions& copies = order.settings.replication.quorum;
   if (order.settings.model() == "raft") return (nodes - 1) / 2;
-  // Any of the nodes may be owners of a key.
+  // Leaderless: assume the worst case, that all failed nodes own the same key.
   return std::min(copies.n - std::max(copies.w, copies.r), copies.w - 1);
 }
 

@@ -1,5 +1,6 @@
 // The manager of a deployment: creates, starts, changes and rescues the real
-// nodes of one cluster. `wringer deploy` reads the options and prints.
+// nodes of one cluster. `wringer deploy` parses the command line into an Order
+// and prints the results.
 #ifndef WR_ENGINE_DEPLOY_ORDER_H_
 #define WR_ENGINE_DEPLOY_ORDER_H_
 
@@ -19,12 +20,12 @@ namespace wringer::deploy {
 enum class Outcome : std::uint8_t {
   kDone,
   kRefused,    // nothing was done
-  kUnhealthy,  // done but some nodes are unhealthy, or interrupted
+  kUnhealthy,  // done, but some nodes are unhealthy; or not finished
   kFailed,     // a system error on this machine
 };
 
 struct Order {
-  std::string name;  // of the cluster, in results
+  std::string name;  // the cluster's name, for printed results
   DeploymentSpec spec;
   std::uint32_t first_nodes = 0;  // initial number of nodes
   daemon::NodeFile settings;      // common to all nodes
@@ -32,7 +33,7 @@ struct Order {
   std::vector<std::size_t> chosen;  // indexes of the nodes that the user named
   Roster roster;
   std::optional<Change> change;  // for add, replace and remove
-  bool plans = false;            // only say what the change would do
+  bool plans = false;            // dry run: only print the change
   // For restore: the backup folders, in order. For backup: the new folder,
   // followed by the earlier backup if only the changes since then are wanted.
   std::vector<std::string> backups;
@@ -40,8 +41,8 @@ struct Order {
   std::string program;  // "wringer", for the commands in messages
   std::string file;     // the deployment file as the user named it
   std::function<void(Slice line)> say;   // progress and results
-  std::function<void(Slice line)> warn;  // what the command waits for
-  std::function<void(Slice what, Slice remedy)> report;  // what went wrong
+  std::function<void(Slice line)> warn;  // prints what we are waiting for
+  std::function<void(Slice what, Slice remedy)> report;  // prints an error
 
   std::string CommandFor(Slice verb) const;  // "wringer deploy up FILE"
   void Complain(Slice what, Slice remedy = Slice()) const;
@@ -53,7 +54,7 @@ struct Order {
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Order& order, std::size_t nodes);
 
-// What `up` must do, and what would prevent it.
+// Returns the steps that `up` must take, and any reasons to refuse.
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
 
 // A line that tells the user how to kill and restart a hanging node.
@@ -63,10 +64,10 @@ Outcome Up(const Order& order);
 Outcome Restart(const Order& order);
 Outcome Down(const Order& order);
 Outcome Rescue(const Order& order);
-// REQUIRES: order.backups.
+// REQUIRES: order.backups is not empty.
 Outcome BackUp(const Order& order);
 Outcome Restore(const Order& order);
-// add, replace, remove. REQUIRES: order.change.
+// The commands add, replace and remove. REQUIRES: order.change is set.
 Outcome ChangeNodes(const Order& order);
 
 // Reports an error and returns true if a node is being added or removed.

@@ -149,7 +149,7 @@ absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                  deployment.binary));
     if (first.empty()) first = moved;
   }
-  std::error_code error;  // without the old authority, a new one is made
+  std::error_code error;  // ignored: at worst a new authority is created
   const std::string authority = first + "/authority";
   if (!deployment.authority.empty() && fs::exists(authority, error)) {
     fs::create_directories(folder, error);

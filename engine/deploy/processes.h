@@ -27,8 +27,9 @@ struct Deployment {
   std::vector<NodeState> LookAtAll() const;
 };
 
-// Creates the folder of node `i`. It joins the cluster of `like`; if that is
-// null, a new cluster begins. `lost`: the node existed before.
+// Creates the folder of node `i`. The node joins the cluster of node `like`; if
+// `like` is null, it starts a new cluster. Set `lost` if the cluster already
+// has data that this node lacks.
 absl::Status CreateFolder(const Deployment& deployment, std::size_t i,
                           const DeployedNode* like, bool lost);
 
@@ -53,8 +54,9 @@ bool WaitUntil(int seconds, const std::function<bool()>& done);
 // The last line that the node has logged.
 std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node);
 
-// Renames the folder `folder` on all machines, this one included. Returns the
-// new name here or on the first machine. Certificates stay valid.
+// Renames `folder` on all machines, including this one. Returns the new name on
+// the first machine that had the folder, trying this machine first.
+// Certificates stay valid.
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why);
 

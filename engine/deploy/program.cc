@@ -24,7 +24,7 @@ std::string ReadToEnd(int fd) {
   }
 }
 
-// An open file with this text; -1 if the system refuses it.
+// Returns the descriptor of an in-memory file that contains `text`, or -1.
 int FileWith(Slice text) {
   const int fd = ::memfd_create("input", MFD_CLOEXEC);
   while (fd >= 0 && !text.empty()) {

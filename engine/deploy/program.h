@@ -26,8 +26,8 @@ struct Ended {
 
 Ended RunProgram(const Subprocess& program);
 
-// Turns this process into the program, with `out` as stdout unless it is
-// negative. For a child after fork().
+// Replaces this process by the program (exec), with `out` as stdout unless it
+// is negative. Call it in the child after fork().
 [[noreturn]] void Become(const Subprocess& program, int out);
 
 }  // namespace wringer::deploy

@@ -1,11 +1,11 @@
 // wringer deploy rescue: creates a new cluster from the remaining data of a
 // cluster that has lost most of its disks.
 //
-//   1. Each node that has data writes it to a file (`wringerd export`). It can
-//      not run again afterwards.
-//   2. These files are merged into one. Each group comes from the node that has
-//      the latest log of it.
-//   3. The folder of the deployment gets another name. Nothing is deleted.
+//   1. Each node that has data writes it to a file (`wringerd export`). The
+//      node cannot run again afterwards.
+//   2. These files are merged into one. The data of each group comes from the
+//      node that has the latest log of that group.
+//   3. The folder of the deployment is renamed. Nothing is deleted.
 //   4. `up` creates a new cluster, and the file is imported.
 //
 // Acknowledged writes are lost if only the lost disks had them. So the command

@@ -24,8 +24,8 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
   return newest;
 }
 
-// Why the node with `state` is not ready for node `stops` to stop; empty if it
-// is ready.
+// Returns why the node with `state` is not yet ready for the stop of the node
+// named `stops`, or "" if it is ready.
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
   if (!state.serves()) return "does not serve yet";
@@ -37,9 +37,9 @@ std::string WhyNotReady(const NodeState& state, Slice stops,
   return absl::StrCat("is ", newest - state.applied(), " log entries behind");
 }
 
-// Waits until all nodes but `except` are ready, and says what it waits for.
-// Returns the reason, which begins with the name of a node, if that takes too
-// long.
+// Waits until all nodes except `except` are ready, and prints what it waits
+// for. Returns "" on success. On a timeout it returns the reason, which begins
+// with the name of a node.
 std::string AwaitOthers(const Order& order, std::size_t except) {
   const Deployment& deployment = order.deployment;
   const std::vector<DeployedNode>& nodes = deployment.nodes;

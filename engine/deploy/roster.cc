@@ -28,7 +28,7 @@ std::string Names(const std::vector<std::uint32_t>& nodes) {
   });
 }
 
-// Reads "n1 n2"; addresses behind the names, "n1=127.0.0.1:7379", are ignored.
+// Reads "n1 n2". Ignores addresses after the names, as in "n1=127.0.0.1:7379".
 bool ReadNames(Slice text, std::vector<std::uint32_t>* nodes) {
   for (const Slice word : absl::StrSplit(text, ' ', absl::SkipWhitespace())) {
     const Slice name = word.substr(0, word.find('='));
@@ -140,7 +140,7 @@ absl::Status SaveRoster(const std::string& folder, const Roster& roster) {
   const std::string text = RosterText(roster);
   const absl::StatusOr<std::string> old = ReadFile(FileIn(folder));
   if (old.ok() && *old == text) return absl::OkStatus();
-  std::error_code error;  // ReplaceFile reports a folder that is missing
+  std::error_code error;  // ignored: ReplaceFile reports a missing folder
   std::filesystem::create_directories(folder, error);
   return ReplaceFile(FileIn(folder), text);
 }

@@ -1,15 +1,15 @@
-// Which nodes a deployment has. It begins with the nodes of the scenario; then
-// `add`, `replace` and `remove` change it. Kept in FOLDER/nodes.toml:
+// The list of nodes of a deployment. It begins with the nodes of the scenario;
+// then `add`, `replace` and `remove` change it. Stored in FOLDER/nodes.toml:
 //
 //   nodes   = "n1 n2 n3 n4"    all that have a folder and a process
 //   joining = "n4"             is being added
 //   leaving = "n3"             is being removed
 //   next    = "n5"             the next new node
 //
-// A change is written here before anything is done for it, and again when it is
-// complete. So an interrupted command continues when it is repeated. Numbers of
-// nodes are never used twice: the others may still trust what a removed node
-// had promised.
+// A change is written to this file before it starts, and again when it is
+// complete. So an interrupted command continues when it is repeated. Node
+// numbers are never reused, because the other nodes may still rely on promises
+// of a removed node.
 #ifndef WR_ENGINE_DEPLOY_ROSTER_H_
 #define WR_ENGINE_DEPLOY_ROSTER_H_
 
@@ -38,7 +38,7 @@ struct Roster {
 
 Roster FirstRoster(std::uint32_t nodes);
 std::string RosterText(const Roster& roster);
-// kDataLoss, with the line, if `text` is malformed.
+// Returns kDataLoss, with the line number, if `text` is malformed.
 absl::StatusOr<Roster> ReadRoster(Slice text);
 
 // Loads the roster of the deployment in `folder`. If nodes.toml is missing,
@@ -64,8 +64,8 @@ struct Refusal {
 // The command that continues the unfinished change, such as "replace FILE n3".
 std::string CommandOf(const Roster& roster, Slice file);
 
-// Begins the change, or leaves the roster alone if it has begun already.
-// If it is not possible, returns the reason.
+// Records the start of the change in `*roster`, unless it has started already.
+// Returns a refusal if the change is not possible.
 std::optional<Refusal> Begin(const Change& change, Roster* roster);
 
 }  // namespace wringer::deploy

@@ -35,7 +35,7 @@ constexpr int kPortSeconds = 3;
 constexpr int kBackupSeconds = 24 * 3600;
 
 struct Task {
-  std::string folder;               // the first word behind the task's name
+  std::string folder;               // first argument after the task's name
   std::vector<std::string> others;  // further words
   const std::string& input;
   const std::string& binary;
@@ -108,10 +108,10 @@ Result Pattern(const Task& task) {
   return pattern;
 }
 
-// Writes the pattern (node.id and secret of another node) at the start of
-// `input` into `folder`. Returns the rest of `input`.
+// `input` begins with a pattern: node.id and secret of another node. Writes
+// these files into `folder`, and returns the rest of `input`.
 absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
-  std::error_code error;  // ReplaceFile reports a folder that is missing
+  std::error_code error;  // ignored: ReplaceFile reports a missing folder
   fs::create_directories(folder, error);
   for (const Slice name : kPatternFiles) {
     const std::size_t end = input.find('\n');
@@ -330,7 +330,7 @@ Result ExportNode(const Task& task) {
        .folder = "",
        .capture = true});
   if (ended.ok()) return ended.out;
-  return absl::UnavailableError("its data cannot be read");  // reason printed
+  return absl::UnavailableError("its data cannot be read");  // see stderr
 }
 
 constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {

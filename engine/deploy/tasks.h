@@ -2,22 +2,25 @@
 // ssh runs `wringer deploy task` there with the same arguments, so local and
 // remote tasks use the same code.
 //
-//   look FOLDER METRICS            the state of the node, for DecodeState
-//   why FOLDER [systemd]           the last line that it has logged
-//   format FOLDER NODE LOST        creates the folder. Input: a pattern and
-//                                  node.toml; LOST: the node existed before
-//   pattern FOLDER                 what a new node of the same cluster needs
-//   certify FOLDER                 stores certificates. Input: their text
-//   write FOLDER                   input: node.toml. A running node reads it
-//   ports ADDRESS...               the first one that stays in use for 3 s
-//   start FOLDER [systemd]         input: node.toml
-//   stop FOLDER [systemd]          waits until the node has stopped
-//   order FOLDER ORDER             gives GROUP orders; the reply
-//   import FOLDER FILE             executes the commands in the file
-//   backup FOLDER                  waits until FOLDER/backup is complete
-//   export FOLDER                  writes FOLDER/saved.resp
-//   move FOLDER WHY                renames it; the new name, or nothing if it
-//                                  does not exist
+//   look FOLDER METRICS       returns the state of the node, for DecodeState
+//   why FOLDER [systemd]      returns the last line that the node has logged
+//   format FOLDER NODE LOST   creates the folder. Input: the result of
+//   `pattern`
+//                             and node.toml. LOST is "lost" or "new"
+//   pattern FOLDER            returns node.id and secret, for a new node of the
+//                             same cluster
+//   certify FOLDER            stores certificates. Input: their text
+//   write FOLDER              stores node.toml (input); the node reloads it
+//   ports ADDRESS...          returns the first address still in use after 3 s
+//   start FOLDER [systemd]    stores node.toml (input) and starts the node
+//   stop FOLDER [systemd]     stops the node and waits for it
+//   order FOLDER ORDER        sends an admin command and returns the reply
+//   import FOLDER FILE        executes the commands in the file
+//   backup FOLDER             writes FOLDER/backup and waits for it
+//   export FOLDER             writes FOLDER/saved.resp
+//   move FOLDER WHY           renames the folder; returns the new name, or ""
+//   if
+//                             the folder does not exist
 #ifndef WR_ENGINE_DEPLOY_TASKS_H_
 #define WR_ENGINE_DEPLOY_TASKS_H_
 

@@ -11,8 +11,8 @@
 namespace wringer::deploy {
 
 absl::StatusOr<std::string> ReadFile(const std::string& path);
-// Replaces the file. Readers see the old or the new text, also after a power
-// loss. Only its owner may read it.
+// Replaces the file atomically: readers see the old or the new text, also after
+// a power loss. Only the file's owner may read it.
 absl::Status ReplaceFile(const std::string& path, Slice text);
 // Makes a file or a folder durable.
 absl::Status SyncFile(const std::string& path);

@@ -36,7 +36,8 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
 }
 
 // Waits until nodes that had lost data can vote again; only then is it safe for
-// another node to fail. With much data this times out and prints a note.
+// another node to fail. If copying the data takes too long, prints a note and
+// stops waiting.
 void AwaitRecovery(const Order& order,
                    const std::vector<std::size_t>& started) {
   for (const std::size_t i : started) {
@@ -119,7 +120,7 @@ Outcome Up(const Order& order) {
       text += HowToEnd(order, node, states[i].pid);
       hangs = true;
     }
-    // The others may need the vote of a node that leaves.
+    // Start a leaving node too, because the others may need its vote.
     const bool changes = plan.steps[i] == Step::kChange;
     if (changes) {
       absl::StrAppend(

@@ -1,5 +1,5 @@
-// How long things took, as counts in buckets, for monitoring. The buckets are
-// fixed, so counts of several nodes can be added.
+// A histogram of durations, for monitoring. The buckets are fixed, so the
+// counts of several nodes can be added.
 #ifndef WR_ENGINE_ENV_DURATION_COUNTS_H_
 #define WR_ENGINE_ENV_DURATION_COUNTS_H_
 
@@ -14,7 +14,8 @@ namespace wringer {
 
 class DurationCounts {
  public:
-  // The longest duration of each bucket. One more bucket has all longer ones.
+  // The upper bound of each bucket. An extra last bucket counts longer
+  // durations.
   static constexpr std::array<Nanos, 16> kUpTo = {
       50 * kMicrosecond,  100 * kMicrosecond, 250 * kMicrosecond,
       500 * kMicrosecond, 1 * kMillisecond,   2500 * kMicrosecond,

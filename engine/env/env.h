@@ -23,7 +23,7 @@ class Cpu {
   virtual ~Cpu() = default;
   // Adds `cost` to the CPU time of the current handler or fiber. The node is
   // busy for that long: its later events wait, and messages sent from now on
-  // leave after it. Does not yield.
+  // leave only after that time. Does not yield.
   virtual void Charge(Nanos cost) = 0;
 };
 

@@ -27,11 +27,12 @@ namespace wringer::env {
 
 // Identifies a fiber of this node. 0 means none.
 using FiberId = StrongInt<struct FiberIdTag>;
-// Identifies an armed timer. 0 means none. Ids of timers that have fired stay
-// safe to cancel.
+// Identifies an armed timer. 0 means none. It is safe to cancel a timer that
+// has already fired.
 using TimerId = StrongInt<struct TimerIdTag>;
 
-// An interface instead of a callback, so that arming a timer allocates nothing.
+// The receiver of a timer. It is an interface instead of a callback, so that
+// arming a timer allocates nothing.
 class TimerTarget {
  public:
   virtual ~TimerTarget() = default;
@@ -73,8 +74,8 @@ class Fibers {
   virtual bool CancelTimer(TimerId timer) = 0;
 };
 
-// A first-in, first-out queue of waiting fibers, on which the classes below are
-// built. Not thread-safe: all fibers of a node run on one thread.
+// A first-in, first-out queue of waiting fibers. The classes below use it. Not
+// thread-safe: all fibers of a node run on one thread.
 class WaitQueue {
  public:
   explicit WaitQueue(Fibers* fibers) : fibers_(fibers) {}

@@ -72,10 +72,10 @@ class File {
     return WriteAt(offset, bytes);
   }
   // Like WriteAt, but after a crash the file has all of the old bytes or all of
-  // the new ones. They are durable after a sync, as always. For files opened
-  // with `direct`. The size is a power of two between a logical sector and
-  // DeviceInfo::atomic_write_max, and `offset` is a multiple of it; otherwise
-  // kInvalidArgument.
+  // the new ones. As always, they are durable only after a sync. The file must
+  // be opened with `direct`. The size must be a power of two between a logical
+  // sector and DeviceInfo::atomic_write_max, and `offset` a multiple of the
+  // size. Otherwise returns kInvalidArgument.
   virtual absl::Status WriteAtomically(std::uint64_t /*offset*/,
                                        Slice /*bytes*/) {
     return absl::InvalidArgumentError(
@@ -102,9 +102,9 @@ struct FileStat {
 struct DeviceInfo {
   std::uint32_t logical_sector = 512;
   std::uint32_t physical_sector = 4096;  // written atomically
-  // Whether a power loss during a write leaves each byte old or new. If not, it
-  // may destroy every physical sector that the write touches, so no sector with
-  // data that is needed may be written.
+  // True if a power loss during a write leaves each byte old or new. If false,
+  // the power loss may destroy every physical sector that the write touches.
+  // Then never write to a sector that holds data that is still needed.
   bool power_safe_overwrite = true;
   // Largest write in bytes that File::WriteAtomically accepts; 0: none.
   std::uint32_t atomic_write_max = 0;
@@ -125,7 +125,7 @@ class FileSystem {
   // Replaces `to` atomically if it exists.
   virtual absl::Status Rename(Slice from, Slice to) = 0;
   virtual absl::Status Link(Slice from, Slice to) = 0;
-  // kAlreadyExists if present. Parents must exist.
+  // Returns kAlreadyExists if `path` exists. The parent directory must exist.
   virtual absl::Status MakeDirectory(Slice path) = 0;
   // Names in `path`, sorted.
   virtual absl::StatusOr<std::vector<std::string>> List(Slice path) = 0;

@@ -1,4 +1,4 @@
-// Removes folders with everything in them.
+// Recursive removal of a folder.
 #ifndef WR_ENGINE_ENV_REMOVE_TREE_H_
 #define WR_ENGINE_ENV_REMOVE_TREE_H_
 
@@ -9,8 +9,8 @@
 
 namespace wringer::env {
 
-// Removes the file or folder `path`. OK if there is none. After an error, or
-// after a crash, a part may be left. May yield.
+// Removes the file or folder `path` with all its contents. Returns OK if it
+// does not exist. After an error or a crash, some files may remain. May yield.
 absl::Status RemoveTree(FileSystem* files, const std::string& path);
 
 }  // namespace wringer::env

@@ -1,6 +1,6 @@
-// Failure detectors: report which nodes seem to be down. The result may be
-// wrong, so it is only a hint. It may start a failover or an election, or move
-// work to another node, but no data is written, read or truncated because of
+// Failure detectors report which nodes seem to be down. The result may be
+// wrong, so it is only advice. It may start a failover or an election, or move
+// work to another node. But no data is written, read or truncated because of
 // it.
 //
 //   timeout  every node sends heartbeats; a node is suspected after a fixed
@@ -9,8 +9,8 @@
 //   swim     pings one member at a time, asks others to ping it before it is
 //            suspected, and spreads the result by gossip (swim_detector.h)
 //
-// Pure: the inputs are ticks and messages, with the time of the node's
-// monotonic clock.
+// A detector does no I/O. Its inputs are ticks and messages, each with the time
+// of the node's monotonic clock.
 #ifndef WR_ENGINE_FAILURE_DETECTOR_DETECTOR_H_
 #define WR_ENGINE_FAILURE_DETECTOR_DETECTOR_H_
 

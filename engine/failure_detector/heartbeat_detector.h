@@ -20,7 +20,7 @@ class HeartbeatDetector final : public FailureDetector {
   void OnTick(Nanos now, Output* out) override;
   void OnMessage(Nanos now, NodeId from, Slice body, Output* out) override;
   bool Suspects(NodeId peer) const override;
-  // Short enough to notice soon that a peer has been silent too long.
+  // Returns an interval short enough to notice a silent peer soon.
   Nanos tick_every() const override;
 
  private:

@@ -20,13 +20,13 @@ struct DetectorOptions {
   DetectorKind kind = DetectorKind::kNone;
   // Time between heartbeats; for kSwim, the length of a protocol period.
   Nanos interval = 50 * kMillisecond;
-  // For kTimeout: silence until a member is reported as down. For kSwim: time
-  // that a suspected member has to answer before it is reported as down.
+  // For kTimeout: how long a member may be silent before it is reported as
+  // down. For kSwim: how long a suspected member has to refute the suspicion.
   Nanos timeout = 500 * kMillisecond;
   // For kPhi: suspicion level at which a member is reported as down.
   std::uint32_t phi = 8;
   std::uint32_t indirect = 2;  // swim: how many other members are asked to ping
-  // Set for each node by its creator, not by a scenario.
+  // The code that creates the node sets the fields below; scenarios do not.
   NodeId self{};
   std::vector<NodeId> members{};  // ascending, including self
   std::uint64_t random_key = 0;   // key of this node's random numbers

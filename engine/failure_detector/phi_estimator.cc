@@ -58,7 +58,7 @@ std::uint32_t NormalTailPhi(std::int64_t z) {
 
 PhiEstimator::PhiEstimator(Nanos expected) : expected_(expected) {
   WR_CHECK(expected > 0);
-  // Start with two assumed intervals, half an interval below and above.
+  // Start with two assumed intervals: 0.5 and 1.5 times the expected one.
   Remember(expected - expected / 2);
   Remember(expected + expected / 2);
 }

@@ -21,7 +21,7 @@
 
 namespace wringer::failure_detector {
 
-// The functions below return phi multiplied by this.
+// The functions below return phi in thousandths: phi * kPhiUnit.
 inline constexpr std::uint32_t kPhiUnit = 1000;
 
 class PhiEstimator {
@@ -45,8 +45,8 @@ class PhiEstimator {
  private:
   // The paper used 1000. A shorter window adapts faster to a changed network.
   static constexpr std::size_t kWindow = 200;
-  // Longer intervals are cut to this, so that the sum of 200 squares fits in 63
-  // bits.
+  // Longer intervals are clamped to this value, so that the sum of 200 squares
+  // fits in 63 bits.
   static constexpr std::int64_t kLongestMicros = 100'000'000;
 
   void Remember(Nanos interval);

@@ -215,9 +215,10 @@ void SwimDetector::Send(NodeId to, Kind kind, std::uint64_t sequence,
   w.U8(static_cast<std::uint8_t>(kind));
   w.Varint(sequence);
   w.Id(target);
-  // If the receiver is suspected or dead, make that news again, so that it can
-  // refute it. Newer news goes first, but each piece only a few times. So this
-  // one is delayed at most, and only in a group larger than kNewsPerMessage.
+  // If the receiver is suspected or dead, queue that news again, so that the
+  // receiver can refute it. Newer news has priority, but is sent only a few
+  // times. So this news can be delayed but not lost, and it is delayed only in
+  // a group larger than kNewsPerMessage.
   const auto it = members_.find(to);
   if (it != members_.end() && it->second.state != State::kAlive) {
     SetTold(to, it->second, std::min(it->second.times_told, tell_limit_ - 1));

@@ -9,8 +9,8 @@
 //        number.
 //   4.3  Members are pinged in random order, each once per round. This limits
 //        the time until a crash is detected.
-//   4.1, 5  News about members is added to these messages. Each piece of news
-//        is sent at most 3 log2(n) times.
+//   4.1, 5  News (changes of members' states) is added to these messages. Each
+//        piece of news is sent at most 3 log2(n) times.
 //
 // Incarnation numbers must keep growing across restarts. Otherwise old news
 // about a member's death would always win (habitat-sh/habitat#5581). So the
@@ -53,7 +53,7 @@ class SwimDetector final : public FailureDetector {
     Nanos suspected_at = 0;
     std::uint32_t times_told = 0;  // how often the current news was sent
   };
-  // A ping on behalf of another member, which gets `target`'s answer.
+  // A ping that we send for `asker`. We forward the answer of `target` to it.
   struct IndirectPing {
     NodeId asker;
     std::uint64_t asker_sequence = 0;
@@ -71,8 +71,7 @@ class SwimDetector final : public FailureDetector {
   void AskForHelp(Output* out);
   NodeId NextTarget();
   void OnAck(std::uint64_t sequence, NodeId target, Output* out);
-  // Processes news about `node`. Ignores it if it is not newer than what is
-  // known.
+  // Processes news about `node`, unless we already have equal or newer news.
   void Learn(Nanos now, NodeId node, State state, std::uint64_t incarnation,
              Output* out);
   void SetState(NodeId node, Member& member, State state, Output* out);

@@ -34,7 +34,7 @@ using FiberBody = absl::AnyInvocable<void()>;
 
 class FiberPool;
 
-// Stored at the top of its own stack.
+// A Fiber object is stored at the top of its own stack.
 class Fiber {
  public:
   // Runs the fiber until it suspends or ends. REQUIRES: not on a fiber.
@@ -55,7 +55,7 @@ class Fiber {
   void Unwind();
 
   bool done() const { return done_; }
-  // False while destructors run, because they cannot be interrupted.
+  // Returns false while destructors run, because they cannot be interrupted.
   bool may_leave() const {
     return !body_left_ && !leaving_ && !exception_in_flight();
   }

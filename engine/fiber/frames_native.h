@@ -18,8 +18,8 @@ namespace wringer::fiber {
 
 class Fiber;
 
-// Same layout as __cxa_eh_globals of the Itanium C++ ABI: the exceptions that a
-// thread has caught and thrown.
+// The exceptions that a thread has caught and thrown. Has the same layout as
+// __cxa_eh_globals of the Itanium C++ ABI.
 struct ExceptionState {
   void* caught = nullptr;
   unsigned uncaught = 0;
@@ -43,9 +43,11 @@ class Frames {
   Frames(const Frames&) = delete;
   Frames& operator=(const Frames&) = delete;
 
-  // From the loop to the fiber. Returns after ToLoop.
+  // Switches from the event loop to the fiber. Returns when the fiber calls
+  // ToLoop.
   void ToFiber(Fiber* fiber, const ThreadFrames& thread);
-  // From the fiber to the loop. `last`: the fiber has ended.
+  // Switches from the fiber to the event loop. Set `last` if the fiber has
+  // ended.
   void ToLoop(bool last);
   // Unwinds the stack of the fiber that runs now, then ends it.
   [[noreturn]] void Leave(Fiber* fiber);

@@ -15,7 +15,7 @@ WR_ASYNCIFY(start_unwind) void asyncify_start_unwind(void* stored);
 WR_ASYNCIFY(stop_unwind) void asyncify_stop_unwind();
 WR_ASYNCIFY(start_rewind) void asyncify_start_rewind(void* stored);
 WR_ASYNCIFY(stop_rewind) void asyncify_stop_rewind();
-// stack_pointer_wasm.s
+// Defined in stack_pointer_wasm.s.
 void* wr_stack_pointer();
 void wr_set_stack_pointer(void* to);
 }
@@ -24,8 +24,9 @@ void wr_set_stack_pointer(void* to);
 namespace wringer::fiber {
 namespace {
 
-// Memory for saved variables. kMark is a canary between this memory and the
-// stack; it is the only way to detect that one of them has overflowed.
+// kStoredBytes is the size of the memory for saved variables. kMark is a known
+// value placed between this memory and the stack. A changed kMark is the only
+// sign that one of them has overflowed.
 constexpr std::size_t kStoredBytes = 24 << 10;
 constexpr std::uint64_t kMark = 0x5afe57ac5afe57ac;
 

@@ -26,8 +26,8 @@ struct ThreadFrames {
 
 class Frames {
  public:
-  // Destructors run only if a function returns or throws. So Fiber::Unwind
-  // abandons the frames, and leaks the memory that they own.
+  // Destructors run only if a function returns or throws, and this build has no
+  // exceptions. So Fiber::Unwind abandons the frames and leaks their memory.
   static constexpr bool kCanUnwind = false;
 
   Frames(Stack stack, Fiber* fiber);
@@ -44,7 +44,7 @@ class Frames {
 
  private:
   struct Entry;
-  // The format that asyncify prescribes.
+  // The layout that asyncify requires for its buffer of saved variables.
   struct Stored {
     void* at = nullptr;  // where to store or to read next
     void* end = nullptr;

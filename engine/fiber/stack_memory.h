@@ -7,13 +7,13 @@
 
 namespace wringer::fiber {
 
-// Stacks have a multiple of this size.
+// The size of a stack is a multiple of the result.
 std::size_t StackPageBytes();
 // Aborts if there is no memory.
 std::byte* MapStacks(std::size_t bytes);
 void UnmapStacks(std::byte* memory, std::size_t bytes);
-// Call once for each stack. The lowest `guard` bytes become inaccessible, where
-// the platform can do that.
+// Call once for each stack. Makes the lowest `guard` bytes inaccessible, if the
+// platform supports that.
 void SetUpStack(std::byte* low, std::size_t bytes, std::size_t guard);
 // How many bytes of this range are in physical memory.
 std::size_t ResidentBytes(std::byte* memory, std::size_t bytes);

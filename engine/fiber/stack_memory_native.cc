@@ -37,8 +37,8 @@ void SetUpStack(std::byte* low, std::size_t bytes, std::size_t guard) {
                  "guard page refused: raise vm.max_map_count");
   }
 #ifdef VALGRIND_STACK_REGISTER
-  // Not deregistered, because the memory is used only for stacks until it is
-  // unmapped.
+  // We never deregister the stack from Valgrind, because the memory is used
+  // only for stacks until it is unmapped.
   [[maybe_unused]] const auto id =
       VALGRIND_STACK_REGISTER(low + guard, low + bytes);
 #else

@@ -1,4 +1,5 @@
-// Stacks for fibers, allocated in slabs and reused.
+// Stacks for fibers. They are allocated in slabs (memory blocks for several
+// stacks) and reused.
 //
 // An unused stack takes only address space; a used one takes two or three pages
 // of memory. The lowest page of each stack is inaccessible, so a stack overflow

@@ -17,7 +17,7 @@ namespace wringer::gateway {
 class OperationSink {
  public:
   virtual ~OperationSink() = default;
-  // Must not wait. May move the contents out of `completion`.
+  // Must not yield. May move the contents out of `completion`.
   virtual void OnOperation(client::Completion& completion) = 0;
 };
 
@@ -43,8 +43,8 @@ class Cluster {
   // Reserves `count` consecutive operation ids and returns the first. They are
   // used as version tags for the writes of a batch.
   virtual OpId TakeNumbers(std::size_t count) = 0;
-  // Which group owns which keys, for queries: they ask each group for its part.
-  // Valid until the next event.
+  // Returns which group owns which keys. Queries need it to ask each group for
+  // its part. Valid until the next event.
   virtual const shard::Table& Table(std::uint64_t /*spread*/) {
     return one_group_;
   }

@@ -86,7 +86,7 @@ void Connection::OnRead() {
   if (paused_) Pump();
 }
 
-// Starts the commands that have arrived, until one of them must be waited for.
+// Starts received commands until one of them does not finish immediately.
 void Connection::Pump() {
   if (pumping_) return;
   pumping_ = true;
@@ -204,7 +204,7 @@ bool Connection::RefuseSkipped() {
 }
 
 bool Connection::Begin() {
-  // Most clients repeat a command.
+  // Cache the lookup, because most clients repeat the same command.
   if (named_ == nullptr || !absl::EqualsIgnoreCase(named_->name, parser_[0])) {
     named_ = resp::FindCommand(parser_[0]);
   }
@@ -302,8 +302,8 @@ std::string Connection::ReadArguments(const CommandInfo& command,
 
 void Connection::AddToRun(const CommandInfo& command) {
   const RequestLimits& limits = gateway_->options.limits;
-  // The first command is not encoded as a batch put: if it stays alone, it
-  // needs no batch.
+  // Fast path for a plain SET that is not the first operation of the run. The
+  // first one is excluded: if it stays alone, it needs no batch.
   const bool is_put = command.id == CommandId::kSet && parser_.size() == 3 &&
                       run_.ops > 0 && !gateway_->options.leaderless &&
                       parser_[1].size() <= limits.key_bytes &&
@@ -332,7 +332,7 @@ void Connection::StartQuery() {
   task == nullptr ? Reply(std::move(reply)) : Await(task, Work::kScan);
 }
 
-// A command that reads values to change them.
+// Starts a command that first reads values and then changes them.
 void Connection::StartChange(const CommandInfo& command) {
   Request request;
   const std::string error = ReadArguments(command, &request);

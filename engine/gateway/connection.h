@@ -1,9 +1,10 @@
 // One connection of a Redis client: bytes in, bytes out.
 //
 // Every command gets one reply, in order. Commands that arrive together and are
-// all reads or all writes form a run (run.h): one read request, or one log
-// entry. Only one run is executed at a time. So a client that pipelines
-// commands does not wait for each one, and still reads its own writes.
+// all reads or all writes form a "run" (run.h), which is executed as one read
+// request or one log entry. Only one run is executed at a time. So a client
+// that pipelines commands does not wait for each one, and still reads its own
+// writes.
 #ifndef WR_ENGINE_GATEWAY_CONNECTION_H_
 #define WR_ENGINE_GATEWAY_CONNECTION_H_
 
@@ -51,8 +52,8 @@ class Connection final : private TaskOwner {
   Connection& operator=(const Connection&) = delete;
 
   void Feed(Slice bytes);
-  // The client sends nothing more. The connection closes when the commands that
-  // have arrived are answered.
+  // Call when the client has closed its sending side. The connection closes
+  // when all received commands are answered.
   void EndInput();
   // Size of received commands that wait for earlier ones. While it is large, do
   // not call Feed.
@@ -65,7 +66,7 @@ class Connection final : private TaskOwner {
     return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
            (transaction_ ? transaction_->run.bytes : 0);
   }
-  // The client has read all replies.
+  // Call when the client has read all replies.
   void OnRead();
   // Call when the list of users has changed. The connection gets the new rights
   // of its user, or ends if that user no longer exists.
@@ -94,14 +95,14 @@ class Connection final : private TaskOwner {
   void Pump();
   // Takes the next command from the parser. False if there is none.
   bool TakeCommand();
-  // False if the command must wait for earlier ones.
+  // Starts the parsed command. Returns false if it must wait for earlier ones.
   bool Begin();
   // Like Begin, for a command that the parser skipped because it is too large.
   bool RefuseSkipped();
   // Waits for `task`. `commands` is the number of commands that it executes.
   void Await(Task* task, Work work, std::size_t commands = 1);
   bool MustWait(const resp::CommandInfo* command) const;
-  // The error if the command cannot be executed at all, else empty.
+  // Returns the error if the command cannot be executed at all, else "".
   std::string Refusal(const resp::CommandInfo* command) const;
   // Reads the arguments of a command on keys. Returns the error if the cluster
   // cannot execute it, else an empty string.
@@ -130,20 +131,20 @@ class Connection final : private TaskOwner {
   // Keeps a command for EXEC. Returns the error if that is not possible.
   std::string Enqueue(const resp::CommandInfo& command);
 
-  // commands/level_commands.cc. Commands that change the levels wait for
-  // earlier ones.
+  // Defined in commands/level_commands.cc. Commands that change the read or
+  // write level wait for earlier commands.
   static bool ChangesLevels(resp::CommandId id);
   std::string ChooseRead(Slice level);
   void Levels(resp::Writer& out);
   void SetReadonly(bool readonly, resp::Writer& out);
 
-  // commands/group_command.cc: orders of an operator.
+  // commands/group_command.cc: commands for operators.
   void Group(resp::Writer& out) const;
 
   // commands/cluster_command.cc.
   void Cluster(resp::Writer& out) const;
-  // The error that sends the client to the leader; empty if this node serves
-  // the command.
+  // Returns the MOVED error that sends the client to the leader, or "" if this
+  // node serves the command.
   std::string Redirection(const resp::CommandInfo& command) const;
 
   // commands/server_commands.cc: commands about the connection and the server.
@@ -169,13 +170,13 @@ class Connection final : private TaskOwner {
   bool IsFree() const {
     return is_operator_ || gateway_->options.password.empty();
   }
-  // The user with this name and password; nothing if there is none.
+  // Returns the user with this name and password, or nullopt if there is none.
   std::optional<User> Login(Slice name, Slice password) const;
   void Become(const User& user);
-  // Asks for a password again, if the node has one.
+  // Requires a new login, if the node has a password.
   void Distrust();
-  // The error if the user may not use the keys of the command, else empty.
-  // commands/key_rights.cc
+  // Returns the error if the user may not use the keys of the command, else "".
+  // Defined in commands/key_rights.cc.
   std::string WhyNoKeys(const resp::CommandInfo& command) const;
   // Whether the command changes data or settings.
   bool Changes(const resp::CommandInfo& command) const;
@@ -213,7 +214,7 @@ class Connection final : private TaskOwner {
   Nanos began_ = 0;
   std::vector<std::string> words_;  // task_'s first command, shortened
   std::optional<Transaction> transaction_;
-  std::shared_ptr<Watched> watched_;  // null: no key
+  std::shared_ptr<Watched> watched_;  // null if no key is watched
   std::size_t watched_bytes_ = 0;     // size of the watched keys
 };
 

@@ -4,7 +4,8 @@
 
 namespace wringer::gateway {
 
-// The time takes 32 bits, in seconds, and the cursors get 20 bits.
+// A cursor starts as the time in seconds (32 bits), followed by a 20-bit
+// counter.
 Cursors::Cursors(const env::Clock* clock)
     : clock_(clock),
       last_((std::uint64_t(clock->Wall() / kSecond) & 0xffff'ffff) << 20) {}

@@ -43,11 +43,13 @@ struct GatewayOptions {
   std::vector<User> users{};
   RequestLimits limits;
   Nanos deadline = 3 * kSecond;  // of an operation; shown in error messages
-  // Redirect commands on keys to the leader (cluster_command.cc).
+  // If true, commands on keys are redirected to the leader
+  // (cluster_command.cc).
   bool redirect = false;
-  // The cluster executes single operations only: see single_run.h.
+  // True if the cluster executes only single-key operations: see single_run.h.
   bool leaderless = false;
-  // A leaderless cluster that merges changes of counters (versions = "merge").
+  // True if a leaderless cluster merges changes of counters (versions =
+  // "merge").
   bool merges = false;
   // The default levels of a new connection.
   wire::WriteLevel write_level;
@@ -85,7 +87,7 @@ class GatewayHost {
                                     std::vector<NodeId> /*learners*/) {
     return "has no replica";
   }
-  // 0: the node chooses the next leader.
+  // If `to` is 0, this node chooses the next leader.
   virtual std::string TransferLeadership(NodeId /*to*/) {
     return "has no replica";
   }
@@ -105,8 +107,8 @@ struct GatewayStats {
   std::uint64_t commands = 0;
   // Number of calls of each known command, by CommandId.
   std::array<std::uint64_t, resp::kCommandIds> by_command{};
-  // From the start of a command to its reply, by Work. Commands that are
-  // executed together take equally long.
+  // The time from the start of a command to its reply, indexed by Work.
+  // Commands that are executed together get the same duration.
   std::array<DurationCounts, 3> durations;
   std::uint64_t failed = 0;   // not executed
   std::uint64_t unknown = 0;  // may have taken effect
@@ -130,7 +132,7 @@ struct Gateway {
   Cursors cursors;
   GatewayStats stats;
   SlowLog slow;
-  std::size_t listed_bytes = 0;  // collected for replies of KEYS
+  std::size_t listed_bytes = 0;  // bytes buffered for replies to KEYS
   absl::btree_map<std::uint64_t, Connection*> connections;  // by CLIENT ID
 };
 

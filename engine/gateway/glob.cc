@@ -10,8 +10,8 @@ unsigned char Byte(Slice text, std::size_t i) {
   return static_cast<unsigned char>(text[i]);
 }
 
-// True if `c` is in the set that begins at `*at`, after its '['. Moves `*at`
-// after the ']'. A set without ']' ends with the pattern.
+// True if `c` is in the set that begins at `*at`, just after the '['. Moves
+// `*at` past the ']'. A set without ']' ends with the pattern.
 bool InSet(Slice pattern, std::size_t* at, unsigned char c) {
   std::size_t i = *at;
   const bool not_in = i < pattern.size() && pattern[i] == '^';
@@ -31,8 +31,8 @@ bool InSet(Slice pattern, std::size_t* at, unsigned char c) {
   return hit != not_in;
 }
 
-// Matches one character, and moves `*at` after the part of the pattern that
-// stands for it. REQUIRES: the pattern has not ended, and no '*' is next.
+// Matches `c` against the next element of the pattern, and moves `*at` past
+// that element. REQUIRES: the pattern has not ended, and no '*' is next.
 bool MatchesOne(Slice pattern, std::size_t* at, unsigned char c) {
   const char head = pattern[(*at)++];
   if (head == '?') return true;
@@ -49,8 +49,8 @@ bool MatchesOne(Slice pattern, std::size_t* at, unsigned char c) {
 bool Matches(Slice pattern, Slice text) {
   std::size_t p = 0;
   std::size_t t = 0;
-  std::size_t star = Slice::npos;  // after the last '*'
-  std::size_t taken = 0;           // where the text after it begins
+  std::size_t star = Slice::npos;  // pattern position after the last '*'
+  std::size_t taken = 0;           // text position where that '*' ends
   while (t < text.size()) {
     if (p < pattern.size() && pattern[p] == '*') {
       star = ++p;

@@ -92,10 +92,10 @@ class KeyTask : public Task, protected OperationSink {
   bool writes_ = false;  // the current operation is a write
 };
 
-// A run with RENAME or RENAMENX. No log operation can copy a value, which may
-// even belong to another group. So this task reads the values, translates each
-// RENAME into a delete and a put, and executes the run on the condition that
-// none of these values has changed.
+// Executes a run with RENAME or RENAMENX. No log operation can copy a value,
+// and the two keys may even be in different groups. So this task reads the
+// values, translates each RENAME into a delete and a put, and executes the run
+// on the condition that none of these values has changed.
 class Renames final : public KeyTask {
  public:
   Renames(Gateway* gateway, const Caller& caller, Run run)
@@ -245,7 +245,7 @@ class Renames final : public KeyTask {
   const Run run_;
   std::vector<std::string> keys_;  // keys to read, sorted
   std::vector<Expect> tags_;       // versions of the keys read so far
-  std::size_t read_ = 0;           // bytes
+  std::size_t read_ = 0;           // bytes of values read so far
   // The translated run, and the state that it is expected to produce.
   Run plan_;
   absl::btree_map<std::string, txn::Version> state_;
@@ -273,7 +273,7 @@ class Update final : public KeyTask {
     if (item.found && item.is_record != wants_record) {
       return Refuse(kWrongType);
     }
-    // The time to live stays.
+    // kPutUntil without an expiry time keeps the key's time to live.
     Op op{.kind = Op::Kind::kPutUntil, .op = TakeNumber(), .key = words_[1]};
     const bool changes = wants_record ? SetNew(item, &op)
                          : command_ == resp::CommandId::kSetrange

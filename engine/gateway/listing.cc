@@ -141,7 +141,7 @@ class ListingTask final : public Task, private OperationSink {
   std::string end_;
   std::size_t found_ = 0;
   std::deque<std::string> parts_;  // of the reply to KEYS
-  std::size_t kept_ = 0;           // bytes in them
+  std::size_t kept_ = 0;           // total bytes in parts_
 };
 
 }  // namespace

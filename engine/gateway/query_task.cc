@@ -29,7 +29,7 @@ class GroupTask : public Task {
 };
 
 // Sends the requests of a task. A request cannot be cancelled, so this object
-// deletes itself only when the last one has ended.
+// deletes itself only when the task and all its requests have ended.
 class Pages final : public client::QueryGroups, private OperationSink {
  public:
   Pages(Gateway* gateway, std::uint64_t spread, GroupTask* task)

@@ -1,4 +1,4 @@
-// QUERY: a query in the language of engine/query/README.md.
+// QUERY: a query in the language of engine/query/README.md. The replies are:
 //
 //   scan    [next key or nil, [[key, value or [field, value, ...]], ...]]
 //   count, sum    integer      min, max    value or nil
@@ -15,8 +15,8 @@
 
 namespace wringer::gateway {
 
-// Returns null if the reply is known at once. Then it is in `*reply`; it may be
-// an error.
+// Returns null if the reply is known immediately. Then `*reply` holds it; it
+// may be an error.
 Task* StartQuery(Gateway* gateway, const Caller& caller, Slice text,
                  std::string* reply);
 

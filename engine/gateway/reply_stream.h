@@ -14,7 +14,7 @@ namespace wringer::gateway {
 
 class ReplyStream {
  public:
-  // `run` must outlive this, and not change.
+  // `run` must outlive this object, and must not change.
   ReplyStream(const Run* run, int protocol) : run_(run), protocol_(protocol) {}
 
   // Takes the result of the next operation.
@@ -26,9 +26,9 @@ class ReplyStream {
   void Write(std::string* out);
   // True if a reply was started but not finished.
   bool torn() const { return begun_ || open_; }
-  // Appends the complete replies, then the error `first` for the next command,
-  // and the error `others` for each later command whose reply is not already
-  // known. Returns the number of errors. REQUIRES: !torn().
+  // Appends the complete replies. Then appends the error `first` for the next
+  // command, and the error `others` for each later command whose reply is not
+  // already known. Returns the number of errors. REQUIRES: !torn().
   std::size_t Fail(Slice first, Slice others, std::string* out);
 
  private:
@@ -39,10 +39,10 @@ class ReplyStream {
   const int protocol_;
   std::vector<txn::OpResult> results_;  // not yet used in a reply
   std::size_t item_ = 0;                // index of the current item
-  std::size_t given_ = 0;  // elements of its array that were written
-  bool open_ = false;      // the head of its array was written
-  bool whole_ = false;     // start an array only if it is complete
-  bool begun_ = false;     // the head of a transaction's array was written
+  std::size_t given_ = 0;               // written elements of the item's array
+  bool open_ = false;                   // the item's array header was written
+  bool whole_ = false;                  // start an array only if it is complete
+  bool begun_ = false;  // the head of a transaction's array was written
   bool skipped_ = false;
 };
 

@@ -47,7 +47,8 @@ std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
     }
     *bytes += size + kOpBytes;
   }
-  // A long read is made in several steps: see run.cc.
+  // Only writes have a size limit. A large read is split into steps: see
+  // run.cc.
   const bool writes =
       command.access == resp::Access::kWrite || IsUpdate(command.id);
   if (!writes || *bytes <= limits.command_bytes) return {};
@@ -55,7 +56,7 @@ std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
                       limits.command_bytes);
 }
 
-// The options of SET, from its fourth argument on.
+// Parses the options of SET, from its fourth argument on.
 std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
                            std::int64_t now, Op* op) {
   for (std::size_t i = 3; i < arguments.size(); ++i) {
@@ -97,7 +98,7 @@ std::string ReadNumber(const CommandInfo& command, const Parser& arguments,
   return {};
 }
 
-// The fields of a command on a record, from its third argument on.
+// Parses the fields of a command on a record, from its third argument on.
 std::string ReadFields(const CommandInfo& command, const Parser& arguments,
                        Op* op) {
   const bool sets = op->kind == Op::Kind::kSetFields;
@@ -152,7 +153,8 @@ std::string CheckRange(const Parser& arguments) {
   return valid ? "" : kNotInteger;
 }
 
-// What the command does to each of its keys. Values of MSET come later.
+// Sets `*op` to the operation that the command applies to each of its keys. The
+// caller adds the values of MSET.
 std::string ReadOp(const CommandInfo& command, const Parser& arguments,
                    std::int64_t now, Op* op) {
   switch (command.id) {
@@ -209,7 +211,7 @@ std::string ReadOp(const CommandInfo& command, const Parser& arguments,
     case CommandId::kDel:
     case CommandId::kUnlink:
     case CommandId::kGetdel:
-      // Deleting a key that has no value would store a tombstone.
+      // Delete only keys that have a value, to avoid useless tombstones.
       op->kind = Op::Kind::kDelete;
       op->when = Op::When::kPresent;
       op->returns = command.id == CommandId::kGetdel;
@@ -250,7 +252,7 @@ bool MeetsWrongType(CommandId id, const OpResult& result) {
   return result.found && (result.is_record ? needs_string : ReadsRecord(id));
 }
 
-// The error of an operation that was not executed; empty if it was.
+// Returns the error if the operation was not executed, else an empty string.
 Slice Refusal(const Request& request, OpResult::Status status) {
   switch (status) {
     case OpResult::Status::kDone:
@@ -321,8 +323,9 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
     return out.Integer(txn::FindField(record, asked[0]) ? 1 : 0);
   }
   if (id == CommandId::kHmget) {
-    // A request can name one large field thousands of times. The size of the
-    // records in one read is limited, so this check also limits the replies.
+    // Limit the size of the reply, because a request can name one large field
+    // thousands of times. The limit is relative to the record's size, which the
+    // read has already limited.
     std::size_t bytes = 0;
     for (const std::string& name : asked) {
       bytes += txn::FindField(record, name).value_or("").size();
@@ -348,7 +351,7 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
   }
 }
 
-// GETRANGE: both ends are included, and negative ones count from the end.
+// For GETRANGE. Both indexes are inclusive; negative ones count from the end.
 Slice PartOf(Slice value, const std::vector<std::string>& range) {
   const auto size = std::int64_t(value.size());
   std::int64_t first = *resp::ParseInteger(range[0]);

@@ -1,11 +1,11 @@
 // Translates commands on keys into operations of a batch, and their results
-// into a reply. Pure.
+// into a reply. These functions have no side effects.
 //
 //   SET k v NX GET   ->  kPut k v, only if k has no value; returns the value
 //   DEL a b          ->  kDelete a, kDelete b, each only if it has a value
 //   EXISTS a b       ->  kLength a, kLength b
 //   HSET k f v       ->  kSetFields k {f: v}
-//   HGET k f         ->  kGet k; the reply is made of the record
+//   HGET k f         ->  kGet k; the reply takes field f from the record
 #ifndef WR_ENGINE_GATEWAY_REQUEST_H_
 #define WR_ENGINE_GATEWAY_REQUEST_H_
 
@@ -57,10 +57,10 @@ struct Request {
   // key_tasks.h.
   std::vector<txn::Op> ops;
   std::size_t bytes = 0;  // approximate size of the operations
-  // The arguments behind the key, if the reply depends on them: the fields of
+  // The arguments after the key, if the reply depends on them: the fields of
   // HGET, the range of GETRANGE.
   std::vector<std::string> fields;
-  std::int64_t now = 0;  // when it arrived, in ms since 1970: for TTL
+  std::int64_t now = 0;  // arrival time in ms since 1970, for TTL
 
   bool writes() const {
     return command->access == resp::Access::kWrite || IsUpdate(command->id) ||
@@ -72,14 +72,14 @@ struct Request {
 
 // Translates the command that `arguments` holds. `now` is the time in ms since
 // 1970. Returns the error for the client if the arguments are invalid, else an
-// empty string. REQUIRES: command.AcceptsCount(arguments.size()), and it reads
-// or writes.
+// empty string. REQUIRES: command.AcceptsCount(arguments.size()), and the
+// command reads or writes keys.
 std::string ReadRequest(const resp::CommandInfo& command,
                         const resp::Parser& arguments,
                         const RequestLimits& limits, std::int64_t now,
                         Request* request);
 
-// One element of the reply to MGET.
+// Writes one element of the reply to MGET.
 void WriteValue(const txn::OpResult& result, resp::Writer& out);
 // `results` has one result for each operation. It is empty if the request
 // needs_absence() and one of its keys exists.

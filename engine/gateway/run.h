@@ -1,8 +1,8 @@
 // A run: commands of one connection that take effect together.
 //
-// Commands that only read are one read, answered from one point in time.
-// Others are one batch: one entry of the log, executed completely and exactly
-// once, or not at all. A transaction (MULTI) is a run as well.
+// A run of only reads is one read request, answered from one point in time. Any
+// other run is one batch: one log entry, executed completely and exactly once,
+// or not at all. A transaction (MULTI) is a run as well.
 //
 // A reply that is already known, like that of PING between two writes, keeps
 // its place in the run.
@@ -27,7 +27,7 @@ struct Run {
 
   struct Item {
     int protocol = 2;
-    Request request;  // without a command: `reply` is already known
+    Request request;  // if its command is null, `reply` is already known
     std::string reply;
     // If `puts` > 0, this item is that many SETs without options, in `encoded`,
     // and `request` is unused. Pipelined SETs are the most common load, so this
@@ -36,12 +36,12 @@ struct Run {
     std::string encoded{};
   };
 
-  // True if another command may join: one that reads, one that writes, or one
-  // whose reply is known. `alone` is for MSETNX, whose condition would apply to
-  // all commands of the run.
+  // True if a command with this `access` may join the run. kConnection stands
+  // for a command whose reply is already known. Set `alone` for MSETNX, whose
+  // condition would apply to all commands of the run.
   bool Takes(resp::Access access, bool alone) const;
   void Add(int protocol, Request request);
-  // Adds a SET without options. REQUIRES: writes.
+  // Adds a SET without options. REQUIRES: `writes` is true.
   void AddPut(OpId op, Slice key, Slice value);
   void AddReply(std::string reply);
   bool empty() const { return items.empty(); }
@@ -66,12 +66,12 @@ Task* StartRun(Gateway* gateway, const Caller& caller, Run run);
 // the most common load, so they avoid building a Run.
 Task* StartGet(Gateway* gateway, const Caller& caller, Slice key);
 Task* StartSet(Gateway* gateway, const Caller& caller, Slice key, Slice value);
-// The reply to GET.
+// Writes the reply to GET.
 void WriteGot(const NearValue& got, resp::Writer& out);
 
-// The error reply to a command that got no result. Clients retry a command
-// after errors such as TRYAGAIN, so only commands that were not executed get
-// such an error.
+// Returns the error reply for a command that got no result. Clients retry after
+// errors such as TRYAGAIN, so only commands that were certainly not executed
+// get such an error.
 std::string FailureText(const Gateway& gateway,
                         const client::Completion& completion);
 

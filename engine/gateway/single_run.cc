@@ -91,8 +91,8 @@ class SingleRun final : public Task, private OperationSink {
     const OpKind kind = completion.operation.kind;
     if (kind == OpKind::kGet) {
       wire::ClientReply& reply = completion.reply;
-      // Only a strong read proves that there is nothing to delete. Others may
-      // miss a value that another owner has.
+      // Only a strong read proves that there is nothing to delete. A weaker
+      // read may miss a value that another replica has.
       const bool strong =
           caller_.read_level.kind == wire::ReadLevelKind::kStrong;
       if (CurrentOp().kind == Op::Kind::kDelete && (reply.found || !strong)) {
@@ -175,9 +175,9 @@ class SingleRun final : public Task, private OperationSink {
   ReplyStream replies_;
   std::size_t item_ = 0;     // the current command
   std::size_t op_ = 0;       // its current operation
-  std::size_t deleted_ = 0;  // keys, by the current command
-  std::size_t held_ = 0;     // bytes of values that were not given yet
-  bool had_value_ = false;   // the key that is being deleted
+  std::size_t deleted_ = 0;  // keys deleted by the current command
+  std::size_t held_ = 0;     // bytes of values not yet sent
+  bool had_value_ = false;   // the key being deleted had a value
 };
 
 }  // namespace

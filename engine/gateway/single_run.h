@@ -22,8 +22,8 @@
 
 namespace wringer::gateway {
 
-// The error for a command that needs more than single operations; empty if it
-// does not. `merges`: see GatewayOptions.
+// Returns the error if the command needs more than single-key operations, else
+// an empty string. `merges`: see GatewayOptions.
 std::string WhyNotSingle(const Request& request, bool merges);
 // The error for a command that reads a range of keys.
 std::string WhyNoRange(const resp::CommandInfo& command);

@@ -1,7 +1,7 @@
 // SLOWLOG: the commands that took long, newest first.
 //
-// Redis measures how long a command occupies the server. Here it counts how
-// long the client waited for the cluster, because that is what can be slow.
+// Redis measures how long a command occupies the server. We measure how long
+// the client waited for the cluster, because that is the part that can be slow.
 #ifndef WR_ENGINE_GATEWAY_SLOW_LOG_H_
 #define WR_ENGINE_GATEWAY_SLOW_LOG_H_
 
@@ -28,7 +28,7 @@ struct SlowCommand {
 class SlowLog {
  public:
   static constexpr std::size_t kMostWords = 32;
-  static constexpr std::size_t kMostBytes = 128;  // of a word
+  static constexpr std::size_t kMostBytes = 128;  // per word
 
   bool on() const { return least_ >= 0; }
   bool Wants(Nanos took) const { return on() && took >= least_; }
@@ -40,7 +40,7 @@ class SlowLog {
   void Clear() { entries_.clear(); }
   const std::deque<SlowCommand>& entries() const { return entries_; }
 
-  // Negative: nothing is kept.
+  // Sets the minimum duration of logged commands. Negative: the log is off.
   void set_least(Nanos least) { least_ = least; }
   void set_most(std::size_t most) {
     most_ = most;

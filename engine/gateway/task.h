@@ -19,8 +19,8 @@ class TaskOwner {
   virtual ~TaskOwner() = default;
   // The task has ended. `replies` are the bytes for the client.
   virtual void OnTaskDone(const std::string& replies) = 0;
-  // Delivers a part of the replies; more follows. Returns false if the client
-  // must read first; the owner then calls Task::Resume later.
+  // Delivers a part of the replies; more parts follow. Returns false if the
+  // client must read first; the owner then calls Task::Resume later.
   virtual bool OnTaskPart(const std::string& replies) = 0;
   // The task has ended in the middle of a reply, so the connection must end.
   virtual void OnTaskTorn() = 0;
@@ -53,17 +53,17 @@ class Task {
  protected:
   explicit Task(TaskOwner* owner) : owner_(owner) {}
   virtual ~Task() = default;
-  // The owner does not wait for the replies any more.
+  // True if the owner no longer waits for the replies.
   bool abandoned() const { return owner_ == nullptr; }
-  // Gives a part of the replies to the owner. False if the task must wait until
-  // the client has read it: then OnResume is called later. REQUIRES: not
-  // abandoned.
+  // Gives a part of the replies to the owner. Returns false if the task must
+  // wait until the client has read them; then OnResume is called later.
+  // REQUIRES: not abandoned.
   bool Give(const std::string& replies) {
     waits_ = !owner_->OnTaskPart(replies);
     return !waits_;
   }
   virtual void OnResume() {}
-  // Ends the task, and the connection.
+  // Deletes the task, and tells the owner to close the connection.
   void Tear() {
     TaskOwner* const owner = owner_;
     delete this;

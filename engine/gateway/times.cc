@@ -34,7 +34,7 @@ std::string ReadTime(const CommandInfo& command, Slice text, TimeUnit unit,
     return absl::StrCat("ERR invalid expire time in '", command.name,
                         "' command");
   }
-  // 0 would mean "never expires".
+  // Avoid the absolute time 0, which would mean "never expires".
   if (time == 0 && !unit.from_now) time = -1;
   op->end.time = time;
   op->end.from_now = unit.from_now;
@@ -43,7 +43,7 @@ std::string ReadTime(const CommandInfo& command, Slice text, TimeUnit unit,
 
 namespace {
 
-// EXPIRE key time [NX | XX | GT | LT], and its siblings.
+// EXPIRE key time [NX | XX | GT | LT], and its variants.
 std::string ReadExpire(const CommandInfo& command, const Parser& arguments,
                        std::int64_t now, Op* op) {
   const bool from_now =

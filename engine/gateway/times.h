@@ -1,5 +1,6 @@
 // Commands about times to live: EXPIRE, PERSIST, TTL, GETEX, SETEX and their
-// variants, and the expiry options of SET. Pure.
+// variants, and the expiry options of SET. These functions have no side
+// effects.
 //
 // A time to live stays relative until it reaches the log, because the leader's
 // clock decides when the value expires (wire::Command::time).
@@ -20,11 +21,11 @@ inline constexpr char kNotInteger[] =
     "ERR value is not an integer or out of range";
 
 struct TimeUnit {
-  std::int64_t factor = 1;  // ms
+  std::int64_t factor = 1;  // milliseconds per unit
   bool from_now = false;
 };
-// EX, PX: a time to live. EXAT, PXAT: an absolute expiry time. Nothing for
-// other words.
+// Returns the unit for EX and PX (a time to live) and for EXAT and PXAT (an
+// absolute expiry time). Returns nullopt for other words.
 std::optional<TimeUnit> UnitOf(Slice word);
 
 // Parses `text` and sets the expiry time in `*op`. `least` is the smallest
@@ -35,8 +36,8 @@ std::string ReadTime(const resp::CommandInfo& command, Slice text,
                      TimeUnit unit, std::int64_t now, std::int64_t least,
                      txn::Op* op);
 
-// Translates a command about times. Returns the error, or an empty string;
-// nothing if the command is another one.
+// Translates a command about times to live into `*op`. Returns the error, or an
+// empty string on success. Returns nullopt for any other command.
 std::optional<std::string> ReadTimed(const resp::CommandInfo& command,
                                      const resp::Parser& arguments,
                                      std::int64_t now, txn::Op* op);

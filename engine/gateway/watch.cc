@@ -36,7 +36,8 @@ class WatchTask final : public Task, private OperationSink {
       std::string reply;
       resp::Writer(caller_.protocol, &reply)
           .Error(FailureText(*gateway_, completion));
-      // Many clients ignore this error. No version has this tag, so EXEC fails.
+      // Many clients ignore an error of WATCH. So store a tag that no version
+      // has, which makes EXEC fail.
       for (; next_ < keys_.size(); ++next_) {
         watched_->try_emplace(keys_[next_], OpId{~std::uint64_t{0}});
       }

@@ -21,13 +21,13 @@ namespace wringer::gateway {
 // The version of each watched key when WATCH was executed.
 using Watched = absl::btree_map<std::string, OpId>;
 
-// Adds the versions of `keys`, except for keys that are watched already.
-// REQUIRES: there are keys.
+// Adds the current versions of `keys` to `*watched`, except for keys that are
+// watched already. REQUIRES: `keys` is not empty.
 Task* StartWatch(Gateway* gateway, const Caller& caller,
                  std::vector<std::string> keys,
                  std::shared_ptr<Watched> watched);
 
-// The conditions of a transaction.
+// Returns the conditions that make EXEC fail if a watched key has changed.
 std::vector<txn::Expect> Unchanged(const Watched& watched);
 
 }  // namespace wringer::gateway

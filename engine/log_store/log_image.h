@@ -1,5 +1,6 @@
-// An index of the replicated log: for every entry its term, whether it is
-// damaged, and the position of its record in the WAL. Pure.
+// An in-memory index of the replicated log. It has one slot for every entry:
+// the term, whether the entry is damaged, and the position of its record in the
+// WAL. This class does no I/O.
 //
 // Invariant: the slots cover all indexes after base() up to last().
 #ifndef WR_ENGINE_LOG_STORE_LOG_IMAGE_H_
@@ -30,8 +31,8 @@ class LogImage {
   }
   // REQUIRES: Holds(index).
   const LogSlot& At(LogIndex index) const;
-  // Term of the entry at `index`, or of the base; 0 if the log does not hold
-  // it.
+  // Returns the term of the entry at `index`, which may be the base. Returns 0
+  // if the log does not hold the entry.
   Term TermAt(LogIndex index) const;
 
   // Adds the entry after last().

@@ -2,14 +2,16 @@
 //
 //   entry     u8 1, lineage, term, index, u8 entry kind, payload to the end
 //   truncate  u8 2, lineage, term and index of the new last entry
-//   state     u8 3, lineage, base (term, index), last (term, index); a base
-//             before the current one restarts the log there
+//   state     u8 3, lineage, base (term, index), last (term, index). The base
+//             is the position just before the first entry. If it is before the
+//             current base, the log is emptied and restarts there
 // Integers are varints. A state record is written at the start of every
 // segment, at every start of the node, and to drop a prefix of the log. It
 // describes the whole log except the entries.
 //
-// Lineage = (number of truncations so far, last index kept by the latest
-// truncation). It lets replay detect a truncation whose record was damaged.
+// The lineage is a pair: the number of truncations so far, and the last index
+// kept by the latest truncation. It lets replay detect a truncation whose
+// record was damaged.
 #ifndef WR_ENGINE_LOG_STORE_LOG_RECORDS_H_
 #define WR_ENGINE_LOG_STORE_LOG_RECORDS_H_
 
@@ -37,7 +39,7 @@ struct LogRecord {
   // kEntry: position of this entry. kTruncate, kState: position of the last
   // entry.
   LogPosition last;
-  LogPosition base;  // kState
+  LogPosition base;  // only for kState
   replication::EntryKind entry_kind = replication::EntryKind::kNoop;
   Slice payload;  // for kEntry; points into the decoded bytes
 };
@@ -49,7 +51,7 @@ std::string EncodeTruncate(const Lineage& lineage, LogPosition last);
 std::string EncodeState(const Lineage& lineage, LogPosition base,
                         LogPosition last);
 
-// Returns nothing if the bytes are not a valid record.
+// Returns nullopt if the bytes are not a valid record.
 std::optional<LogRecord> DecodeRecord(Slice bytes);
 
 }  // namespace wringer::log_store

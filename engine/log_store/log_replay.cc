@@ -95,7 +95,8 @@ void LogReplay::OnState(const LogRecord& record) {
   TruncateTo(std::max(record.last.index, image_.base().index));
 }
 
-// Repeats truncations whose records are in the damaged part before `record`.
+// Applies the truncations whose records were lost in the damaged part before
+// `record`.
 void LogReplay::CloseHole(const LogRecord& record) {
   if (!hole_) return;
   std::uint64_t expected = lineage_.truncations;

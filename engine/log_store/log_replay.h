@@ -2,10 +2,10 @@
 //
 // WAL recovery reports damage as a range of bytes. This class finds out which
 // entries were there: indexes are contiguous, every record contains the lineage
-// of truncations, and state records repeat the base and the last entry. In
-// doubt, an entry counts as damaged, not as absent. That is always safe,
-// because an entry that may have been acknowledged is not forgotten (see
-// "Protocol-Aware Recovery", Alagappan et al., FAST 2018).
+// of truncations, and state records repeat the base and the last entry. If that
+// is not enough to decide, an entry counts as damaged, not as absent. That is
+// always safe, because an entry that may have been acknowledged is not
+// forgotten (see "Protocol-Aware Recovery", Alagappan et al., FAST 2018).
 #ifndef WR_ENGINE_LOG_STORE_LOG_REPLAY_H_
 #define WR_ENGINE_LOG_STORE_LOG_REPLAY_H_
 
@@ -46,7 +46,7 @@ class LogReplay : public wal::RecordSink {
   // One per slot of `image_`. Damaged entries have no payload.
   std::deque<replication::LogEntry> entries_;
   Lineage lineage_;
-  bool restarted_ = false;  // no entry was appended since the restart
+  bool restarted_ = false;  // the log was restarted and has no new entry
   bool end_lost_ = false;
   // Damage was reported; the next record tells how many entries it covers.
   bool hole_ = false;

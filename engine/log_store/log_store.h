@@ -1,4 +1,5 @@
-// The replicated log and the hard state of one replica, on disk.
+// The replicated log and the hard state (such as term and vote) of one replica,
+// on disk.
 //
 // All changes form one stream: entries, truncations and the hard state become
 // durable in the order in which they were submitted, although they are stored
@@ -31,7 +32,8 @@ namespace wringer::log_store {
 
 struct LogStoreOptions {
   std::string directory;  // absolute; created if absent
-  // The replica is created for the first time, so an empty disk is expected.
+  // True if the replica starts for the first time, so an empty disk is
+  // expected.
   bool bootstrap = false;
   wal::WalOptions wal;
   // How many durable entries are kept in memory. Older ones are read from disk.
@@ -68,16 +70,16 @@ class LogStore {
  public:
   virtual ~LogStore() = default;
 
-  // Reads the log, removes a torn tail, and counts the start. Call once, on a
-  // fiber; may yield. Damaged entries are listed in the result. Returns
-  // kDataLoss only if the hard state is lost or does not fit the log.
+  // Reads the log, removes a torn tail, and increments the incarnation. Call
+  // once, on a fiber; may yield. Damaged entries are listed in the result.
+  // Returns kDataLoss only if the hard state is lost or does not match the log.
   virtual absl::StatusOr<Recovery> Open(LogStoreListener* listener) = 0;
 
   // Appends entries that directly follow last(). Does not yield.
   virtual void SubmitAppend(std::vector<replication::LogEntry>&& entries) = 0;
   // Removes all entries after `after`. REQUIRES: after >= base().
   virtual void SubmitTruncateSuffix(LogIndex after) = 0;
-  // Replaces the hard state. REQUIRES: version grows.
+  // Replaces the hard state. REQUIRES: its version is higher than the last one.
   virtual void SubmitMeta(replication::Meta meta) = 0;
   // Durably records that the replica's data (its state apart from the log) is
   // lost. Open then reports the replica as blank, until the replication model
@@ -92,25 +94,27 @@ class LogStore {
   // with its leader's. The removed entries no longer count as acknowledged.
   virtual void SubmitRestart(LogPosition base) = 0;
 
-  // These include submitted changes that are not yet durable.
+  // base(), last() and TermAt() include submitted changes that are not yet
+  // durable. base() is the position just before the first entry.
   virtual LogPosition base() const = 0;
   virtual LogPosition last() const = 0;
-  // Term of the entry at `index`, base() included; 0 if not held.
+  // Returns the term at `index`, which may be base(); 0 if the log lacks it.
   virtual Term TermAt(LogIndex index) const = 0;
   virtual DurableMark durable() const = 0;
   // How far the log is in the page cache, and so survives a crash of the
   // process. At least durable().log.
   virtual LogPosition written() const = 0;
-  // Up to here, recovery would detect the loss of any single sector of the log.
-  // At most durable().log.
+  // How far the log is protected against silent loss: if any single sector up
+  // to this position were lost, recovery would detect it. At most
+  // durable().log.
   virtual LogPosition proven() const = 0;
 
   // Approximate size on disk of the entries after `index`.
   virtual std::uint64_t BytesAfter(LogIndex index) const = 0;
 
-  // Appends the entries of [from, to] to the empty `*out`: about `max_bytes` at
-  // most, but at least one entry. Does not yield if they are cached. REQUIRES:
-  // base().index < from <= to <= last().index.
+  // Appends the entries [from, to] to `*out`, which must be empty. Stops after
+  // about `max_bytes`, but reads at least one entry. Does not yield if the
+  // entries are cached. REQUIRES: base().index < from <= to <= last().index.
   virtual absl::Status ReadEntries(LogIndex from, LogIndex to,
                                    std::size_t max_bytes,
                                    std::vector<replication::LogEntry>* out) = 0;

@@ -74,7 +74,8 @@ absl::StatusOr<wal::Recovered> LogStoreImpl::OpenWal(LogReplay* replay) {
   if (meta_.wal != wal::WalId{}) expected = meta_.wal;
   WR_ASSIGN_OR_RETURN(wal::Recovered found, wal_.Open(replay, expected));
   const bool has_wal = !found.segments.empty();
-  // Open creates the cell before the WAL, and counts the start after both.
+  // Open creates the meta cell before the WAL, and increments the incarnation
+  // after both. So each of the following states means that files were lost.
   if (cell_->created() && has_wal) {
     return absl::DataLossError("log store: a WAL without its meta cell");
   }
@@ -84,8 +85,9 @@ absl::StatusOr<wal::Recovered> LogStoreImpl::OpenWal(LogReplay* replay) {
   return found;
 }
 
-// Also stores whether the disk was empty or is an old copy. If the node crashes
-// before the replication model stores this, the next start still needs it.
+// Increments the incarnation durably. Also stores whether the disk was empty or
+// is an old copy: if the node crashes before the replication model has recorded
+// that, the next start must still know it.
 absl::Status LogStoreImpl::CountBoot() {
   const bool empty = meta_.incarnation == Incarnation{};
   meta_.forgot |= empty && !options_.bootstrap;
@@ -154,7 +156,7 @@ void LogStoreImpl::SubmitMeta(replication::Meta meta) {
 }
 
 absl::Status LogStoreImpl::NoteStateLost() {
-  // The WAL's fiber may still have to write the last hard state.
+  // Wait until the WAL's fiber has written the last submitted hard state.
   while (!latched_ && durable_.meta < meta_.meta.version) {
     env_->fibers->Sleep(kMillisecond);
   }

@@ -1,9 +1,9 @@
-// The log store on a Wal and a MetaCell. See log_store.h for the contract.
+// Implements LogStore (log_store.h) with a Wal and a MetaCell.
 //
 // Every change becomes a WAL record or, for the hard state, an action in the
 // WAL's queue. So a single writer carries out all changes in order. A queue of
-// (LSN, log position) translates the WAL's durable LSN into a position in the
-// log.
+// pairs (LSN, log position) translates the WAL's durable LSN (byte position)
+// into a position in the log.
 #ifndef WR_ENGINE_LOG_STORE_LOG_STORE_IMPL_H_
 #define WR_ENGINE_LOG_STORE_LOG_STORE_IMPL_H_
 
@@ -79,8 +79,8 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
            index <= image_.last().index;
   }
   const replication::LogEntry& CacheAt(LogIndex index) const;
-  // Reads entries from `from` on that are stored in the same segment. May
-  // yield.
+  // Reads entries starting at `from`, as long as they are in the same segment.
+  // May yield.
   absl::Status ReadRun(LogIndex from, LogIndex to, std::size_t max_bytes,
                        std::vector<replication::LogEntry>* out);
   absl::StatusOr<std::shared_ptr<env::File>> OpenSegment(
@@ -100,7 +100,8 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   Lineage lineage_;
   MetaContents meta_;
 
-  // What was reported to the listener. `pending_` is ordered by LSN.
+  // durable_ and written_ are the values last reported to the listener.
+  // `pending_` is ordered by LSN.
   DurableMark durable_;
   LogPosition written_;
   std::deque<Pending> pending_;

@@ -171,9 +171,9 @@ absl::Status MetaCell::WriteBank() {
   return done;
 }
 
-// Only this bank has the newest contents, and a power loss may destroy a sector
-// that is being written. So do not overwrite copies that are already on the
-// device.
+// For devices on which a power loss may destroy a sector that is being written.
+// Only this bank has the newest contents, so do not overwrite the copies that
+// are already on the device.
 absl::Status MetaCell::WriteMissingCopies(const env::DeviceInfo& device) {
   const std::string bank = EncodeBank(generation_);
   for (std::size_t at = 0; at < bank.size(); at += kMetaCopyBytes) {

@@ -1,15 +1,15 @@
 // A small durable register for the state that a node must never lose.
 //
-// It holds the replication model's hard state, the number of starts, the id of
-// its WAL, and the id of the node. So a node notices if its disk was wiped, or
-// is the disk of another node.
+// It holds the replication model's hard state (such as term and vote), the
+// number of starts, the WAL's id and the node's id. So a node notices if its
+// disk was wiped, or belongs to another node.
 //
-// The file has two banks of two copies; each copy has a physical sector of its
-// own. A put overwrites the bank with the older value, in one write and one
-// sync. If a crash tears that bank, the other bank is still intact. If a sector
-// is damaged, the second copy in the bank is still intact. So a single fault
-// never brings back an older value. That matters because a node that forgets
-// its vote could vote twice.
+// The file has two halves, called banks. Each bank holds two copies of one
+// value, and each copy has its own physical sector. A put overwrites the bank
+// with the older value, in one write and one sync. If a crash tears that bank,
+// the other bank is still intact. If a sector is damaged, the second copy in
+// the bank is still intact. So a single fault never brings back an older value.
+// That matters because a node that forgets its vote could vote twice.
 //
 //   offset 0      4096     8192     12288
 //          bank 0 bank 0   bank 1   bank 1
@@ -42,10 +42,10 @@
 namespace wringer::log_store {
 
 // A file with this name next to the cell means that the files were restored
-// from a copy, which may be old. The restored files do not show this, so the
-// process that starts the replica detects it (engine/daemon/data_folder.h) and
-// creates this file. The next start sets `copied` in the cell and removes the
-// file.
+// from a copy, which may be old. The contents of the files do not show this. So
+// the process that starts the replica detects the copy
+// (engine/daemon/data_folder.h) and creates this file. The next start sets
+// `copied` in the cell and removes the file.
 inline constexpr char kRestoredName[] = "restored";
 
 inline constexpr std::uint64_t kMetaCopyBytes = 4096;
@@ -58,9 +58,9 @@ struct MetaContents {
   Incarnation incarnation{};
   wal::WalId wal{};
   NodeId node{};  // the node that wrote the cell; 0: unknown
-  // The disk was found empty (forgot), or restored from a copy, and the
-  // replication model has not stored anything since. So the model may not have
-  // handled it yet.
+  // Set if the disk was found empty (`forgot`) or was restored from a copy
+  // (`copied`). Both stay set until the replication model stores new hard
+  // state, because until then it may not have handled the situation.
   bool forgot = false;
   bool copied = false;
   replication::Meta meta{};
@@ -80,7 +80,7 @@ struct MetaCopy {
   std::uint64_t generation = 0;
   MetaContents contents;
 };
-// Returns nothing if `bytes` are not an intact copy of this place.
+// Returns nullopt if `bytes` are damaged or were written for another `place`.
 std::optional<MetaCopy> DecodeMetaCopy(const MetaPlace& place, Slice bytes);
 
 class MetaCell {

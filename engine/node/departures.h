@@ -1,10 +1,11 @@
 // Finds out whether this node has left a group, so that it may delete its
 // replica.
 //
-// It asks the members, because only their answers prove this (HasLeft in
-// engine/shard/members.h). While the answers are in flight, the replica may
-// become a member again and acknowledge something. So the answers are ignored
-// if a leader has contacted the replica since the question was sent.
+// It asks the members of the group, because only their answers prove that the
+// node has left (HasLeft in engine/shard/members.h). While the answers are in
+// flight, the replica may become a member again and acknowledge entries. So the
+// answers are ignored if a leader has contacted the replica since the question
+// was sent.
 #ifndef WR_ENGINE_NODE_DEPARTURES_H_
 #define WR_ENGINE_NODE_DEPARTURES_H_
 
@@ -28,8 +29,9 @@ class Departures {
         env_(env),
         last_question_(env->entropy) {}
 
-  // Call when the directory lists `members`, and not this node, for the
-  // replica's group. Asks those members, unless they were asked recently.
+  // Call when the directory lists `members` for the replica's group, and this
+  // node is not among them. Asks those members, unless they were asked
+  // recently.
   void Ask(const replica::Replica& replica, const std::vector<NodeId>& members);
   // Returns true if the node has left the group of `replica`.
   bool OnAnswer(NodeId from, Slice body, const replica::Replica& replica);

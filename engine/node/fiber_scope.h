@@ -1,4 +1,5 @@
-// The fibers and timers of one part of a node, which can end before the node.
+// Owns the fibers and timers of one part of a node, so that this part can be
+// stopped while the node keeps running.
 //
 //   FiberScope scope(env->fibers);
 //   ... the part uses the scope in place of env->fibers ...
@@ -53,7 +54,7 @@ class FiberScope final : public env::Fibers, private env::TimerTarget {
     std::uint64_t number = 0;  // differs for each use of the slot
     env::TimerId id{};         // the timer's id in `fibers_`
   };
-  // Destroyed together with the function of a fiber.
+  // Counts a running fiber. It is destroyed together with the fiber's function.
   class Running {
    public:
     explicit Running(FiberScope* scope) : scope_(scope) { ++scope->running_; }

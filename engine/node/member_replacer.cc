@@ -60,8 +60,8 @@ std::vector<shard::NodeState> MemberReplacer::Nodes() const {
   const Nanos now = env_->clock->Monotonic();
   std::vector<shard::NodeState> nodes;
   for (const shard::NodePlace& place : options_.nodes) {
-    // Without a report, count from `began_`: nodes need time to find a new
-    // manager.
+    // If a node has not reported yet, measure its silence from `began_`,
+    // because nodes need time to find a new manager.
     const auto reported = reported_.find(place.node);
     const Nanos last = reported == reported_.end() ? began_ : reported->second;
     nodes.push_back(

@@ -29,7 +29,7 @@ class MemberReplacer {
   void Look();
 
  private:
-  // One row for every group, including groups whose members never changed.
+  // Returns one row for every group, even if its members never changed.
   std::vector<shard::GroupMembers> Rows() const;
   std::vector<shard::NodeState> Nodes() const;
   static bool ReplacesDead(const shard::GroupMembers& row,
@@ -42,7 +42,7 @@ class MemberReplacer {
   const Nanos began_;
   Nanos next_look_;
   absl::btree_map<NodeId, Nanos> reported_;  // when each node last reported
-  absl::btree_map<GroupId, shard::GroupReport> reports_;  // of the newest term
+  absl::btree_map<GroupId, shard::GroupReport> reports_;  // newest per group
   // Groups in which a dead member is being replaced.
   absl::btree_set<GroupId> replacing_;
   // True while a directory change is in flight. Only one is allowed, because

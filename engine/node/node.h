@@ -58,10 +58,10 @@ class Node final : public env::MessageReceiver {
     if (transactions_ != nullptr) transactions_->SetNodes(nodes);
   }
 
-  // A handler.
+  // Called as a handler: does not yield.
   void OnMessage(NodeId from, Slice bytes) override;
 
-  // Null if the node has no replica of `group`.
+  // Returns null if the node has no replica of `group`.
   replica::Replica* Find(GroupId group) const { return replicas_.Find(group); }
   // In the order of the options, followed by replicas that were created later.
   // Empty if the node has left all its groups.
@@ -73,7 +73,8 @@ class Node final : public env::MessageReceiver {
  private:
   Node(const NodeOptions& options, env::Env* env, ObserverOf observer_of);
 
-  // Called when this node's replica of group 1 changes. Null: it has none now.
+  // Called when this node's replica of group 1 changes. `directory` is null if
+  // the node no longer has one.
   void OnDirectory(const replica::Replica* directory);
   // Handles a frame that is not for a replica. Returns false for other frames.
   bool TakeFrame(NodeId from, const wire::FrameHeader& header, Slice frame,
@@ -88,7 +89,7 @@ class Node final : public env::MessageReceiver {
   const replica::Replica* directory_ = nullptr;  // see OnDirectory
   std::unique_ptr<ShardManager> shards_;         // null: no shards
   std::unique_ptr<NodeReporter> reporter_;     // null: no node is ever replaced
-  std::unique_ptr<TxnResolver> transactions_;  // null: see NodeOptions
+  std::unique_ptr<TxnResolver> transactions_;  // null if not in the options
 };
 
 }  // namespace wringer::node

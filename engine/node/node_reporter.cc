@@ -13,7 +13,7 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-// Sorted lists: the nodes of `a` that are not in `b`.
+// Returns the nodes of `a` that are not in `b`. Both lists must be sorted.
 Nodes Without(const Nodes& a, const Nodes& b) {
   Nodes out;
   std::set_difference(a.begin(), a.end(), b.begin(), b.end(),
@@ -50,7 +50,7 @@ std::optional<replication::ChangeMembers> NextChange(
   }
   if (joining.empty() && leaving.empty()) {
     if (leader.learners.empty()) return std::nullopt;
-    change.learners.clear();  // wanted earlier, but not any more
+    change.learners.clear();  // remove learners that are no longer wanted
     return change;
   }
   // The leader must first have an answer from each new member. Until then it

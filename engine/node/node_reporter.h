@@ -7,9 +7,9 @@
 //
 // The reports also show that the node is alive. Every answer contains all rows
 // of the directory that differ from the initial configuration, so a lost
-// message only causes a delay. Every node answers reports with the rows that it
-// has. So a node that was away finds the manager, even if all members of group
-// 1 have changed.
+// message only causes a delay. Every node, not only the manager, answers
+// reports with the rows that it has. So a node that was down for a long time
+// finds the manager, even if all members of group 1 have changed.
 #ifndef WR_ENGINE_NODE_NODE_REPORTER_H_
 #define WR_ENGINE_NODE_NODE_REPORTER_H_
 
@@ -28,7 +28,7 @@ namespace wringer::node {
 
 // Returns the next membership change that brings the leader's group closer to
 // the voters `wanted`. New members first become learners, then voters. Returns
-// nothing if the group has these voters, or a change is in progress. Without
+// nullopt if the group has these voters, or a change is in progress. Without
 // `joint`, one voter changes at a time.
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const std::vector<NodeId>& wanted,
@@ -36,8 +36,8 @@ std::optional<replication::ChangeMembers> NextChange(
 
 struct ReporterOptions {
   std::uint64_t cluster = 0;
-  Nanos every = 0;                // between two reports
-  std::vector<NodeId> directory;  // the first members of group 1
+  Nanos every = 0;                // time between two reports
+  std::vector<NodeId> directory;  // the initial members of group 1
   bool joint = true;              // the model can change several voters at once
 };
 
@@ -48,12 +48,13 @@ class NodeReporter final : private env::TimerTarget {
                ReplicaSet* replicas);
 
   void Start();
-  // The manager, or another node, has answered with rows of the directory.
+  // Handles an answer to a report: rows of the directory, from the manager or
+  // another node.
   void OnRows(Slice body);
-  // Another node has sent a report, but this one does not manage the shards.
+  // Answers the report of node `from` when this node is not the active manager.
   void AnswerReport(NodeId from);
-  // Handle the messages of departures.h. OnQuestion: another node asks whether
-  // it is a member of `group`. OnAnswer: it answers this node's question.
+  // Handle the messages of departures.h. OnQuestion: node `from` asks whether
+  // it is a member of `group`. OnAnswer: node `from` answers our question.
   void OnQuestion(NodeId from, GroupId group, Slice body);
   void OnAnswer(NodeId from, GroupId group, Slice body);
 

@@ -15,10 +15,10 @@
 namespace wringer::node {
 
 struct ShardManagerOptions {
-  // A client of all groups. Its sessions belong to this run of the process.
+  // A client of all groups. Its sessions are new at each start of the process.
   client::ShardedOptions client;
-  // The first of a range of operation numbers that no other process uses, and
-  // no earlier run of this one has used.
+  // The first of a range of operation ids that no other process uses, and that
+  // no earlier start of this process has used.
   OpId first_op;
   shard::BalancerOptions balancer;
   // All nodes that may keep replicas. Only needed to replace dead ones.
@@ -38,10 +38,10 @@ struct NodeOptions {
   // One for each other group that the node may join while it runs. Such a
   // replica never starts a new group, so `bootstrap` must not be set.
   std::vector<replica::ReplicaOptions> spares{};
-  // In a cluster with shards, for nodes that have a replica of group 1 or may
-  // get one.
+  // Set in a cluster with shards, on nodes that have a replica of group 1 or
+  // may get one.
   std::optional<ShardManagerOptions> shards{};
-  // For every node of a cluster in which transactions use several groups.
+  // Set on every node of a cluster in which transactions use several groups.
   std::optional<TxnResolverOptions> transactions{};
   // Longer frames are dropped without decoding them.
   std::size_t frame_bytes = 64 << 20;

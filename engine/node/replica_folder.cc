@@ -28,7 +28,7 @@ std::string Inside(Slice folder, Slice name) {
                        : absl::StrCat(folder, "/", name);
 }
 
-// The number after `prefix` in `name`; nothing if `name` has another form.
+// Returns the number after `prefix` in `name`, or nullopt if there is none.
 std::optional<std::uint32_t> NumberBehind(Slice prefix, Slice name) {
   std::uint32_t number = 0;
   if (!absl::ConsumePrefix(&name, prefix) || !absl::SimpleAtoi(name, &number)) {

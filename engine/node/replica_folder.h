@@ -9,10 +9,10 @@
 //
 // The empty file makes the deletion atomic. While it is absent, replica 0 is
 // intact. Once it is durable, the folder is garbage; if the node crashes while
-// removing the folder, the next start removes the rest. So no number is used
-// twice. Replica 0 may have voted and acknowledged entries, so later replicas
-// never bootstrap the group. Like the replica of a node that has lost its disk,
-// they vote only when the group has accepted them as empty (rule 7 in
+// removing the folder, the next start removes the rest. The file stays, so no
+// number is used twice. Replica 0 may have voted and acknowledged entries, so
+// later replicas never bootstrap the group. They vote only when the group has
+// accepted them as empty, like a replica that has lost its disk (rule 7 in
 // engine/replication/raft/raft.h).
 #ifndef WR_ENGINE_NODE_REPLICA_FOLDER_H_
 #define WR_ENGINE_NODE_REPLICA_FOLDER_H_
@@ -36,17 +36,16 @@ class ReplicaFolder {
   // Reads which replicas are deleted. The functions below that return a status
   // may yield, and may be called again if they fail.
   absl::Status Read(env::FileSystem* files);
-  // The present replica: the first one that is not deleted.
+  // The number of the present replica, which is the first one not deleted.
   std::uint32_t number() const { return number_; }
-  // The present replica has stored something, or was about to.
+  // True if the present replica has stored files, or was about to.
   bool exists() const { return exists_; }
   // The options of the present replica.
   replica::ReplicaOptions options() const;
   // Call it before the present replica writes its first file.
   void NoteCreated() { exists_ = true; }
 
-  // The present replica is deleted when this returns OK, also after a power
-  // loss. Its files are still there.
+  // Durably marks the present replica as deleted. Does not remove its files.
   absl::Status MarkDeleted(env::FileSystem* files);
   // True if files of deleted replicas still exist.
   bool has_garbage() const { return !garbage_.empty(); }

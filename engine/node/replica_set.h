@@ -34,18 +34,18 @@ class ReplicaSet {
   // is about to leave that group.
   using OnDirectory = std::function<void(const replica::Replica*)>;
 
-  // `changes`: the node may join and leave groups. `env` and the observers must
-  // outlive this object.
+  // Set `changes` if the node may join and leave groups. `env` and the
+  // observers must outlive this object.
   ReplicaSet(const NodeOptions& options, bool changes, env::Env* env,
              ObserverOf observer_of, OnDirectory on_directory);
 
   // Creates the replicas of NodeOptions::replicas. Returns kInvalidArgument if
   // their options are invalid.
   absl::Status Create();
-  // Starts their recovery. Does not yield.
+  // Starts the recovery of all replicas. Does not yield.
   void Boot();
 
-  // Null if the node has no replica of `group`.
+  // Returns null if the node has no replica of `group`.
   replica::Replica* Find(GroupId group) const {
     for (const auto& replica : all_) {
       if (replica->group() == group) return replica.get();

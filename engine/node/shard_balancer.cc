@@ -40,12 +40,12 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
   client_->SubmitTo(group, std::move(operation));
 }
 
-// If a group does not answer, the survey ends without a decision, because that
-// needs the loads of all groups.
+// If a group does not answer, the survey ends without a decision, because a
+// decision needs the loads of all groups.
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
   --open_;
-  // A leader scans all its data for a survey. It should do that for at most a
-  // quarter of the time.
+  // A leader scans all its data for a survey. Delay the next survey, so that
+  // these scans take at most a quarter of the time.
   const Nanos took = completion.returned - completion.called;
   next_look_ = std::max(next_look_, completion.returned + 3 * took);
   if (completion.fate != client::Fate::kOk) return;
@@ -69,7 +69,7 @@ std::vector<shard::ShardLoad> ShardBalancer::Loads(const shard::Table& later,
   for (const shard::Row& row : directory_.table().rows()) {
     const std::string& first = row.keys.begin;
     const auto old = shards_.find(first);
-    // How busy a new shard was is not known. So it may be merged only after
+    // The past load of a new shard is unknown. So it may be merged only after
     // some time without requests.
     Shard shard{.rests_until = 0, .busy_until = now + options_.rest};
     if (old != shards_.end()) shard = old->second;
@@ -101,7 +101,7 @@ void ShardBalancer::Order(const shard::Order& order, Nanos now) {
   if (order.kind == shard::Order::Kind::kMove) {
     shards_[order.key].rests_until = now + options_.rest;
   }
-  // The next shard can be moved as soon as this order is carried out.
+  // Wait at least options_.every before the next survey.
   next_look_ = std::max(next_look_, now + options_.every);
   if (env_->trace->on(env::Component::kMembership)) {
     env_->trace->Log(env::Component::kMembership, "shard.balance",

@@ -1,7 +1,7 @@
-// Balances data size and load between the groups. It periodically measures the
-// groups, lets the policy in engine/shard/balancer.h decide, and writes the
-// resulting order into the directory. ShardManager uses it while this node
-// leads group 1 and has no other task.
+// Balances data size and load between the groups. It periodically measures all
+// groups (a "survey"), lets the policy in engine/shard/balancer.h decide, and
+// writes the resulting command into the directory. ShardManager uses it while
+// this node leads group 1 and has no other task.
 #ifndef WR_ENGINE_NODE_SHARD_BALANCER_H_
 #define WR_ENGINE_NODE_SHARD_BALANCER_H_
 
@@ -27,7 +27,7 @@ class ShardBalancer {
   // Starts a survey of the groups if one is due. The client's copy of the
   // directory must be up to date.
   void Look();
-  // The answer to an operation of kind kMeasure.
+  // Handles the answer to an operation of kind kMeasure.
   void OnCompleted(const client::Completion& completion);
 
  private:
@@ -51,7 +51,7 @@ class ShardBalancer {
   Nanos next_look_ = 0;
   std::size_t open_ = 0;        // requests of the survey that have not ended
   std::size_t missing_ = 0;     // groups whose loads are not known yet
-  shard::Directory directory_;  // as the survey began
+  shard::Directory directory_;  // as it was when the survey began
   absl::btree_map<std::string, shard::Load> found_;  // by first key
   absl::btree_map<std::string, Shard> shards_;       // by first key
 };

@@ -16,8 +16,8 @@ constexpr Nanos kLookEvery = 20 * kMillisecond;
 constexpr std::uint64_t kLook = 0;
 // The wait before a step without a definite answer is tried again.
 constexpr Nanos kPause = 10 * kMillisecond;
-// The low bits of a move's term hold the mover's number, so that movers of one
-// leader term differ.
+// The low bits of a move's term hold the mover's number, so that two movers of
+// the same leader have different terms.
 constexpr int kMoverBits = 20;
 
 }  // namespace
@@ -136,7 +136,7 @@ void ShardManager::ReadTasks() {
 
 void ShardManager::BeginTasks() {
   for (const shard::Task& task : client_->directory().known().tasks()) {
-    if (task.epoch == ShardEpoch()) return;  // later tasks also wait
+    if (task.epoch == ShardEpoch()) return;  // not started, nor are later tasks
     const bool has_mover =
         std::any_of(movers_.begin(), movers_.end(), [&task](const auto& mover) {
           return mover.second.move().epoch == task.epoch;
@@ -208,7 +208,7 @@ void ShardManager::OnCompleted(client::Completion& completion) {
   if (Find(mover) == nullptr) return;
   if (completion.fate == client::Fate::kOk) return TakeAnswer(completion);
   // The step may have been executed. Sending it again is safe, because the
-  // group knows how far the move is.
+  // group records the progress of the move.
   GoLater(mover);
 }
 

@@ -37,9 +37,9 @@ class ShardManager final : public env::MessageReceiver,
   ShardManager(const ShardManagerOptions& options, env::Env* env);
 
   // Sets this node's replica of group 1, which must live until the next call.
-  // Null: the node has none, and the manager is idle. The manager itself lives
-  // as long as the process, because its sessions and operation numbers must not
-  // repeat.
+  // If `directory` is null, the node has none and the manager is idle. The
+  // manager itself lives as long as the process, because its sessions and
+  // operation ids must not repeat.
   void SetDirectory(const replica::Replica* directory);
   // Takes the replies of the groups.
   void OnMessage(NodeId from, Slice bytes) override;
@@ -49,11 +49,12 @@ class ShardManager final : public env::MessageReceiver,
  private:
   void OnTimer(std::uint64_t cookie) override;
   void OnCompleted(client::Completion& completion) override;
-  // The term in which this node's replica leads group 1; 0: it does not.
+  // Returns the term in which this node leads group 1, or 0 if it does not
+  // lead.
   Term Leads() const;
   // Drops all work of the old term. Starts work for `term` unless it is 0.
   void GoTo(Term term);
-  // Follows the replica's term, and looks for new tasks.
+  // Checks whether the leader's term has changed, and looks for new tasks.
   void Look();
   void Begin();
   void ReadTasks();
@@ -86,7 +87,7 @@ class ShardManager final : public env::MessageReceiver,
   Term term_;             // term as leader of group 1; 0: not the leader
   LogIndex seen_;         // log index of group 1 at which the tasks were read
   bool reading_ = false;  // the tasks are being read
-  // One for each running task, by the number of the mover. Replies for dropped
+  // One mover for each running task, by the mover's number. Replies for dropped
   // movers are ignored.
   std::map<std::uint64_t, shard::Mover> movers_;
   std::uint64_t last_mover_ = 0;  // number of the newest mover in this process

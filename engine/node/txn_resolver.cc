@@ -10,13 +10,15 @@ namespace {
 using State = txn::TxnRecord::State;
 
 constexpr Nanos kResolveEvery = 250 * kMillisecond;
-// A client normally decides within milliseconds. A slower client is not harmed:
-// if all groups have voted yes, the transaction is committed anyway.
+// After this time, a prepared transaction is ended without its client, which
+// normally decides within milliseconds. A slower client is not harmed: if all
+// groups have voted yes, the transaction is committed anyway.
 constexpr Nanos kClientIsGone = 1 * kSecond;
-// Normally the client tells the groups much earlier to forget a committed
-// transaction.
+// How long the record of a committed transaction is kept. Normally the client
+// tells the groups much earlier to forget it.
 constexpr Nanos kForgetCommitted = 10 * kSecond;
-// Until then, a part of an aborted transaction may arrive and must be refused.
+// How long the record of an aborted transaction is kept. During this time a
+// late part of the transaction may still arrive, and must be refused.
 constexpr Nanos kForgetAborted = 600 * kSecond;
 // At most this many transactions over the same groups are ended at once. More
 // would only add load to a group that is already overloaded.

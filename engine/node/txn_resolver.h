@@ -37,7 +37,7 @@ class TxnResolver final : private client::CompletionSink,
   void Poke() {
     if (timer_.value() == 0 && HasRecords()) Arm();
   }
-  // The members of all groups are among these nodes now.
+  // From now on, looks for the members of all groups among `nodes`.
   void SetNodes(const std::vector<NodeId>& nodes) {
     nodes_ = nodes;
     if (client_ != nullptr) client_->SetNodes(nodes);

@@ -19,7 +19,7 @@ constexpr Nanos kSlowFor = 1 * kSecond;
 // After a slow call, this many calls are checked for blocking in the kernel.
 constexpr int kWatched = 100;
 
-// How often this thread has given up the processor in order to wait.
+// Returns the number of voluntary context switches of this thread.
 long WaitsOfThread() {
   rusage used{};
   ::getrusage(RUSAGE_THREAD, &used);
@@ -38,7 +38,7 @@ absl::StatusOr<std::unique_ptr<DiskPool>> DiskPool::Create(
 DiskPool::DiskPool(Loop* loop, int event, std::size_t threads)
     : loop_(loop), event_(event) {
   // Edge-triggered, so each write causes an event and we need not read the
-  // counter.
+  // eventfd's counter.
   loop_->Watch(event_, EPOLLIN | EPOLLET, this);
   threads_.reserve(threads);
   for (std::size_t i = 0; i < threads; ++i) {

@@ -215,7 +215,8 @@ class PosixFile final : public env::File {
   // disk.
   bool ReadCached(std::uint64_t offset, std::size_t n, std::string* out) const {
     if (direct_ || n == 0) return n == 0;
-    // These file systems do not offer RWF_NOWAIT.
+    // In-memory file systems do not support RWF_NOWAIT, and never wait for a
+    // disk.
     if (in_memory_)
       return ::pread(fd_, out->data(), n, off_t(offset)) == ssize_t(n);
     const iovec part{out->data(), n};
@@ -324,8 +325,8 @@ class PosixFiles final : public env::FileSystem {
     if (::fstatvfs(folder_, &info) != 0) return 0;
     return std::uint64_t{info.f_bavail} * info.f_frsize;
   }
-  // The file system does not tell the properties of its device, so return
-  // values that are safe for every device.
+  // The file system does not report the properties of its device, so return the
+  // defaults of DeviceInfo.
   env::DeviceInfo Device() const override { return {}; }
 
  private:

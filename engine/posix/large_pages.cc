@@ -23,8 +23,8 @@ constexpr int kHeapBlockMax = 32 << 20;
 void UseLargePages() {
   ::mallopt(M_MMAP_THRESHOLD, kHeapBlockMax);
   ::mallopt(M_TOP_PAD, kReserve);
-  // A new heap has less free space than this, so it grows now by all of
-  // kReserve.
+  // A new heap has less than kLargePage of free space, so this allocation makes
+  // it grow by all of kReserve.
   void* const block = std::malloc(kLargePage);
   if (block == nullptr) {  // the process has a memory limit
     ::mallopt(M_TOP_PAD, kUsualReserve);

@@ -83,8 +83,8 @@ void Loop::Turn(Nanos max_wait) {
   if (worked > kSlowTurn) ++stats_.slow_turns;
   stats_.longest_turn = std::max(stats_.longest_turn, worked);
   const bool busy = !ready_.empty() || !turn_ends_.empty();
-  // Skip the poll. Otherwise fibers that only use files would spend much of
-  // their time polling.
+  // If work is left and the last poll was very recent, skip the poll. Otherwise
+  // fibers that only use files would spend much of their time polling.
   if (busy && !stopped_ && began + worked < polled_ + kPollEvery) return;
   Poll(stopped_ || busy ? 0 : std::min(max_wait, UntilNextTimer()));
   polled_ = Monotonic();

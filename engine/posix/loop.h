@@ -38,14 +38,14 @@
 
 namespace wringer::posix {
 
-// Called when a file descriptor is ready. A handler.
+// Is called as a handler when a file descriptor is ready.
 class Watcher {
  public:
   virtual ~Watcher() = default;
   virtual void OnReady(std::uint32_t epoll_events) = 0;
 };
 
-// Called once at the end of a turn, if registered with AtTurnEnd. A handler.
+// Is called as a handler at the end of a turn, once for each AtTurnEnd.
 class TurnEnd {
  public:
   virtual ~TurnEnd() = default;

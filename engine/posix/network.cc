@@ -154,8 +154,8 @@ void Network::Drop(IncomingLink* link) {
                                  return c.get() == link;
                                });
   WR_CHECK(it != incoming_.end());
-  // This is called from the connection's own socket, which must exist until the
-  // call returns. So destroy it in the next turn.
+  // The link's own socket calls Drop, and the socket must exist until the call
+  // returns. So destroy the link in the next turn.
   loop_->Post([dead = std::move(*it)]() mutable { dead.reset(); });
   incoming_.erase(it);
 }

@@ -1,22 +1,23 @@
 // Sends messages between processes over TCP, and within one process directly.
 //
 // A process is a node (n1..n999) and may also host clients: node n hosts the
-// client ids from FirstClientOf(n) on. Each node or client is a party, and
-// Join() returns its env::MessageBus. All messages to the parties of another
-// node use one connection, which this node opens and only the other node reads.
-// So messages of a directed pair arrive in the order of one TCP connection, as
+// client ids from FirstClientOf(n) on. We call each node or client a "party",
+// and Join() returns its env::MessageBus. All messages to the parties of
+// another node use one connection, which this node opens and only the other
+// node reads. So messages from one sender to one receiver arrive in order, as
 // env/message_bus.h requires. If the connection breaks or its queue is full,
 // all queued messages are lost, and never only some from the middle.
 //
 // Both sides prove that they know the secret of the cluster before any message
-// is sent or accepted. The messages themselves are not encrypted.
+// is sent or accepted. Messages are encrypted only if NetworkOptions::tls is
+// set.
 //
 // Format, little-endian:
 //   opening, from both sides: "WRP1" · cluster u64 · own node u32 · other
 //     node u32 · two random numbers u64
-//   proof, from both sides: 32 bytes, HMAC-SHA256 with the secret as the key,
-//     over "C" (of the side that connected) or "A" (of the side that accepted)
-//     and the openings of C and A
+//   proof, from both sides: 32 bytes, HMAC-SHA256 with the secret as the key.
+//     Its input is the sender's letter ("C" for the side that connected, "A"
+//     for the side that accepted), then the openings of C and of A
 //   then, only from the side that connected: length u32 · from u32 · to u32 ·
 //     bytes
 // C sends its opening; A answers with its opening and proof; C sends its proof.
@@ -61,7 +62,7 @@ struct NetworkOptions {
   absl::btree_map<NodeId, std::string> peers{};
   std::size_t queue_bytes = 64 << 20;  // limit for the queue to one peer
   std::size_t message_bytes = 16 << 20;
-  // Limit for connecting and receiving the proof of the peer.
+  // Timeout for connecting and receiving the proof of the peer.
   Nanos dial_timeout = 5 * kSecond;
   // Pause before connecting again, doubled after each failure.
   Nanos redial_min = 50 * kMillisecond;

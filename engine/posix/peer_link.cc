@@ -105,8 +105,8 @@ void PeerLink::OnResolved(const absl::StatusOr<Address>& address) {
   socket_ =
       std::make_unique<Socket>(network_->loop_, *address, user,
                                network_->TlsFor(TlsStream::Role::kConnects));
-  // If the peer loses power after it has received the opening, TCP has nothing
-  // to send again and reports no error.
+  // We need our own timeout: if the peer loses power after it has received the
+  // opening, TCP has nothing to retransmit and reports no error.
   timer_ = network_->loop_->ArmTimer(network_->options_.dial_timeout, this, 0);
 }
 
@@ -169,8 +169,8 @@ void PeerLink::Break(const absl::Status& why) {
   state_ = State::kWaiting;
   network_->loop_->CancelTimer(timer_);
   if (socket_ != nullptr) {
-    // This may be called from the socket itself, so destroy it in the next
-    // turn.
+    // The socket itself may have called Break, so destroy the socket in the
+    // next turn.
     network_->loop_->Post(
         [dead = std::move(socket_)]() mutable { dead.reset(); });
   }

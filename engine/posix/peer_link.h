@@ -26,7 +26,7 @@ struct Opening {
   std::array<std::uint64_t, 2> random{};
 };
 void EncodeOpening(const Opening& opening, std::string* out);
-// Returns nothing if the bytes do not begin with a valid opening.
+// Returns nullopt if the bytes do not begin with a valid opening.
 std::optional<Opening> DecodeOpening(Slice bytes);
 
 enum class Side : char { kConnected = 'C', kAccepted = 'A' };
@@ -88,7 +88,7 @@ class IncomingLink final : private SocketUser {
         socket_(network->loop_, fd, this,
                 network->TlsFor(TlsStream::Role::kAccepts)) {}
 
-  // The other side has proved that it is a node of this cluster.
+  // True once the other side has proved that it is a node of this cluster.
   bool proven() const { return peer_ != kNoNode && proof_.empty(); }
   Nanos since() const { return since_; }
   void Close() { socket_.Close(); }

@@ -12,8 +12,8 @@
 namespace wringer::posix {
 
 // Blocks these signals, so that a Signals object can read them. Threads inherit
-// this, so call it before others are started. Also ignores SIGPIPE, because
-// failed writes return an error anyway.
+// the signal mask, so call this before starting other threads. Also ignores
+// SIGPIPE, because failed writes return an error anyway.
 void HoldSignals(const std::vector<int>& signals);
 
 class Signals final : private Watcher {

@@ -211,7 +211,7 @@ bool Socket::Decrypt(Slice arrived) {
     if (!closing_) user_->OnBytes(plain);
   });
   if (taken.ok() && (!tls_->ended() || user_->OnEnd())) {
-    Flush();  // steps of the handshake, and what waited for its end
+    Flush();  // send handshake data, and output that waited for it
     return true;
   }
   // Try to send the TLS alert, so that the other side learns the reason.
@@ -261,7 +261,8 @@ void Socket::Send() {
     }
     return;
   }
-  // The rest can be encrypted once the handshake is over.
+  // Output is left only during the TLS handshake. It is sent after the
+  // handshake.
   if (sent_ < output_.size() && !closing_) return;
   sent_before_ += std::exchange(sent_, 0);
   output_.clear();
@@ -351,8 +352,8 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
     Loop* loop, const std::string& folder, const std::string& name,
     absl::AnyInvocable<void(int fd, const Address& from)> on_accept) {
   const std::string path = absl::StrCat(folder, "/", name);
-  // An address has room for 107 bytes, and the path may be longer. So name the
-  // folder by its descriptor.
+  // A Unix socket address holds only 107 bytes, and the path may be longer. So
+  // refer to the folder by its file descriptor.
   const int place = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const int fd =
       ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -366,7 +367,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
   address.size = sizeof local;
   std::memcpy(&address.storage, &local, sizeof local);
   ::unlink(path.c_str());
-  // Linux gives the file the mode of the descriptor.
+  // Linux creates the socket file with the mode that fchmod sets here.
   const bool done = place >= 0 && fd >= 0 && ::fchmod(fd, 0600) == 0 &&
                     ::bind(fd, Plain(address), address.size) == 0 &&
                     ::listen(fd, kBacklog) == 0;

@@ -42,8 +42,9 @@ class SocketUser {
   virtual void OnBytes(Slice bytes) = 0;
   // Called when the operating system has accepted all data written so far.
   virtual void OnSent() {}
-  // The other side sends nothing more, but may still read. Return true to keep
-  // the socket open for sending; then turn reading off, and close it later.
+  // Called when the other side has stopped sending; it may still read. Return
+  // true to keep the socket open for sending. The user must then turn reading
+  // off, and close the socket later.
   virtual bool OnEnd() { return false; }
   // Called once, as the last call. `why` is OK if the other side closed the
   // connection normally or Close() was called.
@@ -55,7 +56,7 @@ class SocketUser {
 // stays in the socket.
 class Socket final : private Watcher, private TurnEnd {
  public:
-  using Tls = std::unique_ptr<TlsStream>;  // null: bytes are sent as they are
+  using Tls = std::unique_ptr<TlsStream>;  // null: no encryption
   // Takes ownership of the connected descriptor `fd`. `loop` and `user` must
   // outlive the socket.
   Socket(Loop* loop, int fd, SocketUser* user, Tls tls = nullptr);
@@ -86,7 +87,7 @@ class Socket final : private Watcher, private TurnEnd {
   void OnReady(std::uint32_t epoll_events) override;
   void OnTurnEnd() override;
   void Read();
-  // False if the socket must not be used any more.
+  // Returns false if the socket must not be used any more.
   bool Decrypt(Slice arrived);
   void Send();
   // The next bytes to pass to send(); empty if nothing can be sent.
@@ -121,9 +122,9 @@ class Listener final : private Watcher {
   static absl::StatusOr<std::unique_ptr<Listener>> Create(
       Loop* loop, const Address& address,
       absl::AnyInvocable<void(int fd, const Address& from)> on_accept);
-  // Listens on a socket file, to which only the user of this process can
+  // Listens on a Unix socket file, to which only the user of this process can
   // connect. Replaces a file that a dead process has left. The destructor
-  // removes it.
+  // removes the file.
   static absl::StatusOr<std::unique_ptr<Listener>> CreateLocal(
       Loop* loop, const std::string& folder, const std::string& name,
       absl::AnyInvocable<void(int fd, const Address& from)> on_accept);
@@ -141,8 +142,8 @@ class Listener final : private Watcher {
 
   Loop* const loop_;
   const int fd_;
-  // A spare descriptor. Closing it makes it possible to accept, and close, one
-  // more connection.
+  // A spare descriptor. When the process has no descriptors left, we close this
+  // one, so that we can accept a connection and close it.
   int reserve_;
   const Address address_;
   std::string file_;  // path of the socket file; empty if there is none

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 
-struct ssl_ctx_st;  // of OpenSSL
+struct ssl_ctx_st;  // OpenSSL types
 struct ssl_st;
 
 namespace wringer::posix {
@@ -43,8 +43,8 @@ class TlsContext {
 class TlsStream {
  public:
   enum class Role : std::uint8_t {
-    kServer,  // to clients, which need no certificate
-    // Between nodes: each side must show a certificate of the authority.
+    kServer,  // serves clients, which need no certificate
+    // Between nodes: each side must show a certificate signed by the authority.
     kAccepts,
     kConnects,
   };

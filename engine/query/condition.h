@@ -20,7 +20,7 @@ struct Item {
 };
 
 // Returns the part of `item` that `operand` names: a field of a record, the
-// value of a string, or the key. Returns nothing if `item` has no such part.
+// value of a string, or the key. Returns nullopt if `item` has no such part.
 std::optional<Slice> Look(const Operand& operand, const Item& item);
 
 // Returns less than 0 if `a` comes before `b`. Numbers come first, ordered by

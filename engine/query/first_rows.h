@@ -24,7 +24,7 @@ class FirstRows {
  public:
   explicit FirstRows(bool descending) : descending_(descending) {}
 
-  // Ignores a row after the end, and a second one with the same key.
+  // Ignores a row that is after end() or has the key of an existing row.
   void Add(Row row);
   // Drops rows from the end until at most `rows` rows and `bytes` bytes are
   // left. Keeps at least one row.
@@ -45,7 +45,7 @@ class FirstRows {
 
   Rows::iterator Last();
   void DropLast();
-  // In the order of the query.
+  // True if `a` comes after `b` in the order of the query.
   bool IsAfter(const std::string& a, const std::string& b) const {
     return descending_ ? a < b : a > b;
   }

@@ -58,7 +58,7 @@ KeyRange AllNumbers() {
   return {std::string(1, kNumber), std::string(1, kText)};
 }
 
-// Places of exactly this number or text, with all keys.
+// Returns the range of all places whose value is exactly this number or text.
 KeyRange Exactly(Slice text, const std::optional<Number>& number) {
   if (number) {
     std::string begin = PlaceOfNumber(*number);
@@ -77,7 +77,8 @@ void AddEqual(const Literal& literal, std::vector<KeyRange>* places) {
   places->push_back(Exactly(literal.text, AsNumber(literal.text)));
 }
 
-// Two numbers are compared by value, everything else by its bytes.
+// Adds the places for a comparison (<, <=, >, >=). Two numbers are compared by
+// value, everything else by its bytes.
 void AddOrdered(Kind kind, const Literal& literal,
                 std::vector<KeyRange>* places) {
   const bool below = kind == Kind::kLess || kind == Kind::kAtMost;
@@ -92,8 +93,8 @@ void AddOrdered(Kind kind, const Literal& literal,
                           : KeyRange{same.begin, std::string(1, kAfterTexts)});
 }
 
-// The places of all values for which `one` holds, and perhaps some more.
-// Nothing if the condition is of another kind.
+// Returns the places of all values for which `one` holds, and perhaps some
+// more. Returns nullopt if an index cannot help with this kind of condition.
 std::optional<std::vector<KeyRange>> PlacesFor(const Condition& one) {
   std::vector<KeyRange> places;
   switch (one.kind) {
@@ -128,7 +129,7 @@ std::vector<KeyRange> InBoth(const std::vector<KeyRange>& some,
   return both;
 }
 
-// Conditions that must all hold.
+// Splits `where` at "and" into conditions that must all hold.
 std::vector<const Condition*> Needed(const Condition& where) {
   if (where.kind != Kind::kAll) return {&where};
   std::vector<const Condition*> all;

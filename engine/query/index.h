@@ -10,11 +10,12 @@
 // An index is built in steps, each one a log entry, while clients read and
 // write. Queries use it when it is complete.
 //
-// Every indexed record has one index key, called its place. It begins with:
+// Every indexed record has one key in the index, which we call its "place". A
+// place begins with the field's value, in one of two encodings:
 //
-//   number(16, BE)   0x01 and the value as a number, if it is one
-//   text             0x02 and the first 64 bytes, 0x00 as 0x00 0xff, and then
-//                    0x00 0x01
+//   number   0x01, then the number in 16 bytes, big-endian
+//   text     0x02, then the first 64 bytes (0x00 is escaped as 0x00 0xff), then
+//            the end marker 0x00 0x01
 //
 // The record's key follows. So the places of equal values are adjacent and
 // sorted by key, and a range of values is a range of places. An index only
@@ -52,10 +53,10 @@ struct IndexSpec {
   bool operator==(const IndexSpec&) const = default;
 };
 
-// An index, as one group has it.
+// The state of an index in one group.
 struct Index {
   IndexSpec spec;
-  // The log entry that completed it; 0: it is being built.
+  // The log entry that completed the index; 0 during the build.
   LogIndex complete{};
   // During the build: records before this routing key are indexed. Records
   // written since the build began are always indexed.
@@ -68,26 +69,27 @@ struct Index {
 struct IndexOrder {
   enum class Kind : std::uint8_t { kCreate = 0, kBuild = 1, kDrop = 2, kList };
   Kind kind = Kind::kList;
-  IndexSpec spec{};  // kBuild, kDrop: the name only
+  IndexSpec spec{};  // kBuild and kDrop use only the name
   bool operator==(const IndexOrder&) const = default;
 };
 struct IndexAnswer {
   enum class Status : std::uint8_t {
     kDone = 0,
     kOther = 1,    // kCreate: there is another index with this name
-    kUnknown = 2,  // there is none with this name
-    kTooMany = 3,  // kCreate: there are kMostIndexes
+    kUnknown = 2,  // there is no index with this name
+    kTooMany = 3,  // kCreate: the limit kMostIndexes is reached
   };
   Status status = Status::kDone;
-  std::vector<Index> indexes{};  // all of the group's, after the command
+  std::vector<Index> indexes{};  // all of the group, after the command
   bool operator==(const IndexAnswer&) const = default;
 };
 
-// True if the text is an order and not a query: then use ParseIndexOrder.
+// True if the text is an index command, not a query. Then use ParseIndexOrder.
 bool IsIndexOrder(Slice text);
-// create index NAME on KEYS field FIELD · drop index NAME · indexes
+// Parses "create index NAME on KEYS field FIELD", "drop index NAME" or
+// "indexes".
 absl::StatusOr<IndexOrder> ParseIndexOrder(Slice text);
-// The text of the order that creates this index.
+// Returns the text of the command that creates this index.
 std::string OrderToCreate(const IndexSpec& spec);
 
 // spec:    name bytes · prefix bytes · field bytes · placement u8
@@ -101,9 +103,9 @@ absl::Status DecodeIndexOrder(Slice bytes, IndexOrder* order);
 std::string EncodeIndexAnswer(const IndexAnswer& answer);
 absl::Status DecodeIndexAnswer(Slice bytes, IndexAnswer* answer);
 
-// The place of a value, without the key.
+// Returns the first part of a place: the encoded value, without the key.
 std::string PlaceOfValue(Slice value);
-// The place of a record; nothing if it does not belong into the index.
+// Returns the place of a record, or nullopt if the index does not cover it.
 std::optional<std::string> PlaceOfRecord(const IndexSpec& spec,
                                          Slice routing_key, Slice record);
 // The routing key at the end of a place. Empty if the place is damaged.
@@ -114,8 +116,8 @@ struct IndexUse {
   std::string name;
   std::vector<shard::KeyRange> places{};  // ascending, no overlap
 };
-// Chooses the most selective index for `page`; nothing if no index helps. `at`
-// is the log index of the state that is read.
+// Chooses the most selective index for `page`. Returns nullopt if no index
+// helps. `at` is the log index of the state that is read.
 std::optional<IndexUse> ChooseIndex(const std::vector<Index>& indexes,
                                     const Page& page, LogIndex at);
 

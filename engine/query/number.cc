@@ -58,7 +58,7 @@ std::string ToText(const Number& number) {
 }
 
 std::optional<Number> AsNumber(Slice text) {
-  if (text.empty() || text[0] > '9') return std::nullopt;  // most texts
+  if (text.empty() || text[0] > '9') return std::nullopt;  // fast path
   if (const auto integer = AsInteger(text)) return Number(*integer);
   const std::size_t point = text.find('.');
   if (point == Slice::npos || point == 0) return std::nullopt;

@@ -25,13 +25,13 @@ class Number {
   constexpr Number(std::int64_t whole, std::int64_t billionths)
       : billionths_(__int128{whole} * kBillion + billionths) {}
 
-  // The part before the point, and the rest.
+  // The integer part, and the fraction in billionths.
   std::int64_t whole() const { return std::int64_t(billionths_ / kBillion); }
   std::int64_t billionths() const {
     return std::int64_t(billionths_ % kBillion);
   }
-  // Adds `other`, and returns false if whole() would not fit into 64 bits. Then
-  // nothing is added.
+  // Adds `other`. Returns false and adds nothing if whole() would not fit into
+  // 64 bits.
   bool Add(const Number& other);
 
   auto operator<=>(const Number&) const = default;
@@ -45,7 +45,7 @@ class Number {
 // "7", "-0.25".
 std::string ToText(const Number& number);
 
-// Nothing if the text is no integer, or does not fit into 64 bits.
+// Returns nullopt if the text is not an integer that fits into 64 bits.
 inline std::optional<std::int64_t> AsInteger(Slice text) {
   const bool negative = !text.empty() && text[0] == '-';
   const Slice digits = text.substr(negative ? 1 : 0);

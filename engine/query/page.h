@@ -25,8 +25,8 @@
 
 namespace wringer::query {
 
-// Limits of one page: keys that it reads, deleted ones included, and bytes of
-// its answer.
+// Limits of one page: the number of keys that it reads (including deleted
+// ones), and the bytes of its answer.
 inline constexpr std::uint32_t kMostExamined = 10'000;
 inline constexpr std::size_t kMostPageBytes = 1 << 20;
 
@@ -38,7 +38,7 @@ struct Page {
   shard::KeyRange user_keys{};
   Selection select;
   LogPosition at{};  // the state to read; index 0: the newest
-  // The client gives up after this time, so the replica may stop then; 0: no
+  // The client gives up after this time, so the replica may stop then. 0: no
   // limit.
   Nanos within = 0;
   // Limit of keys to read. 0: reads nothing, and only reports which index it
@@ -79,8 +79,8 @@ struct PageResult {
   bool more = false;
   // If `more`: the routing key with which the next page begins.
   std::string next{};
-  // Rows were left out because the page was full: before the first of `rows` in
-  // a descending scan, otherwise after the last.
+  // True if rows were left out because the page was full. The missing rows come
+  // after the last of `rows`, or before the first in a descending scan.
   bool dropped = false;
   std::string index{};  // the index used (index.h); empty: full scan
   bool operator==(const PageResult&) const = default;
@@ -104,7 +104,7 @@ struct PageResult {
 //             billionths zig-zag varint · overflowed bool · extreme bytes,
 //             then index bytes
 //
-// Decoding returns kInvalidArgument for all other bytes.
+// Decoding returns kInvalidArgument for bytes that are not in this format.
 void EncodePage(const Page& page, std::string* out);
 absl::Status DecodePage(Slice bytes, Page* page);
 void EncodePageResult(const PageResult& result, std::string* out);

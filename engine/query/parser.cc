@@ -39,8 +39,8 @@ constexpr std::pair<Slice, Nanos> kUnits[] = {{"ns", 1},
                                               {"s", kSecond},
                                               {"min", 60 * kSecond}};
 
-// After a mistake every token reads as the end, so that all loops end. Only the
-// first mistake is reported.
+// After a syntax error, Now() always returns the end token, so that all loops
+// stop. Only the first error is reported.
 class Parser {
  public:
   explicit Parser(Slice text) : text_(text) {}
@@ -253,8 +253,8 @@ class Parser {
     return {.kind = Operand::Kind::kField, .field = token.text};
   }
 
-  // Reads conditions that are joined by "or" or "and". Returns a single
-  // condition unchanged.
+  // Reads conditions that are joined by `word` ("or" or "and"). If there is
+  // only one, returns it directly.
   template <typename ReadPart>
   Condition ReadParts(Kind kind, Slice word, ReadPart read) {
     Condition all{.kind = kind};

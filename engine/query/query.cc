@@ -99,7 +99,8 @@ shard::KeyRange KeysOf(const Query& query) {
   if (!query.after) return keys;
   if (query.select.descending) {
     if (keys.end.empty() || *query.after < keys.end) keys.end = *query.after;
-    // An empty end would mean "no upper limit".
+    // If `after` is empty, no key is left. Use an empty range, because an empty
+    // end would mean "no upper limit".
     if (keys.end.empty()) keys.end = keys.begin = std::string(1, '\0');
   } else {
     keys.begin = std::max(keys.begin, *query.after + '\0');

@@ -15,8 +15,8 @@
 
 namespace wringer::query {
 
-// Limit of the rows that one query returns, and of the different values of
-// `by`.
+// Limit of the rows that one query returns. It also limits the number of
+// different values of `by`.
 inline constexpr std::uint32_t kMostRows = 10'000;
 
 // The part of an item that a condition or a sum reads.
@@ -33,7 +33,7 @@ struct Literal {
   bool operator==(const Literal&) const = default;
 };
 
-// A comparison with a field that a record does not have is false.
+// If a record does not have the field, every comparison with it is false.
 struct Condition {
   enum class Kind : std::uint8_t {
     kAll = 0,  // all of `parts` hold; true if there are none
@@ -67,13 +67,14 @@ enum class Verb : std::uint8_t {
 // The part of a query that each group executes on its own keys.
 struct Selection {
   Verb verb = Verb::kScan;
-  Operand of{};  // kSum, kMin, kMax
+  Operand of{};  // operand of kSum, kMin and kMax
   Condition where{};
   // For kScan: the fields of a record to return; empty: all.
   std::vector<std::string> fields{};
   bool descending = false;
-  std::uint32_t limit = kMostRows;  // of rows
-  // All other verbs: returns one result for each value of this operand.
+  std::uint32_t limit = kMostRows;  // maximum number of rows
+  // For all verbs except kScan: return one result for each value of this
+  // operand.
   std::optional<Operand> by{};
   bool operator==(const Selection&) const = default;
 };
@@ -85,7 +86,7 @@ struct Query {
   std::optional<std::string> after{};  // kScan: return only keys after this one
   std::optional<wire::ReadLevel> level{};
   Nanos within = 0;  // time limit; 0: the client's usual deadline
-  // All groups are read as they were at one moment, at level `strong`.
+  // If true, all groups are read as they were at one moment, at level `strong`.
   bool snapshot = false;
   bool operator==(const Query&) const = default;
 };

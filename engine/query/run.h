@@ -49,14 +49,14 @@ struct Answer {
   std::vector<GroupAnswer> groups{};
   std::uint64_t examined = 0;  // keys that the groups read
   std::uint64_t pages = 0;
-  shard::Placement placement = shard::Placement::kRange;  // of their shards
+  shard::Placement placement = shard::Placement::kRange;  // of the shards
   shard::KeyRange keys{};                                 // the requested range
 };
 
 struct Question {
   GroupId group;
   NodeId node{};     // the node to ask first; 0: the leader
-  ShardEpoch epoch;  // of the shard table with which the group was chosen
+  ShardEpoch epoch;  // of the shard table that chose the group
   Page page;
 };
 
@@ -74,11 +74,12 @@ class Run {
   // read. REQUIRES: a request to this group is open.
   void OnPage(GroupId group, NodeId node, LogPosition at, PageResult result);
 
-  // All requests were answered, or the query has failed.
+  // True if all requests were answered, or the query has failed.
   bool done() const { return !failure_.ok() || answered() == parts_.size(); }
-  // Every group has answered its first request.
+  // True once every group has answered its first request.
   bool begun() const;
-  // A snapshot query must start again: a group has lost the state that it read.
+  // True if a snapshot query must start again, because a group has lost the
+  // state that the query was reading.
   bool lost() const { return lost_; }
   std::vector<GroupId> GroupsToAsk() const;
   std::size_t groups() const { return parts_.size(); }

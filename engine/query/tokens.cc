@@ -25,7 +25,8 @@ std::string Printable(Slice text) {
   return shown;
 }
 
-// Reads the text in quotes at `token->at`. False if it does not end.
+// Reads the quoted text at `token->at`. Returns false if it has no closing
+// quote.
 bool ReadQuoted(Slice query, Token* token) {
   std::size_t i = token->at + 1;
   while (i < query.size()) {

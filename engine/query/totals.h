@@ -51,7 +51,7 @@ class Totals {
   void SetExtreme(Slice value, Total* total);
 
   const Selection& select_;
-  std::size_t bytes_ = 0;  // of all values of `by`, and of all extremes
+  std::size_t bytes_ = 0;  // size of all `by` values and extremes
   absl::btree_map<std::optional<std::string>, Total> totals_;
 };
 

@@ -1,10 +1,10 @@
-// Client requests from arrival to answer: tickets, the requests that wait for a
-// log entry, and the bytes of the reply.
+// Tracks client requests from arrival to answer, and sends the replies. Each
+// open request has a ticket, which is its id inside the replica.
 //
 // Every ticket is answered exactly once. A ticket that waits for the entry at
-// (term, index) gets the result of exactly that entry. If another entry is
-// executed at its index, the entry of the ticket can never take effect, and the
-// answer is kNotLeader. So the index alone is not enough.
+// (term, index) gets the result of exactly that entry. The term matters: if an
+// entry of another term is executed at that index, the ticket's entry can never
+// take effect, and the answer is kNotLeader.
 #ifndef WR_ENGINE_REPLICA_ANSWERS_H_
 #define WR_ENGINE_REPLICA_ANSWERS_H_
 
@@ -59,9 +59,10 @@ class Answers {
   bool Awaited(LogPosition position) const {
     return waiters_.Contains(position);
   }
-  // The entry at `executed` gave `result`. Appends the replies to the tickets
-  // that waited for it, to be sent when their promises hold. Tickets that
-  // waited for another entry at this index are answered at once.
+  // Call when the entry at `executed` has produced `result`. Appends to
+  // `*replies` the replies for the tickets that waited for this entry; the
+  // caller sends them when their promises hold. Tickets that waited for another
+  // entry at this index are answered immediately.
   void OnExecuted(LogPosition executed, const session::Result& result,
                   std::vector<replication::Reply>* replies);
   // Builds the reply for a waiter that was added after its index was executed.

@@ -2,10 +2,10 @@
 // from the others.
 //
 // A replica with damaged data must not serve, but the other replicas have the
-// same state. So the damaged folder gets another name, and the next start finds
-// an empty engine and asks the leader for a replica snapshot. The damaged copy
-// is kept until the replica has its state again. If all replicas were damaged,
-// the copy would be needed to recover the remaining data.
+// same state. So the damaged folder is renamed, and the next start finds an
+// empty engine and asks the leader for a replica snapshot. The damaged copy is
+// kept until the replica has its state again. If all replicas were damaged, the
+// copy would be needed to recover the remaining data.
 #ifndef WR_ENGINE_REPLICA_DAMAGED_COPY_H_
 #define WR_ENGINE_REPLICA_DAMAGED_COPY_H_
 

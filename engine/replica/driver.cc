@@ -88,7 +88,8 @@ void Driver::OnTimer(std::uint64_t cookie) {
 
 void Driver::OnDurable(const log_store::DurableMark& mark) {
   ++changes_;
-  // Recovery wrote to the log. The model gets this input after its Start.
+  // Recovery may write to the log before Start. Start() then calls OnDurable
+  // again.
   if (!started_) durable_before_start_ = true;
   if (!started_ || halted_) return;
   if (parts_->applier != nullptr) parts_->applier->OnDurable();
@@ -267,8 +268,8 @@ void Driver::AwaitApply(ReplyAfterApply waiter) {
   if (waiter.at.index > parts_->applier->applied().index) {
     return answers_.AwaitApply(std::move(waiter));
   }
-  // The entry was executed before the model decided to answer, so its effects
-  // were visible before the acknowledgement.
+  // The entry is already executed, so its result must come from the session.
+  // Its effects were visible before this acknowledgement.
   replication::Reply reply;
   reply.reply =
       answers_.ReplyFromSession(waiter, parts_->log->TermAt(waiter.at.index),
@@ -326,7 +327,7 @@ void Driver::OnSnapshotInstalling(LogPosition at) {
 
 void Driver::OnSnapshotInstalled(LogPosition at, bool ok) {
   if (ok) {
-    // The new contents are durable: remove all of the log that they replace.
+    // The snapshot is durable and replaces the old log, so delete that log.
     log_store::LogStore& log = *parts_->log;
     if (log.last().index > log.base().index) {
       promises_.OnTruncated(log.base().index, &broken_);
@@ -465,7 +466,7 @@ void Driver::Fetch(const replication::Fetch& fetch) {
 }
 
 void Driver::DropPrefix(LogPosition upto) {
-  // Only entries that a durable checkpoint covers may leave the log.
+  // Only entries that a durable checkpoint covers may be deleted.
   WR_CHECK(upto.index <=
            parts_->applier->IndexAt(parts_->engine->durable_sequence()));
   parts_->log->SubmitDropPrefix(upto);
@@ -540,7 +541,8 @@ void Driver::OnStateFailed(const absl::Status& why) {
   parts_->env->fibers->Spawn("damaged copy", [this, why] {
     parts_->observer->OnStateLost(parts_->options.replication.self, why);
     absl::Status aside;
-    // With a log, recovery sees that the state before the log is missing.
+    // A model with a log needs no note: recovery sees that the entries before
+    // the start of the log are missing from the state.
     if (!parts_->has_log()) aside = parts_->log->NoteStateLost();
     if (aside.ok()) {
       aside = SetDamagedCopyAside(parts_->env->files,

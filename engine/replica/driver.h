@@ -1,11 +1,12 @@
 // Executes the outputs of the replication model in the required order, and
 // passes completions back to the model as inputs.
 //
-// The order is that of the fields of replication::Ready, and only this class
-// defines it: first, data that must become durable goes to the disk; then
-// messages and replies are sent (at once, or when their promise holds); then
-// execution continues; then the rest. If the model takes a step while a Ready
-// is being carried out, its outputs are collected in the next Ready.
+// The outputs of the model are collected in a replication::Ready. Only this
+// class defines their order, which follows the fields of Ready:
+//   1. Data that must become durable goes to the disk.
+//   2. Messages and replies are sent, now or when their promise holds.
+//   3. The execution of log entries continues; then all other outputs follow.
+// If the model takes a step meanwhile, its outputs go into the next Ready.
 //
 // No function here yields: parts that may wait have fibers of their own.
 #ifndef WR_ENGINE_REPLICA_DRIVER_H_
@@ -39,7 +40,7 @@ class Driver final : public Host,
   void Refuse(NodeId from, const wire::ClientRequest& request,
               wire::Outcome outcome);
 
-  // Ends all work, like Halt, but nothing has failed.
+  // Stops all work like Halt, but for a normal shutdown.
   void Close() {
     if (!halted_) StopParts();
   }
@@ -49,8 +50,8 @@ class Driver final : public Host,
   bool started() const { return started_; }
   bool halted() const { return halted_; }
   std::size_t open_requests() const { return answers_.open(); }
-  // Increases with each step of the model and each report of the log. If it is
-  // unchanged, the model and the log look unchanged to observers.
+  // Increases with each step of the model and each callback of the log store.
+  // While it is unchanged, observers see no change in the model or the log.
   std::uint64_t changes() const { return changes_; }
 
   // Like Step, but saves a move of the input.
@@ -106,7 +107,8 @@ class Driver final : public Host,
   void Continue(replication::Ready& ready);
   void Snapshots(replication::Ready& ready);
 
-  // Sends, holds or drops one output, as its promise demands.
+  // Sends one output if its promise holds, keeps it for later if not yet, and
+  // drops it if the promise can never hold.
   template <typename Output>
   void Release(Output& output);
   void ReleaseHeld();
@@ -149,7 +151,7 @@ class Driver final : public Host,
   Promises promises_;
   std::array<env::TimerId, replication::kMaxTimers> timers_{};
   RoleChanged last_role_;
-  MetaVersion last_meta_;  // the last one given to the log
+  MetaVersion last_meta_;  // the last version given to the log store
   // Scratch buffers, kept as members to reuse their memory.
   std::vector<replication::Reply> executed_;
   Promises::Outputs leaving_;

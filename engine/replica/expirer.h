@@ -26,7 +26,8 @@ namespace wringer::replica {
 class Expirer final : private env::TimerTarget {
  public:
   using Order = std::function<void(const std::vector<EndedValue>&)>;
-  // `order` proposes the deletion. All pointers must outlive the expirer.
+  // The callback `order` proposes the deletion. All pointers must outlive the
+  // expirer.
   Expirer(env::Env* env, storage::StorageEngine* engine, Applier* applier,
           const replication::Replicator* replicator, Host* host, Order order)
       : env_(env),
@@ -36,7 +37,7 @@ class Expirer final : private env::TimerTarget {
         host_(host),
         order_(std::move(order)) {}
 
-  // Call after something was executed. Does not yield.
+  // Call after an entry was executed. Does not yield.
   void Poke() {
     const std::int64_t end = applier_->first_end();
     if (end != 0 && (armed_for_ == 0 || end < armed_for_)) Arm(0);
@@ -48,7 +49,7 @@ class Expirer final : private env::TimerTarget {
     return replicator_->status().role == replication::Role::kLeader;
   }
   std::int64_t Now() const { return env_->clock->Wall() / kMillisecond; }
-  // Arms the timer for the earliest expiry time, but for at least `pause`.
+  // Arms the timer for the earliest expiry time, but waits at least `pause`.
   void Arm(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
   absl::Status Look();

@@ -7,7 +7,7 @@
 namespace wringer::replica {
 namespace {
 
-// A client takes some milliseconds from one step to the next.
+// A running client needs only some milliseconds per step.
 constexpr Nanos kClientIsGone = 1 * kSecond;
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Continues to build an index whose client has left.
+// Finishes building an index if the client that started it has stopped.
 //
 // Clients build an index step by step (engine/client/index_runner.h). If there
 // was no step for a second, the leader proposes the next steps itself. Such log
@@ -21,8 +21,8 @@ namespace wringer::replica {
 class IndexBuilder final : private env::TimerTarget {
  public:
   using Order = std::function<void(const std::string& name)>;
-  // `order` proposes the next step of this index. All pointers must outlive the
-  // builder.
+  // The callback `order` proposes the next build step of the named index. All
+  // pointers must outlive the builder.
   IndexBuilder(env::Env* env, const Applier* applier,
                const replication::Replicator* replicator, Order order)
       : env_(env),
@@ -30,7 +30,7 @@ class IndexBuilder final : private env::TimerTarget {
         replicator_(replicator),
         order_(std::move(order)) {}
 
-  // Call after something was executed, and when the role has changed.
+  // Call after an entry was executed, and when the role has changed.
   void Poke();
   void Stop() { stopped_ = true; }
 

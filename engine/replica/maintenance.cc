@@ -96,8 +96,8 @@ void Maintenance::Poke() {
 
 void Maintenance::AwaitLog(SequenceNumber sequence) {
   const LogIndex upto = applier_->IndexAt(sequence);
-  // A replica snapshot may have restarted the log before `upto`. Then the log
-  // no longer leads to this state, and only the restart must be durable.
+  // A replica snapshot may have restarted the log so that it ends before
+  // `upto`. Then wait only until the restarted log is durable.
   const auto behind = [&] {
     const LogIndex end = std::min(upto, log_->last().index);
     return log_->durable().log.index < end && log_->base().index < upto;
@@ -116,8 +116,8 @@ void Maintenance::Run() {
     const absl::Status status = DoWork();
     writing_ = false;
     if (absl::IsResourceExhausted(status)) {
-      // The log keeps the entries that the checkpoint would have covered. Try
-      // again later.
+      // The disk is full. The log keeps the entries that the checkpoint would
+      // have covered. Try again later.
       WR_MARK(kCheckpointNoSpace);
       env_->trace->Log(Component::kNode, "node.checkpoint_failed",
                        status.message());
@@ -136,7 +136,7 @@ void Maintenance::OnScrubDamage(const absl::Status& damage) {
     return host_->OnStateFailed(damage);
   }
   // This is the only replica, and its other data is still readable, so only log
-  // it.
+  // the damage.
   env_->trace->Log(Component::kNode, "node.damaged", damage.message());
 }
 

@@ -2,8 +2,8 @@
 // compactions. It runs on a fiber of its own, one step at a time. Another fiber
 // looks for damage in the files of the engine (ReplicaOptions::scrub).
 //
-// After a checkpoint the replicated log can be truncated: the model gets
-// Checkpointed, and decides how many entries before it to keep.
+// After a checkpoint the replicated log can be truncated. The model gets the
+// input Checkpointed, and decides how many of the covered entries to keep.
 #ifndef WR_ENGINE_REPLICA_MAINTENANCE_H_
 #define WR_ENGINE_REPLICA_MAINTENANCE_H_
 
@@ -19,7 +19,7 @@ namespace wringer::replica {
 
 class Maintenance {
  public:
-  // `applier` is null for leaderless models: there is no log to cut.
+  // `applier` is null for leaderless models, which have no log to truncate.
   Maintenance(const ReplicaOptions& options, env::Env* env,
               storage::StorageEngine* engine, const log_store::LogStore* log,
               const Applier* applier, Host* host);
@@ -27,12 +27,12 @@ class Maintenance {
   Maintenance(const Maintenance&) = delete;
   Maintenance& operator=(const Maintenance&) = delete;
   void Start();
-  // Call after something was applied: wakes the fiber if there is work. Does
-  // not yield.
+  // Call after a write was applied: wakes the fiber if there is work. Does not
+  // yield.
   void Poke();
-  // Returns once the log is durable up to the last entry in the state at
-  // `sequence`. A leader may execute entries that only other replicas have made
-  // durable. May yield.
+  // Waits until the log is durable up to the last entry that the state at
+  // `sequence` contains. This is needed because a leader may execute entries
+  // that only other replicas have made durable. May yield.
   void AwaitLog(SequenceNumber sequence);
   // Call when more of the log is durable. Does not yield.
   void OnDurable() { log_moved_.WakeAll(); }

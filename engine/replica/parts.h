@@ -37,7 +37,8 @@ struct Parts {
 
   std::unique_ptr<log_store::LogStore> log;
   std::vector<LogIndex> damaged;  // damaged entries at the last recovery
-  // The replica started without its state, so a damaged copy may be left.
+  // True if the replica started without its state. A damaged copy of the state
+  // may still be on disk.
   bool state_lost = false;
   std::unique_ptr<storage::StorageEngine> engine;
   std::unique_ptr<replication::Replicator> replicator;
@@ -45,7 +46,7 @@ struct Parts {
   std::unique_ptr<ConfigLink> config;
   std::unique_ptr<DetectorLink> detector;  // null: no failure detector
   std::unique_ptr<Maintenance> maintenance;
-  // Log models.
+  // Only for models with a log.
   std::unique_ptr<ConfigMachine> config_machine;  // members of the config
   std::unique_ptr<ConfigMember> config_member;    // group only
   std::unique_ptr<Applier> applier;
@@ -53,12 +54,12 @@ struct Parts {
   std::unique_ptr<Expirer> expirer;
   std::unique_ptr<Upgrader> upgrader;
   std::unique_ptr<IndexBuilder> index_builder;
-  shard::LoadMeter meter;  // of the requests, in clusters with shards
+  shard::LoadMeter meter;  // request load, in clusters with shards
   std::unique_ptr<SnapshotSender> snapshot_sender;
   std::unique_ptr<SnapshotReceiver> snapshot_receiver;
   // Leaderless models.
   std::unique_ptr<MergeApplier> merge_applier;
-  RecentRequests recent{4096};  // of leaderless models
+  RecentRequests recent{4096};  // only for leaderless models
 
   bool has_log() const { return replicator->capabilities().has_log; }
 };

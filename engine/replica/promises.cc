@@ -7,8 +7,8 @@ namespace {
 
 using replication::Promise;
 
-// Keeps `queue` ascending, and equal keys in the order of arrival. Promises
-// mostly come in ascending order, so the place is nearly always the end.
+// Inserts `output` so that `queue` stays sorted, with equal keys in arrival
+// order. Searches from the end, because keys mostly arrive in ascending order.
 template <typename Key>
 void InsertOrdered(std::deque<std::pair<Key, Promises::Output>>& queue, Key key,
                    Promises::Output&& output) {
@@ -132,7 +132,7 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
     broken->push_back(std::move(by_log_.back().second));
     by_log_.pop_back();
   }
-  // Outputs whose log part already held, and that wait for another part.
+  // Outputs in the other queues may also name a truncated entry.
   for (auto it = by_meta_.begin(); it != by_meta_.end();) {
     if (!lost(it->second)) {
       ++it;

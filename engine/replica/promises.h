@@ -1,9 +1,9 @@
-// Holds messages and replies back until what they promise is durable.
+// Holds messages and replies back until their promises are fulfilled.
 //
-// An output waits for the first part of its promise that does not hold yet
-// (written, then log, meta, merge). When that part holds, it waits for the next
-// one. Outputs that wait for the same part are released in order of the awaited
-// index or version, and in arrival order if those are equal.
+// An output waits for the first part of its promise that is not fulfilled yet
+// (written, then log, meta, merge), then for the next part. Outputs that wait
+// for the same part are released in order of the awaited index or version, and
+// in arrival order if those are equal.
 #ifndef WR_ENGINE_REPLICA_PROMISES_H_
 #define WR_ENGINE_REPLICA_PROMISES_H_
 
@@ -26,7 +26,7 @@ class Promises {
   using Output = std::variant<replication::Send, replication::Reply>;
   using Outputs = std::vector<Output>;
 
-  // `log` says what is durable; it must outlive this.
+  // `log` says what is durable; it must outlive this object.
   explicit Promises(const log_store::LogStore* log) : log_(log) {}
 
   enum class Fate { kLeave, kHeld, kBroken };
@@ -40,7 +40,7 @@ class Promises {
   // REQUIRES: Judge has just returned kHeld for the promise.
   void Hold(Output output);
 
-  // True if an output waits only for the page cache.
+  // True if an output waits for a log write to reach the page cache.
   bool waits_for_writes() const { return !by_written_.empty(); }
   // Moves the outputs whose promise now holds to `*leaving`, and those whose
   // promise is broken to `*broken`.
@@ -68,8 +68,8 @@ class Promises {
   // The first part of a promise that does not hold.
   enum class Wait { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
   Wait WaitOf(const replication::Promise& promise) const;
-  // True if the log has the entry at `position`, at or before `reached`. Sets
-  // `*broken` if the log has another entry there.
+  // True if the log has the entry at `position`, and `position` is not after
+  // `reached`. Sets `*broken` if the log has another entry there.
   bool LogHolds(LogPosition position, LogPosition reached, bool* broken) const;
   static const replication::Promise& PromiseOf(const Output& output);
   // Moves the outputs that wait for the merge `op` to `*out`.
@@ -83,7 +83,7 @@ class Promises {
   // and each merge of the group releases only its own.
   absl::btree_map<replication::StoreOp, Outputs> by_merge_;
   std::size_t wait_for_merges_ = 0;  // outputs in by_merge_
-  Outputs merged_;                   // their merge is done; Release takes them
+  Outputs merged_;                   // outputs whose merge is done
   absl::btree_set<replication::StoreOp> merging_;
   Outputs ready_;  // a member to reuse its memory
 };

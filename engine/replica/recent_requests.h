@@ -26,7 +26,8 @@ class RecentRequests {
  public:
   explicit RecentRequests(std::size_t most) : most_(most) {}
 
-  // False if this attempt of this request is among the last `most` ones.
+  // Records this attempt. Returns false if it is a duplicate of one of the last
+  // `most` attempts.
   bool Note(const wire::ClientRequest& request) {
     const Key key{request.command.client.value(), request.command.seq.value(),
                   request.attempt};
@@ -43,7 +44,7 @@ class RecentRequests {
   using Key = std::tuple<std::uint64_t, std::uint64_t, std::uint32_t>;
 
   const std::size_t most_;
-  absl::flat_hash_set<Key> seen_;  // look-up only
+  absl::flat_hash_set<Key> seen_;  // never iterated
   std::deque<Key> order_;
 };
 

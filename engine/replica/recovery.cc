@@ -27,9 +27,9 @@ bool Continues(const LogStore& log, const RecoveredLog& recovered,
   return log.TermAt(applied.index) == applied.term;
 }
 
-// Returns an index that is known to be committed, or 0. `remembered` may be of
-// any age: index and term identify one entry, and a committed entry stays in
-// the log with all entries before it.
+// Returns an index that is known to be committed, or 0. It is safe if
+// `options.committed` is old: index and term identify one entry, and a
+// committed entry stays in the log with all entries before it.
 LogIndex CommittedIn(const LogStore& log, const RecoveredLog& recovered,
                      const ReplicaOptions& options) {
   if (options.executes_whole_log) {
@@ -63,8 +63,9 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
         " but the engine holds entries up to ", applied.index.value()));
   }
   if (Continues(*log, *recovered, applied)) return absl::OkStatus();
-  // This is damage, unless the node restarted the log for a snapshot and
-  // crashed before it installed the snapshot.
+  // The log begins right after the state, but with another term. This is
+  // damage, unless the node restarted the log for a snapshot and crashed before
+  // it installed the snapshot.
   if (applied.index == log->base().index && !recovered->restarted) {
     return absl::DataLossError(
         "the log does not continue the state in the engine");

@@ -9,12 +9,12 @@
 
 namespace wringer::replica {
 
-// Opens the engine, reads cursor, sessions and digest, and makes `log` continue
-// the state in the engine. `log` is what the log store found when it was
-// opened. May yield. kDataLoss if the state is damaged, or if entries between
-// the state and the log are missing. If the engine is empty and the log begins
-// later, a model that can restore the state is told so
-// (RecoveredLog::state_lost).
+// Opens the engine and reads the applied position, the sessions and the digest.
+// Then makes the log continue from that position. `log` is the result of
+// opening the log store. May yield. Returns kDataLoss if the state is damaged,
+// or if entries between the state and the log are missing. Exception: if the
+// engine is empty and the model can restore the state, sets
+// RecoveredLog::state_lost instead.
 absl::StatusOr<replication::Start> RecoverState(Parts& parts,
                                                 log_store::Recovery log);
 

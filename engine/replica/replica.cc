@@ -36,8 +36,9 @@ bool OnlyDeletes(const txn::Batch& batch) {
   });
 }
 
-// True for commands that a nearly full disk must not stop: deletions and shards
-// that leave make room, and transactions must end to unlock their keys.
+// True for commands that may run on a nearly full disk. Deletions and moves of
+// shards to other groups free space. Transactions must finish to unlock their
+// keys.
 bool MayUseReserve(const wire::Command& command) {
   txn::Step step;
   switch (command.kind) {
@@ -178,7 +179,7 @@ void Replica::BuildIndex(const std::string& name) {
 void Replica::Order(wire::OpKind kind, std::string value) {
   wire::ClientRequest request;
   request.command.kind = kind;
-  // The ownership is checked when the entry is executed.
+  // The highest epoch: key ownership is checked when the entry is executed.
   request.command.epoch = ShardEpoch(~ShardEpoch::rep{0});
   request.command.value = std::move(value);
   request.write_level = capabilities().default_write;
@@ -276,7 +277,7 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
   }
   ++parts_.counters.requests;
   if (!parts_.has_log() && !IsFirstCopy(from, request)) return;
-  if (parts_.config_member != nullptr) {  // it stores no client data
+  if (parts_.config_member != nullptr) {  // stores no client data
     return driver_->Refuse(from, request, wire::Outcome::kUnsupported);
   }
   if (driver_->halted() ||
@@ -301,7 +302,8 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
 }
 
 bool Replica::IsFirstCopy(NodeId from, const wire::ClientRequest& request) {
-  // `recent` does not know what the node executed before it was restarted.
+  // Refuse writes that were meant for an earlier boot, because `recent` does
+  // not know what the node executed before its restart.
   const env::Env& env = *parts_.env;
   const auto boot = static_cast<std::uint32_t>(
       RandomKey(env.entropy, Purpose("replica.boot"), env.self.value()) | 1);
@@ -311,8 +313,8 @@ bool Replica::IsFirstCopy(NodeId from, const wire::ClientRequest& request) {
     return false;
   }
   if (parts_.recent.Note(request)) return true;
-  // The first copy is being executed or was answered, so this one needs no
-  // answer.
+  // This is a duplicate. The first copy is being executed or was answered, so
+  // send no answer.
   WR_MARK(kRequestDoubled);
   return false;
 }
@@ -370,9 +372,9 @@ bool Replica::LacksSpace(const wire::Command& command) {
   return !MayUseReserve(command) || free_bytes_ < reserve / 4;
 }
 
-// Raft only: with other models, the config service appoints another leader. If
-// the next voter's disk is also full, it hands over too, so each voter gets a
-// turn.
+// Works only with Raft; with other models, the config service appoints another
+// leader. If the next voter's disk is also full, that voter transfers
+// leadership again, so each voter is tried.
 void Replica::HandOverFullDisk() {
   constexpr Nanos kHandOverEvery = 5 * kSecond;
   const Nanos now = parts_.env->clock->Monotonic();
@@ -384,7 +386,7 @@ void Replica::HandOverFullDisk() {
   hand_over_at_ = now + kHandOverEvery;
   std::rotate(voters.begin(), self, voters.end());
   for (std::size_t i = 1; i < voters.size(); ++i) {
-    // If this node still leads next time, that voter may be down.
+    // Try another voter each time, because the last one may be down.
     const NodeId to = voters[1 + hand_overs_++ % (voters.size() - 1)];
     if (TransferLeadership(to).empty()) return;
   }
@@ -401,7 +403,7 @@ bool Replica::WithinLimits(const wire::ClientRequest& request) const {
          request.command.value.size() <= value_bytes;
 }
 
-// ---- orders and advice ----
+// ---- notifications and commands ----
 
 void Replica::OnPeerChanged(NodeId peer, bool alive) {
   driver_->Step(replication::PeerChanged{.peer = peer, .alive = alive});

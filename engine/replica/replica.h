@@ -1,5 +1,5 @@
-// One node's copy of one group. This class builds the parts and connects them,
-// and no part knows all others. engine/node gives it the frames of its group.
+// One node's copy of one group. This class creates the parts and connects them;
+// no part knows all the others. engine/node passes it the frames of its group.
 //
 //   frames in ──> OnFrame ────> Driver ──> Replicator::Step (pure)
 //                                 │ Ready, carried out in order
@@ -13,7 +13,7 @@
 // applier, readers, maintenance, snapshots, fetches from disk.
 //
 // When its node crashes, the fibers of a replica are unwound where they wait,
-// and this object is destroyed. The destructor touches nothing outside.
+// and this object is destroyed. The destructor uses no other objects.
 #ifndef WR_ENGINE_REPLICA_REPLICA_H_
 #define WR_ENGINE_REPLICA_REPLICA_H_
 
@@ -43,7 +43,7 @@ class Replica {
   void Boot();
 
   // Handles a frame; does not yield. A malformed body is counted and dropped.
-  // REQUIRES: the frame is of this cluster and group.
+  // REQUIRES: the frame belongs to this cluster and group.
   void OnFrame(NodeId from, const wire::FrameHeader& header, Slice body);
 
   // Reads the newest version of a key immediately, with the guarantees of level
@@ -55,11 +55,11 @@ class Replica {
   // Notifications and commands from outside the protocol. None yields.
   void OnPeerChanged(NodeId peer, bool alive);
   // A command returns an empty text if it was accepted. Otherwise it returns
-  // the reason, worded to follow the node's name.
+  // the reason, as the rest of a sentence that starts with the node's name.
   Slice ChangeMembers(replication::ChangeMembers change);
   Slice TransferLeadership(NodeId to);
-  // Only at a member of the config group: an operator appoints `primary`
-  // (config_member.h).
+  // Makes `primary` the primary, at the request of an operator
+  // (config_member.h). Works only on a member of the config group.
   bool Appoint(NodeId primary, std::vector<NodeId> in_sync);
   // Primary-backup: an operator makes this replica the primary. The old primary
   // is not fenced.
@@ -78,7 +78,6 @@ class Replica {
                ? parts_.applier->format()
                : 0;
   }
-  // For observers: changes nothing.
   ReplicaView Inspect() const;
   // The same as Inspect().replication.
   const replication::Status* status() const {
@@ -110,14 +109,14 @@ class Replica {
                ? &parts_.applier->transactions()
                : nullptr;
   }
-  // The current view, as a member of the config group has executed it; null at
-  // all other replicas.
+  // The cluster view that this replica has applied last. Null unless this
+  // replica is a member of the config group.
   const replication::ClusterView* config_view() const {
     return parts_.config_member == nullptr ? nullptr
                                            : &parts_.config_member->view();
   }
   storage::EngineStats engine_stats() const { return parts_.engine->stats(); }
-  // For a final check of the contents: read only, on a fiber of this node.
+  // Use only to read, on a fiber of this node, for a final check of the data.
   storage::StorageEngine* engine() const { return parts_.engine.get(); }
 
  private:
@@ -133,8 +132,8 @@ class Replica {
   void Order(wire::OpKind kind, std::string value);
   void RunBoot();
   void OnClientRequest(NodeId from, Slice body);
-  // For leaderless models. False if the request must not be executed, because
-  // another copy of it may have been.
+  // For leaderless models. False if the request must not be executed, because a
+  // duplicate of it may have been executed already.
   bool IsFirstCopy(NodeId from, const wire::ClientRequest& request);
   bool Offers(wire::OpKind kind) const;
   // True if this replica leads, and so many log entries wait to be executed
@@ -151,10 +150,10 @@ class Replica {
   ReplicaObserver silent_;
   std::unique_ptr<Driver> driver_;
   bool recovered_ = false;        // or halted during recovery
-  std::uint64_t free_bytes_ = 0;  // of the disk, at the last look
-  Nanos look_at_ = 0;             // when to look again
-  std::size_t hand_overs_ = 0;    // attempts so far
-  Nanos hand_over_at_ = 0;        // not before this time
+  std::uint64_t free_bytes_ = 0;  // free disk space at the last check
+  Nanos look_at_ = 0;             // time of the next check
+  std::size_t hand_overs_ = 0;    // attempts of HandOverFullDisk
+  Nanos hand_over_at_ = 0;        // earliest time of the next attempt
 };
 
 }  // namespace wringer::replica

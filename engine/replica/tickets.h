@@ -22,8 +22,8 @@ struct OpenRequest {
   std::uint32_t attempt = 0;
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
-  std::string read;  // kRead, kQuery: what is asked, encoded
-  ShardEpoch epoch;  // of the shard table that the client used
+  std::string read;  // kRead, kQuery: the encoded request
+  ShardEpoch epoch;  // epoch of the client's shard table
   wire::WriteLevel write_asked;
   // Reads: the level that the reply claims, and whether the model must confirm
   // the read before the reply is sent.
@@ -58,7 +58,7 @@ class Tickets {
   absl::btree_map<replication::Ticket, OpenRequest> open_;
 };
 
-// Replies that wait until the entry at a position is executed, by index.
+// Replies that wait for the execution of a log entry, sorted by log index.
 class ApplyWaiters {
  public:
   void Add(replication::ReplyAfterApply waiter) {

@@ -5,7 +5,7 @@
 // and writes the newest common format into the log. An old program ignores the
 // question, so the format does not change while any member runs it.
 //
-//   body of the message: question u8 (0: an answer) · newest format varint
+//   message: is_question u8 (0: an answer) · newest format varint
 //
 // Costs nothing while the group has the newest format.
 #ifndef WR_ENGINE_REPLICA_UPGRADER_H_
@@ -27,7 +27,8 @@ namespace wringer::replica {
 
 class Upgrader final : private env::TimerTarget {
  public:
-  // `order` proposes a format. All pointers must outlive the upgrader.
+  // The callback `order` proposes a format. All pointers must outlive the
+  // upgrader.
   Upgrader(const ReplicaOptions& options, env::Env* env, Applier* applier,
            const replication::Replicator* replicator, Outbox* outbox,
            std::function<void(Format)> order)
@@ -38,7 +39,7 @@ class Upgrader final : private env::TimerTarget {
         outbox_(outbox),
         order_(std::move(order)) {}
 
-  // Call after the role has changed, and after something was executed.
+  // Call after the role has changed, and after an entry was executed.
   void Poke() {
     if (applier_->format() < options_.newest_format && !armed_ && Leads()) {
       Arm(0);
@@ -52,7 +53,7 @@ class Upgrader final : private env::TimerTarget {
   bool Leads() const {
     return replicator_->status().role == replication::Role::kLeader;
   }
-  // Asks again after this pause.
+  // Starts the timer that sends the next questions after `pause`.
   void Arm(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
   std::vector<NodeId> Others() const;

@@ -24,7 +24,7 @@ enum class Kind : std::uint8_t { kRegister = 0, kCounter = 1, kSet = 2 };
 
 struct Part {
   Version dot;
-  std::uint64_t place = 0;  // among the parts that the same write added
+  std::uint64_t place = 0;  // index among the parts of the same write
   Kind kind = Kind::kRegister;
   bool tombstone = false;
   // kCounter: a number. kSet: an element.
@@ -110,7 +110,7 @@ Dots Decode(const Versioned& value) {
   return dots;
 }
 
-// Sums wrap around.
+// Returns an unsigned number, so that sums wrap around.
 std::uint64_t NumberOf(const std::string& text) {
   std::int64_t value = 0;
   return absl::SimpleAtoi(text, &value) ? static_cast<std::uint64_t>(value) : 0;
@@ -119,8 +119,8 @@ std::string TextOf(std::uint64_t number) {
   return absl::StrCat(static_cast<std::int64_t>(number));
 }
 
-// True only for text that SetOf() returns. Other text in braces, such as most
-// JSON, would be changed if it were stored as a set.
+// True only for text in the exact form that SetOf() produces. Other text in
+// braces, such as most JSON, would be changed if it were stored as a set.
 bool IsSet(absl::string_view value) {
   if (!absl::ConsumePrefix(&value, "{") || !absl::ConsumeSuffix(&value, "}")) {
     return false;
@@ -166,7 +166,7 @@ void Show(const Dots& dots, Versioned* out) {
     if (part.kind == Kind::kCounter) sum += NumberOf(part.value);
     if (part.kind == Kind::kSet) elements.insert(part.value);
   }
-  // Only a set can be empty.
+  // A value without parts (`newest` is null) is an empty set.
   out->tombstone = newest != nullptr && newest->tombstone;
   switch (newest == nullptr ? Kind::kSet : newest->kind) {
     case Kind::kRegister:
@@ -297,7 +297,8 @@ Versioned Join(const Versioned& a, const Versioned& b) {
   if (WR_MUTANT(kDotsKeepNewest)) return a.version < b.version ? b : a;
   Dots left = Decode(a);
   Dots right = Decode(b);
-  // A write appends its parts, also if its clock is behind the other parts.
+  // The parts may be unsorted: a write appends its parts even if its clock is
+  // behind.
   left.Sort();
   right.Sort();
   Dots joined;

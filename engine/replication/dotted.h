@@ -1,7 +1,7 @@
-// Values that remember which writes they replace, so that concurrent writes can
-// be told from later ones: dotted version vectors (Preguica et al.: Dotted
-// Version Vectors, 2010), and the sets and counters built on them (Bieniusa et
-// al.: An Optimized Conflict-free Replicated Set, 2012).
+// Values that record which writes they replace, so that concurrent writes can
+// be distinguished from later ones. Implements dotted version vectors (Preguica
+// et al.: Dotted Version Vectors, 2010), and the sets and counters built on
+// them (Bieniusa et al.: An Optimized Conflict-free Replicated Set, 2012).
 //
 // A value consists of parts. Each part has the version of the write that added
 // it (its dot). `Versioned::dots` stores the parts, and the newest version seen
@@ -10,7 +10,7 @@
 // has removed it.
 //
 //   register  one part; a write replaces all parts
-//   counter   one part for each node: what clients have added there
+//   counter   one part for each node: the sum that was added at that node
 //   set       one part for each element
 //
 // A client may write a whole value. The change is then the difference to the
@@ -34,21 +34,21 @@
 
 namespace wringer::replication {
 
-// The value after a write of `next`, which has a new version, over `held`. With
-// `typed`, integers are counters, and "{a,b}" is a set if its elements are
-// ascending, different and not empty.
+// Returns the value after `next`, which has a new version, is written over
+// `held`. With `typed`, integers are counters, and "{a,b}" is a set if its
+// elements are ascending, different and not empty.
 Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
                     bool typed);
 
-// The one operation of an encoded batch, if it is a change of a counter or a
-// set:
+// If the encoded batch is a single change of a counter or a set, returns that
+// operation:
 //   kAdd         adds to a counter
-//   kSetFields   puts the names of its fields into a set
-//   kDropFields  takes them out of it
+//   kSetFields   adds the names of its fields to a set
+//   kDropFields  removes the names of its fields from a set
 std::optional<txn::Op> ChangeIn(Slice batch);
 
 // Applies `change` to `held` and returns the whole value, for WriteOver.
-// Returns nothing if the change fails; then `result->status` has the reason.
+// Returns nullopt if the change fails; then `result->status` has the reason.
 std::optional<std::string> AfterChange(const std::optional<Versioned>& held,
                                        const txn::Op& change,
                                        txn::OpResult* result);

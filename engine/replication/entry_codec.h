@@ -16,7 +16,7 @@ LogPosition DecodePosition(Reader& r);
 // Encodes contiguous entries. Indexes are not stored: they follow from the
 // position before the first entry. REQUIRES: entries are contiguous.
 void EncodeEntries(const std::vector<LogEntry>& entries, Writer& w);
-// The same encoding of entries [from, to] of the log; no entries if to < from.
+// Like above, for the entries [from, to] of `log`; no entries if to < from.
 void EncodeEntries(const LogView& log, LogIndex from, LogIndex to, Writer& w);
 // Decodes the entries after `prev`. Fails the reader if a term decreases, a
 // kind is unknown or an index overflows.

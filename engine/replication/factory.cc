@@ -23,7 +23,6 @@ std::unique_ptr<Replicator> Make(const ReplicationOptions& options) {
   return std::make_unique<T>(options);
 }
 
-// All models: one line each.
 constexpr Model kModels[] = {
     {"primary_backup", Make<primary_backup::PrimaryBackup>,
      primary_backup::PrimaryBackupCapabilities},

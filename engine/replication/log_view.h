@@ -1,9 +1,9 @@
 // The part of the log that a model keeps in memory: the terms of all entries,
 // and the payloads of the newest ones.
 //
-// Terms are stored as runs (first index, term). Log repair uses these runs,
-// too (Kafka KIP-101's epoch list, Raft's conflict hint). Older payloads are
-// requested with Ready::fetches.
+// Consecutive entries with the same term are stored as one Run (first index,
+// term). Log repair also uses the Runs (Kafka KIP-101's epoch list, Raft's
+// conflict hint). Older payloads are requested with Ready::fetches.
 #ifndef WR_ENGINE_REPLICATION_LOG_VIEW_H_
 #define WR_ENGINE_REPLICATION_LOG_VIEW_H_
 
@@ -24,8 +24,8 @@ class LogView {
 
   void Reset(const RecoveredLog& log);
 
-  // base(): the position before the first entry. last(): that of the last
-  // entry.
+  // base() is the position before the first entry; last() is the position of
+  // the last entry.
   // Invariant: base().index <= last().index.
   LogPosition base() const { return base_; }
   LogPosition last() const { return last_; }
@@ -33,7 +33,7 @@ class LogView {
 
   // Term at `index`; 0 outside [base, last].
   Term TermAt(LogIndex index) const;
-  // The log contains exactly this entry, or `position` is the base.
+  // True if the log contains exactly this entry, or `position` is the base.
   bool Holds(LogPosition position) const {
     return position.index >= base_.index && position.index <= last_.index &&
            TermAt(position.index) == position.term;
@@ -73,7 +73,7 @@ class LogView {
   std::size_t cached_entries_;
   LogPosition base_;
   LogPosition last_;
-  std::vector<Run> runs_;  // of (base, last], ascending
+  std::vector<Run> runs_;  // cover (base, last], ascending
   std::deque<LogEntry> cache_;
 };
 

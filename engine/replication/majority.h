@@ -39,8 +39,8 @@ struct VoterSets {
 bool HasQuorum(const VoterSets& voters, const std::set<NodeId>& agreed);
 
 // The greatest value that a quorum has reached. For one set this is the value
-// that a majority has reached or exceeded; for a joint configuration, the
-// smaller one of both sets. 0 if there are no voters.
+// that a majority has reached or exceeded. For a joint configuration it is the
+// smaller of the values of the two sets. 0 if there are no voters.
 template <typename Value, typename ValueOf>
 Value QuorumValue(const VoterSets& voters, ValueOf value_of) {
   const auto of = [&](const std::vector<NodeId>& nodes) {

@@ -28,16 +28,16 @@ enum class Visibility : std::uint8_t { kBeforeAck, kAfterAck };
 // What the primary does if those backups do not answer.
 enum class DegradeRule : std::uint8_t {
   kBlock,   // wait without a limit
-  kAsync,   // after `degrade_after`, answer without them, at level `local`
+  kAsync,   // after `degrade_after`, answer at level `local` without them
   kShrink,  // after `degrade_after`, have the config service remove them
 };
-// How log entries reach the backups that are in sync, and who answers reads
-// that rely on leases.
+// How log entries reach the backups that are in sync, and which replica answers
+// lease reads.
 enum class ShipRule : std::uint8_t {
   kStar,   // the primary sends them to each backup
-  kRelay,  // each backup passes them on to the next one at once
-  // Chain replication: each backup passes them on once they are durable, and
-  // the last one acknowledges them for all. It answers the reads.
+  kRelay,  // each backup forwards them to the next one at once
+  // Chain replication: each backup forwards the entries once they are durable.
+  // The last backup acknowledges them for all, and answers the reads.
   kChain,
   kCraq,  // like kChain, but every replica in sync answers reads
 };
@@ -46,7 +46,7 @@ inline constexpr bool IsChain(ShipRule ship) {
 }
 enum class FailoverRule : std::uint8_t {
   kNone,
-  kScripted,  // the config service grants epochs only by order of the scenario
+  kScripted,  // the config service appoints only when the scenario says so
   kUnfenced,  // after a timeout; the old primary is not stopped
   kFenced,    // the config service grants epochs, only to nodes in sync
 };
@@ -65,12 +65,13 @@ struct PrimaryBackupOptions {
   Nanos lease = 300 * kMillisecond;  // granted by the config service
   bool lease_reads = false;          // the primary uses leases for reads
   Ppm drift_bound = 200;             // clock rate error that leases allow for
-  NodeId primary{1};                 // of the first epoch
+  NodeId primary{1};                 // the primary of the first epoch
   std::uint64_t max_batch = 64 * kKiB;  // bytes of entries in one message
   std::uint32_t max_inflight = 16;      // unacknowledged messages per backup
   ShipRule ship = ShipRule::kStar;
-  // Use a failure detector: a backup does not promote itself while the
-  // detector says that the primary is alive, unless this lasts too long.
+  // Use a failure detector: a backup does not promote itself while the detector
+  // says that the primary is alive, unless the primary stays silent for too
+  // long.
   bool advised = false;
   bool operator==(const PrimaryBackupOptions&) const = default;
 };
@@ -164,8 +165,9 @@ struct ReplicationOptions {
   // True if an operator updates `members` when nodes join, as on real nodes.
   bool members_are_current = false;
   std::uint64_t random_key = 0;  // key of this replica's random streams
-  // The cluster starts for the first time, so an empty disk is expected. At
-  // any later boot an empty disk means that former promises are lost.
+  // True if the cluster starts for the first time, so an empty disk is
+  // expected. At any later boot an empty disk means that earlier promises are
+  // lost.
   bool bootstrap = false;
   // What "durable" means under the sync policy of the WAL: kLocal (synced) or
   // kOs (in the page cache). A reply may not claim a higher write level.

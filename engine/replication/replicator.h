@@ -101,9 +101,10 @@ inline std::uint64_t FirstId(const Start& start) {
   return first ? 0 : start.entropy << 32;
 }
 
-// True if a leader should give up the first of these waiting requests. While a
-// replica is down they cannot end, and each retry of a client adds one. They
-// would fill the node's limit of open requests, so that it refuses all others.
+// True if a leader should abandon the first of these waiting requests. While a
+// replica is down they cannot finish, and each retry of a client adds one more.
+// They would fill the node's limit of open requests, and the node would refuse
+// all other requests.
 template <typename Queue>
 bool IsAbandoned(const Queue& waiting, Nanos now) {
   return waiting.size() > 100 && now - waiting.front().since > 3 * kSecond;
@@ -119,7 +120,7 @@ struct Submit {
 
 struct Receive {
   NodeId from;
-  Incarnation incarnation;  // of the sender, when it sent the message
+  Incarnation incarnation;  // of the sender at the time of sending
   Slice body;               // a message of the model; invalid ones are ignored
 };
 
@@ -161,8 +162,8 @@ struct ConfigChanged {  // granted by the config service
   // No other primary is appointed before the node's own monotonic clock shows
   // this; 0: no lease.
   Nanos lease_until = 0;
-  // An operator orders this replica to lead. The other fields are not set, and
-  // the replica takes an epoch by itself.
+  // An operator makes this replica the primary. The other fields are not set,
+  // and the replica chooses an epoch itself.
   bool by_hand = false;
 };
 
@@ -205,8 +206,8 @@ struct SnapshotStored {
   LogPosition at;
   std::uint64_t upto = 0;
 };
-// The snapshot was installed and is now the replica's state. Not `ok`: a part
-// was refused.
+// With `ok`, the snapshot was installed and is now the replica's state. Without
+// `ok`, a part was refused.
 struct SnapshotInstalled {
   LogPosition at;
   bool ok = false;
@@ -227,8 +228,8 @@ struct ChangeMembers {
   std::vector<NodeId> voters;
   // All nodes that are to be learners. Nodes in neither list leave the group.
   std::vector<NodeId> learners;
-  // Refuse the change if a new voter has not answered the leader yet. Until
-  // then it is not known whether its disk is empty.
+  // If true, refuse the change if a new voter has not answered the leader yet.
+  // Until then it is not known whether its disk is empty.
   bool answered = false;
 };
 struct TransferLeadership {
@@ -252,12 +253,12 @@ struct Input {
 // What must be durable before an output may be sent. All fields that are set
 // must hold.
 struct Promise {
-  // The log, up to and including this index (0: nothing), as long as the
-  // entry there still has `log.term`. If a truncation removes it first, the
-  // output is dropped.
+  // The log must be durable up to and including this position (0: no
+  // condition). If a truncation removes that entry first, the output is
+  // dropped.
   LogPosition log;
-  MetaVersion meta;  // 0: nothing
-  StoreOp merge;     // 0: nothing
+  MetaVersion meta;  // 0: no condition
+  StoreOp merge;     // 0: no condition
   // Like `log`, but only written to the page cache: it survives a crash of the
   // process, but perhaps not a power loss.
   LogPosition written{};
@@ -312,7 +313,7 @@ struct ReadVerdict {
 struct TimerCommand {
   std::uint8_t id = 0;
   bool armed = false;
-  Nanos after = 0;  // of monotonic time
+  Nanos after = 0;  // delay, in monotonic time
 };
 
 struct Fetch {
@@ -328,7 +329,7 @@ struct Merge {
   NodeId owner;  // if kHint: the owner for which the hint is kept
   std::string key;
   Versioned value;
-  // Remove the item (tombstone collected, hint delivered).
+  // Remove the item instead: an old tombstone, or a hint that was delivered.
   bool remove = false;
 };
 struct StoreRead {
@@ -363,8 +364,8 @@ struct SnapshotWrite {
   std::uint64_t offset = 0;
   std::string bytes;
   bool last = false;
-  // The state here has diverged from the sender's history. Then the snapshot
-  // replaces it even if the snapshot ends earlier.
+  // True if this replica's state has diverged from the sender's history. Then
+  // the snapshot replaces that state even if the snapshot has a lower position.
   bool diverged = false;
 };
 
@@ -422,7 +423,7 @@ const char* RoleName(Role role);
 // The state of a replica for oracles and reports. Valid between steps.
 struct Status {
   Role role = Role::kStarting;
-  Term term;         // or epoch, for granted leaderships
+  Term term;         // or the epoch, for primary-backup
   NodeId leader;     // as far as this replica knows; 0: unknown
   NodeId voted_for;  // in this term; 0: none
   LogPosition last;  // the end of the log in memory
@@ -447,8 +448,8 @@ struct Status {
   // Leader only: until this time, on its own monotonic clock, it may answer
   // lease reads.
   Nanos lease_until = 0;
-  // Why the last operator command was refused, worded to follow the node's
-  // name; empty if it was accepted.
+  // Why the last operator command was refused, as the rest of a sentence that
+  // starts with the node's name; empty if it was accepted.
   Slice refused;
   // Models with a config service: the greatest epoch on disk. The replica
   // accepts nothing older, also after a restart.
@@ -468,11 +469,12 @@ struct Status {
 // How a replica would act in an election, for oracles. Only models with votes.
 struct ElectionView {
   const LogView* log = nullptr;  // null: the model does not vote
-  // It becomes a candidate when its timer fires.
+  // True if the replica becomes a candidate when its timer fires.
   bool may_lead = false;
-  // It votes for logs that reach at least this far; unset: it does not vote.
+  // The replica votes for logs that reach at least this far; unset: it does not
+  // vote.
   std::optional<LogPosition> votes_from;
-  // The first version of the hard state that holds the current term and vote.
+  // The first meta version that holds the current term and vote.
   MetaVersion hard_state;
 };
 

@@ -35,7 +35,7 @@ class Retransmission {
     return true;
   }
 
-  // A message that was sent only once has been answered.
+  // Call when a message was answered without a retransmission.
   void AnsweredAtOnce() { patience_ = std::min(patience_, quiet_ + 2); }
 
  private:

@@ -73,8 +73,8 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
   flying.clear();
   fetching = false;
   if (match.value() > 0) next = match.next();
-  // A part that is still being read was not lost. Asking for the first one
-  // again would even replace the snapshot by a newer one.
+  // Do not request a part again while it is still being read. Requesting the
+  // first part again would even replace the snapshot with a newer one.
   if (!snapshotting || reading_part) return;
   part_sent_again = true;
   reading_part = true;
@@ -106,11 +106,11 @@ bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
   LogPosition meet = hint;
   if (meet.index >= log.base().index) {
     meet = log.LastAtOrBelow(hint.term, hint.index);
-    // The logs do not even agree at the base, so the follower needs a
-    // snapshot.
+    // If the logs do not even agree at the base, step before the base, so that
+    // the follower gets a snapshot.
     if (meet.term > hint.term) meet.index = meet.index.prev();
   }
-  // The follower had acknowledged this entry, so it must have lost it.
+  // If the follower had acknowledged this entry before, it has lost entries.
   if (rejected <= match) match = LogIndex{0};
   next = std::max(match, meet.index).next();
   flying.clear();

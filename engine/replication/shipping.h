@@ -24,9 +24,9 @@ namespace wringer::replication {
 
 struct ShipLimits {
   std::size_t window = 1;            // unanswered messages with entries
-  std::size_t bytes = 0;             // approximate payload of one message
-  std::size_t entries = 0;           // entries in one message
-  LogIndex last{~std::uint64_t{0}};  // later entries must wait
+  std::size_t bytes = 0;             // approximate payload size per message
+  std::size_t entries = 0;           // maximum entries per message
+  LogIndex last{~std::uint64_t{0}};  // do not send entries after this
 };
 
 // Encodes a message once and sends it to all followers that need the same
@@ -68,8 +68,8 @@ struct Shipping {
             Ready& ready, SendUpto send);
   // Records that [next, upto] was sent. REQUIRES: upto >= next.
   void NoteSent(LogIndex upto);
-  // Requested entries were read. False if the log has changed since, so that
-  // they can no longer be sent.
+  // Call when requested entries were read. False if the log has changed since,
+  // so that they can no longer be sent.
   bool OnFetched(const LogView& log, const std::vector<LogEntry>& entries);
   // Called at every heartbeat. If no answer came for long enough, treats all
   // unanswered messages and snapshot parts as lost.
@@ -86,7 +86,8 @@ struct Shipping {
 
   // REQUIRES: not snapshotting.
   void BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready);
-  // The replica has read a part. False if the snapshot no longer exists.
+  // Call when the replica has read a snapshot part. False if the snapshot no
+  // longer exists.
   bool OnPart(const SnapshotPart& part);
   // The follower holds the snapshot up to `offset`: requests the next part.
   // Does nothing for a repeated answer. REQUIRES: snapshotting.
@@ -102,9 +103,10 @@ struct Shipping {
   // Next index to send. Entries in (match, next) are in flight.
   // Invariant: match < next.
   LogIndex next{1};
-  // It is not known where the logs agree, or an answer is overdue. Then send
-  // one message at a time, so that a silent follower is not flooded. Repeat
-  // the same `prev`, so that answers to earlier probes can be recognised.
+  // True if it is not known where the logs agree, or an answer is overdue. The
+  // leader then sends one message at a time, so that a silent follower is not
+  // flooded. It repeats the same `prev`, so that answers to earlier probes can
+  // be recognised.
   bool probing = true;
   LogIndex asked_upto;  // last entry sent with the probe; 0: none
   // The last indexes of the messages with entries that are still unanswered,
@@ -117,10 +119,10 @@ struct Shipping {
   bool reading_part = false;  // the replica has not answered a SnapshotRead
   LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
-  bool without_data = false;  // of snapshots for a witness
-  // The current part was retransmitted. Only then is an answer with a lower
-  // offset believed, because the follower may have restarted. Otherwise such an
-  // answer is outdated.
+  bool without_data = false;  // the follower is a witness
+  // True if the current part was retransmitted. Only then is an answer with a
+  // lower offset accepted, because the follower may have restarted. Otherwise
+  // such an answer is outdated.
   bool part_sent_again = false;
   Retransmission retransmission;
 };

@@ -73,11 +73,11 @@ struct RecoveredLog {
   bool state_lost = false;
 };
 
-// Epochs are divided into rounds of this size. The config service counts up
-// from the start of a round. A replica that leads without a grant (unfenced
-// failover, or an operator's order) takes the epoch with its own number in the
-// next round. So two leaders never share an epoch, even if they do not know of
-// each other.
+// Epoch numbers are divided into ranges of this size, called rounds. The config
+// service counts up from the start of a round. A replica that leads without a
+// grant (unfenced failover, or an operator's command) uses the next round, with
+// its own node number as the offset. So two leaders never share an epoch, even
+// if they do not know of each other.
 inline constexpr std::uint64_t kEpochsPerRound = 1024;
 
 // The roles of the nodes, as granted by the config service.

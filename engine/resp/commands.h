@@ -104,7 +104,7 @@ enum class Access : std::uint8_t {
   kConnection,  // uses no key: executed at once
   kRead,
   kWrite,
-  kKeyspace,     // many steps: waits for every earlier command
+  kKeyspace,     // needs many steps; waits for earlier commands
   kTransaction,  // MULTI, EXEC, DISCARD, WATCH, UNWATCH
 };
 

@@ -9,7 +9,8 @@
 
 namespace wringer::resp {
 
-// A 64-bit integer in its shortest form: no space, no '+', no leading zero.
+// Accepts only a 64-bit integer in its shortest form: no space, no '+', no
+// leading zero.
 std::optional<std::int64_t> ParseInteger(Slice text);
 
 }  // namespace wringer::resp

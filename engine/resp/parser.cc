@@ -41,8 +41,9 @@ bool IsSpace(char c) {
   return absl::ascii_isspace(static_cast<unsigned char>(c));
 }
 
-// Appends a quoted word. `*at` is after the opening quote, and moves after the
-// closing one. False if that is missing, or if no space or line end follows it.
+// Appends a quoted word to `*out`. `*at` starts after the opening quote, and is
+// moved past the closing quote. False if the closing quote is missing, or is
+// not followed by a space or the line end.
 bool TakeQuoted(Slice line, char quote, std::size_t* at, std::string* out) {
   std::size_t i = *at;
   for (; i < line.size() && line[i] != quote; ++i) {

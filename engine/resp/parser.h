@@ -21,7 +21,7 @@
 namespace wringer::resp {
 
 struct ParserLimits {
-  std::size_t line_bytes = 64 << 10;  // inline commands, and lines of numbers
+  std::size_t line_bytes = 64 << 10;  // inline commands and length lines
   std::size_t arguments = 256 << 10;
   std::size_t argument_bytes = 1 << 20;
   std::size_t command_bytes = 32 << 20;  // all arguments together
@@ -56,7 +56,7 @@ class Parser {
   }
   // Whether no bytes have arrived after the command that was returned last.
   bool is_last() const { return scan_ == buffer_.size(); }
-  // Size of the command returned last, and of all bytes after it.
+  // Bytes of the command returned last, plus all bytes after it.
   std::size_t buffered() const { return buffer_.size() - at_; }
 
  private:

@@ -17,19 +17,19 @@ class Writer {
 
   void Simple(Slice text);  // without line breaks
   // For example "ERR syntax error": a word in capitals, then text. Line breaks
-  // become spaces; a quoted argument may contain some.
+  // become spaces, because the text may quote a client's argument.
   void Error(Slice text);
   void Integer(std::int64_t value);
   void Bulk(Slice bytes);
   void Null();
   // Text for people: a verbatim string in RESP3.
   void Text(Slice text);
-  // A reply that another writer has made.
+  // Appends a reply that is already encoded.
   void Encoded(Slice reply) { out_->append(reply.data(), reply.size()); }
-  // Write `count` elements next.
+  // The caller must write `count` elements next.
   void Array(std::size_t count) { Header('*', count); }
   void Set(std::size_t count) { Header(protocol_ == 3 ? '~' : '*', count); }
-  // Write `count` keys next, each followed by its value.
+  // The caller must write `count` keys next, each followed by its value.
   void Map(std::size_t count);
 
  private:

@@ -37,7 +37,7 @@ ClientId ClientOf(Slice key) {
   return ClientId{id};
 }
 
-// The first result of a request after `seq`.
+// Finds the first result whose request number is greater than `seq`.
 template <typename Results>
 auto FirstAfter(Results& results, RequestSeq seq) {
   return std::upper_bound(
@@ -106,7 +106,8 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   for (const auto& [last_used, client] : open) {
     sessions_.at(client).place = by_use_.insert(by_use_.end(), client);
   }
-  // All replicas must evict the same session, whenever they were started.
+  // `by_use_` is sorted by last use, so a restarted replica evicts the same
+  // sessions as the others. The mutant breaks this order.
   if (WR_MUTANT(kSessionOrderLostAtBoot)) by_use_.sort();
   return it->status();
 }

@@ -10,9 +10,10 @@
 //  1. An explicit register command opens a session. A command of an unknown
 //     session is refused and does not open a new one: it may be a late
 //     duplicate of a command that was executed before the session was evicted.
-//  2. A session keeps the results of the requests above its floor. When the
-//     client acknowledges results, the floor rises and they are dropped. A
-//     request at or below the floor is an old duplicate and is not executed.
+//  2. A session keeps the results of the requests whose number is above its
+//     "floor". When the client acknowledges results, the floor rises and these
+//     results are dropped. A request at or below the floor is an old duplicate
+//     and is not executed.
 //  3. If a session has more than max_results results, the oldest are dropped
 //     and the floor rises. A retry of such a request gets no result, but it is
 //     never executed twice.
@@ -60,7 +61,7 @@ class SessionTable {
   enum class Verdict {
     kNew,             // execute it
     kAnswered,        // executed before; `result` is its answer
-    kForgotten,       // executed or given up before; the result was dropped
+    kForgotten,       // executed or abandoned; the result was dropped
     kUnknownSession,  // no such session: refuse
   };
   struct Lookup {
@@ -76,9 +77,8 @@ class SessionTable {
 
   Lookup Find(ClientId client, RequestSeq seq) const;
 
-  // True if the client's session was evicted only after it had executed the
-  // entry at `at` or a later one. Then a command at `at` was not refused for
-  // lack of a session.
+  // True if the client's session is evicted, but was last used at index `at` or
+  // later. Then a command at `at` was not refused for lack of a session.
   bool EvictedAfter(ClientId client, LogIndex at) const;
 
   // Executes a register command at log index `at`. Does nothing if the session

@@ -37,7 +37,7 @@ class LineFinder {
 
 // The table being read, for messages.
 struct Place {
-  const Table& top;  // of the whole file
+  const Table& top;  // the table of the whole file
   const Table& table;
   std::string name;           // "replication.raft"; "" at the top
   bool row = false;           // an element of an array of tables
@@ -59,7 +59,7 @@ std::string Headed(const Place& place) {
                             : absl::StrCat("in [", place.name, "]");
 }
 
-// "faults = [...]", to show what to move.
+// Returns a short form such as "faults = [...]", to show the user what to move.
 std::string Sketch(const DocEntry& entry) {
   switch (entry.value.kind) {
     case DocValue::Kind::kArray:
@@ -89,7 +89,7 @@ bool ReportMisplaced(const DocEntry& entry, const DocValue& table,
   return true;
 }
 
-// Reports a key that belongs to a row of another kind.
+// Reports a key that is allowed only in rows (array elements) of another kind.
 bool ReportOtherKind(const DocEntry& entry, const Place& place,
                      DiagnosticLog* log) {
   const Field* other = place.table.Find(entry.key);
@@ -117,7 +117,7 @@ bool ReportOtherKind(const DocEntry& entry, const Place& place,
   return true;
 }
 
-// "did you mean `election` in [replication.raft]?", or nothing.
+// Returns for example "did you mean `election` in [replication.raft]?", or "".
 std::string NearestElsewhere(const Table& top, const std::string& key) {
   std::vector<std::string> keys;
   for (const std::string& path : AllPaths(top)) {
@@ -215,8 +215,8 @@ void BindTable(const DocValue& value, const Place& place, void* object,
       ReportUnknown(entry, value, place, log);
     }
   }
-  // In the order of the schema: a profile comes before the keys that override
-  // it.
+  // Bind in the order of the schema, so that a profile is read before the keys
+  // that override it.
   for (const Field& field : place.table.fields) {
     if ((field.kinds & place.kinds) == 0) {
       continue;

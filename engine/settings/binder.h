@@ -18,7 +18,7 @@ void Bind(const Table& top, const DocValue& document, void* object,
           DiagnosticLog* log);
 
 // Reads one value into the member of `object` that `path` names. REQUIRES:
-// FindField(top, path) is a value.
+// FindField(top, path) is a field of form kValue.
 void BindValue(const Table& top, Slice path, const DocValue& value,
                void* object, DiagnosticLog* log);
 

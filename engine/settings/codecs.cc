@@ -6,7 +6,7 @@
 namespace wringer::settings {
 namespace {
 
-// Longer lists are not shown in full, only the most similar word.
+// For longer lists of choices, an error shows only the most similar word.
 constexpr std::size_t kLongestListing = 20;
 
 std::string Number(std::int64_t n, std::optional<Dimension> dimension) {

@@ -1,11 +1,11 @@
 // Codecs: how one C++ type is read from TOML and written back.
 //
-// A codec is a struct of statics:
+// A codec is a struct with these static members:
 //   using Type; kType, kTextual;
-//   Read(value, field, Type*, log)   stores the value, or only logs an error
-//   Write(type) -> optional<string>       TOML text; nothing if unset
-//   Json(field) -> string                 JSON Schema of the value
-// and Value<Codec, &Struct::member> makes a schema row of it.
+//   Read(value, field, Type*, log)    stores the value, or only logs an error
+//   Write(type) -> optional<string>   TOML text; nullopt if unset
+//   Json(field) -> string             JSON Schema of the value
+// Value<Codec, &Struct::member> makes a schema row (a Field) from a codec.
 #ifndef WR_ENGINE_SETTINGS_CODECS_H_
 #define WR_ENGINE_SETTINGS_CODECS_H_
 
@@ -29,21 +29,22 @@ namespace wringer::settings {
 
 // --- Helpers shared by the codecs ------------------------------------------
 
-// "`length` takes a duration, but this is the integer 30".
+// Logs an error such as "`length` takes a duration, but this is the integer
+// 30".
 void WrongType(const DocValue& value, const Field& field, Slice wanted,
                std::string help, DiagnosticLog* log);
-// True if `n` is within the bounds of the row; otherwise reports a problem.
+// True if `n` is within the bounds of `field`; otherwise logs an error.
 bool InBounds(std::int64_t n, std::optional<Dimension> dimension,
               const DocValue& value, const Field& field, DiagnosticLog* log);
-// The integer or quantity of a value; nothing if it is wrong, which is
-// reported.
+// These return the number in a value. If the value is invalid, they log an
+// error and return nullopt.
 std::optional<std::int64_t> ReadInteger(const DocValue&, const Field&,
                                         DiagnosticLog*);
 std::optional<std::int64_t> ReadQuantity(const DocValue&, const Field&,
                                          Dimension, DiagnosticLog*);
 std::optional<Range<std::int64_t>> ReadRange(const DocValue&, const Field&,
                                              Dimension, DiagnosticLog*);
-// The index of a choice.
+// Returns the index of the value among the given names.
 std::optional<std::size_t> ReadChoice(const DocValue&, const Field&,
                                       const EnumNames&, DiagnosticLog*);
 // The strings of an array. A single string counts as a list of one if `lone` is
@@ -203,7 +204,7 @@ struct ChoiceCodec {
   }
 };
 
-// A storage engine by its name: the engine's factory has the list.
+// The name of a storage engine. The engine factory has the list of names.
 struct StorageEngineCodec {
   using Type = std::string;
   static constexpr Slice kType = "choice";
@@ -311,14 +312,14 @@ auto& Follow(Object& object) {
   return (object.*....*kPath);
 }
 
-// The struct a path of pointers starts from.
+// The struct in which a path of member pointers starts.
 template <auto kFirst, auto... kRest>
 struct StartOf {
   using Class = typename MemberTraits<decltype(kFirst)>::Class;
 };
 
-// A row of `Object` whose value is the member at the end of the path. The path
-// may start in a base of Object.
+// Makes a Field of `Object` whose value is the member at the end of `kPath`.
+// The path may start in a base class of `Object`.
 template <typename Object, typename Codec, auto... kPath>
 Field ValueIn(Slice key, Slice about, Slice example = "") {
   Field f;
@@ -345,7 +346,7 @@ Field Value(Slice key, Slice about, Slice example = "") {
                                                                      example);
 }
 
-// A row whose codec reads and writes the whole object.
+// Makes a Field whose codec reads and writes the whole object.
 template <typename Codec>
 Field Whole(Slice key, Slice about, Slice example = "") {
   return ValueIn<typename Codec::Type, Codec>(key, about, example);

@@ -1,4 +1,4 @@
-// Rows of [storage], [wal] and [replication].
+// The schema of [storage], [wal] and [replication].
 #include "engine/settings/design.h"
 
 #include "engine/settings/codecs.h"

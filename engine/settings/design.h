@@ -18,7 +18,7 @@
 
 namespace wringer::settings {
 
-// Ordered map, journal and checkpoints.
+// Options of the memory engine: an ordered map with a journal and checkpoints.
 struct MemoryStorageSpec {
   // A checkpoint starts when this much was applied since the last one.
   std::uint64_t checkpoint_every = 1 * kMiB;
@@ -31,12 +31,11 @@ struct StorageSpec {
   storage::lsm::Options lsm;
   storage::btree::Options btree;
   storage::sqlite::Options sqlite;
-  std::uint64_t scrub = 0;  // bytes a second
+  std::uint64_t scrub = 0;  // bytes per second
   bool operator==(const StorageSpec&) const = default;
 };
 
-// Unless a scenario sets it, records wait a little so that they can share a
-// sync.
+// By default, WAL records wait a little so that they can share a sync.
 inline wal::WalOptions DefaultWal() {
   wal::WalOptions wal;
   wal.delay = 2 * kMillisecond;

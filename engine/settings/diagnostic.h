@@ -25,14 +25,14 @@ struct Diagnostic {
   std::uint32_t length = 1;  // number of carets; at least 1
   std::string message;
   std::string help;
-  std::string source_line;  // the text of `line`, for the caret rendering
+  std::string source_line;  // the text of `line`, shown above the carets
 };
 
 struct RenderOptions {
   bool color = false;
 };
 
-// The diagnostics as text for people, in the order given:
+// Returns the diagnostics as readable text, in the order given:
 //
 //   error: unknown storage engine "lms"
 //     --> s.toml:9:10
@@ -46,7 +46,8 @@ struct RenderOptions {
 std::string Render(const std::vector<Diagnostic>& diagnostics,
                    const RenderOptions& options = {});
 
-// "3 errors, 1 warning; nothing was run". Empty without diagnostics.
+// Returns for example "3 errors, 1 warning; nothing was run", or "" if there
+// are no diagnostics.
 std::string Summary(const std::vector<Diagnostic>& diagnostics);
 
 bool HasErrors(const std::vector<Diagnostic>& diagnostics);

@@ -1,6 +1,6 @@
 // Collects the diagnostics of checks that involve several tables. A check names
-// the place by its dotted path. If the file does not contain the path, the
-// nearest enclosing table is shown.
+// the position of a mistake by its dotted path. If the file does not contain
+// the path, the nearest enclosing table is shown.
 #ifndef WR_ENGINE_SETTINGS_DIAGNOSTICS_BY_PATH_H_
 #define WR_ENGINE_SETTINGS_DIAGNOSTICS_BY_PATH_H_
 

@@ -9,8 +9,8 @@
 namespace wringer::settings {
 namespace {
 
-// The child that a path element names; null if there is none. Elements of
-// arrays are numbers.
+// The child that a path element names; null if there is none. For an array, the
+// path element is an index.
 const DocValue* Child(const DocValue& value, Slice element) {
   if (value.is_table()) {
     const DocEntry* entry = value.Find(element);

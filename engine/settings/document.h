@@ -1,5 +1,5 @@
-// A TOML document as plain values with their positions. The rest of the
-// scenario code sees nothing else of TOML.
+// A TOML document as plain values with their positions. Other code uses only
+// these types, and never the TOML library.
 #ifndef WR_ENGINE_SETTINGS_DOCUMENT_H_
 #define WR_ENGINE_SETTINGS_DOCUMENT_H_
 
@@ -33,8 +33,8 @@ struct DocValue {
     kTable,
   };
   Kind kind = Kind::kTable;
-  Span span;                      // a table with a [header]: the header
-  std::string text;               // kString: contents; else as written
+  Span span;                      // for a table: its [header], if any
+  std::string text;               // kString: the contents; else the raw text
   std::int64_t integer = 0;       // kInteger
   bool boolean = false;           // kBoolean
   std::vector<DocValue> items;    // kArray
@@ -58,10 +58,11 @@ struct DocEntry {
   DocValue value;
 };
 
-// "the string \"5s\"", "the integer 5", "an array": for messages.
+// Describes a value for messages: "the string \"5s\"", "the integer 5", "an
+// array".
 std::string Describe(const DocValue& value);
 
-// Equal keys and values in equal order; positions do not count.
+// True if both have equal keys and values in the same order. Ignores positions.
 bool SameContents(const DocValue& a, const DocValue& b);
 
 // The value at a dotted path ("faults.timeline.3.node"); the nearest ancestor
@@ -85,8 +86,8 @@ class DiagnosticLog {
 
   std::size_t size() const { return entries_.size(); }
   bool has_errors() const { return errors_ > 0; }
-  // After this many mistakes, further ones are counted but not explained.
-  // Warnings have a limit of their own.
+  // True if the limit of errors is reached. Further errors are only counted.
+  // Warnings have a separate limit.
   bool full() const { return errors_ >= kMost; }
   std::size_t dropped() const { return dropped_; }
   void Drop() { ++dropped_; }
@@ -98,7 +99,7 @@ class DiagnosticLog {
   std::vector<Entry> entries_;
   std::size_t errors_ = 0;
   std::size_t warnings_ = 0;
-  std::size_t dropped_ = 0;  // errors
+  std::size_t dropped_ = 0;  // errors beyond the limit
 };
 
 }  // namespace wringer::settings

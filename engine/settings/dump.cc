@@ -14,9 +14,9 @@ bool IsSection(const Field& field) {
          field.table().style == TableStyle::kSection;
 }
 
-// The text of a field of `object`, or nothing if it is the same in `standard`.
-// Required keys are always written. If `standard` is null, all keys are
-// written.
+// Returns the text of a field of `object`, or nullopt if it is the same in
+// `standard`. Required keys are always written. If `standard` is null, all keys
+// are written.
 std::optional<std::string> FieldText(const Field& field, const void* object,
                                      const void* standard);
 

@@ -1,4 +1,4 @@
-// Writes objects as TOML: a walk over their schema.
+// Writes objects as TOML by walking their schema.
 #ifndef WR_ENGINE_SETTINGS_DUMP_H_
 #define WR_ENGINE_SETTINGS_DUMP_H_
 

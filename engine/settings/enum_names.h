@@ -6,8 +6,7 @@
 
 namespace wringer::settings {
 
-// True if all names after those of the enumerators belong to choices that are
-// planned, but not built.
+// True if all names in [name, end) belong to choices that are not implemented.
 constexpr bool OnlyUnbuiltFrom(const EnumName* name, const EnumName* end) {
   for (; name != end; ++name) {
     if (name->built) return false;

@@ -3,8 +3,8 @@
 //   NameOf(SyncPolicy::kGroup)        == "group"
 //   FindName<SyncPolicy>("group")     == SyncPolicy::kGroup
 //
-// A choice that is planned but not built has a name, too, so that the parser
-// can report that it is not built.
+// A choice that is not implemented (`built` is false) also has a name, so that
+// the parser can explain this to the user.
 #ifndef WR_ENGINE_SETTINGS_NAMES_H_
 #define WR_ENGINE_SETTINGS_NAMES_H_
 
@@ -35,7 +35,7 @@ struct EnumNames {
 };
 
 // Indexed by the enumerator's value. Defined for every enum of the scenario.
-// Names without an enumerator, of choices that are not built, come last.
+// Names of unimplemented choices that have no enumerator come last.
 template <typename E>
 const EnumNames& NamesOf();
 
@@ -47,7 +47,7 @@ Slice NameOf(E value) {
   return NamesOf<E>().at(static_cast<std::size_t>(value)).name;
 }
 
-// Nothing if no choice of this name is built.
+// Returns nullopt if `name` is unknown, or its choice is not implemented.
 template <typename E>
 std::optional<E> FindName(Slice name) {
   const std::optional<std::size_t> i = NamesOf<E>().Find(name);

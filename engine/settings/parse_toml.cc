@@ -88,15 +88,15 @@ DocValue Convert(const toml::node& node, std::uint32_t source) {
   return out;
 }
 
-// Finds the first line whose keys and brackets nest deeper than in any
-// scenario. The parser and the functions that walk its tables recurse once per
-// level, and a file must not be able to exhaust the stack. Counts dots and
-// brackets outside of strings and comments, which is never less than the depth.
+// Finds the first line whose keys and brackets nest deeper than any scenario
+// needs. The parser recurses once per level, so deep nesting could overflow the
+// stack. Counts dots and brackets outside of strings and comments; this count
+// is never less than the real depth.
 std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
   constexpr std::uint32_t kDeepest = 64;
   std::uint32_t line = 1;
   std::uint32_t dots = 0;      // in the current dotted key
-  std::uint32_t brackets = 0;  // open now
+  std::uint32_t brackets = 0;  // currently open
   Slice quote;                 // closing quote of the current string
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];

@@ -17,7 +17,8 @@ struct SyntaxError {
   std::string help;  // never empty
 };
 
-// The document, or the first mistake of syntax. `source` goes into every span.
+// Parses `text` into `*document`, or returns the first syntax error. `source`
+// is copied into every span.
 std::optional<SyntaxError> ParseToml(Slice text, std::uint32_t source,
                                      DocValue* document);
 

@@ -2,8 +2,8 @@
 // meaning and an example.
 //
 // Parser, error messages, --set, resolved dump, JSON schema and reference page
-// are all derived from it. A codec (codecs.h) binds a row to a struct member;
-// the default is the value in a default-constructed struct.
+// are all derived from the schema. A codec (codecs.h) binds a Field to a struct
+// member; the default is the value in a default-constructed struct.
 #ifndef WR_ENGINE_SETTINGS_SCHEMA_H_
 #define WR_ENGINE_SETTINGS_SCHEMA_H_
 
@@ -48,7 +48,7 @@ struct Field {
   std::uint32_t kinds = ~std::uint32_t{0};  // row kinds that allow the key
 
   // For kValue. `read` stores the value in `object` or logs an error; `write`
-  // returns the TOML text, or nothing if the value is unset.
+  // returns the TOML text, or nullopt if the value is unset.
   void (*read)(const DocValue&, const Field&, void* object,
                DiagnosticLog*) = nullptr;
   std::optional<std::string> (*write)(const void* object) = nullptr;
@@ -94,14 +94,15 @@ struct Table {
   std::vector<Field> fields = {};  // in the order of the dump
   // A default-constructed object.
   const void* (*defaults)() = nullptr;
-  // For rows whose keys depend on their kind: the kinds that the row may have.
+  // For an array of tables whose allowed keys depend on the kind of each row
+  // (element): these return a bit mask of the kinds that a row may have.
   std::uint32_t (*kinds_of)(const DocValue& row) = nullptr;
   std::uint32_t (*kinds_of_object)(const void* object) = nullptr;
   const EnumNames& (*kind_names)() = nullptr;
   // Checks across the keys of one object, after all were read.
   void (*finish)(const DocValue& table, void* object, DiagnosticLog*) = nullptr;
 
-  // The row of `key` among those for `kinds`; null if there is none.
+  // Returns the field `key` for rows of these `kinds`; null if there is none.
   const Field* Find(Slice key, std::uint32_t kinds = ~std::uint32_t{0}) const;
   std::vector<Slice> Keys(std::uint32_t kinds = ~std::uint32_t{0}) const;
 };
@@ -111,10 +112,10 @@ struct Table {
 // through arrays.
 const Field* FindField(const Table& top, Slice path);
 
-// Every dotted path of a value, in the order of the dump, arrays left out.
+// Returns the dotted paths of all values outside arrays, in dump order.
 std::vector<std::string> AllPaths(const Table& top);
 
-// The tables that have `key`, as "[replication.raft]", "[cluster]".
+// Returns the names of the tables that have `key`, such as "[cluster]".
 std::vector<std::string> TablesWith(const Table& top, Slice key);
 
 }  // namespace wringer::settings

@@ -1,4 +1,4 @@
-// Writing TOML: strings, lists, values.
+// Formats strings, lists and values as TOML.
 #ifndef WR_ENGINE_SETTINGS_TOML_TEXT_H_
 #define WR_ENGINE_SETTINGS_TOML_TEXT_H_
 
@@ -14,11 +14,11 @@ namespace wringer::settings {
 std::string Quoted(Slice text);
 // As Quoted, but text of several lines becomes a """ string.
 std::string QuotedText(Slice text);
-// A key, bare where TOML allows it.
+// Returns a key, with quotes only if TOML requires them.
 std::string KeyText(Slice key);
 // ["a", "b"]
 std::string QuotedList(const std::vector<std::string>& words);
-// Any value on one line.
+// Formats any value on one line.
 std::string ValueText(const DocValue& value);
 
 }  // namespace wringer::settings

@@ -22,7 +22,7 @@ struct Unit {
   std::int64_t denominator = 1;
 };
 
-// Smallest first.
+// Each list starts with the smallest unit.
 constexpr Unit kDurations[] = {
     {"ns", 1},      {"us", kMicrosecond},  {"ms", kMillisecond},
     {"s", kSecond}, {"min", 60 * kSecond}, {"h", 3600 * kSecond},
@@ -110,8 +110,9 @@ const Unit* FindUnit(const DimensionInfo& info, Slice suffix) {
   return nullptr;
 }
 
-// Maps a common other name of a duration unit to the unit; empty if there is
-// none. Needed because "m" looks similar to "ms", but means minutes.
+// Maps another common name of a duration unit to the unit; empty if there is
+// none. A search for the most similar unit would wrongly turn "m" (minutes)
+// into "ms".
 Slice DurationMeant(Slice suffix) {
   static constexpr std::pair<Slice, Slice> kNames[] = {
       {"m", "min"},        {"mins", "min"},       {"minute", "min"},
@@ -173,8 +174,8 @@ Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
     help = absl::StrCat("did you mean \"", number,
                         suffix.substr(0, suffix.size() - 3), "bit/s\"? ", help);
   } else if (auto near = Nearest(suffix, known); near && suffix.size() > 2) {
-    // Not for short suffixes: one letter more or less is often a different
-    // unit.
+    // Short suffixes get no suggestion, because one letter more or less is
+    // often a different unit.
     help = absl::StrCat("did you mean \"", number, *near, "\"? ", help);
   }
   return {absl::StrCat("unknown unit \"", suffix, "\""), help};

@@ -37,7 +37,7 @@ inline std::string DurationText(Nanos t) {
   return FormatQuantity(t, Dimension::kDuration);
 }
 
-// "low..high", or one quantity for both ends; low <= high.
+// Parses "low..high", or a single quantity for both ends. Requires low <= high.
 Mistake ParseRange(Slice text, Dimension dimension, Range<std::int64_t>* range);
 std::string FormatRange(const Range<std::int64_t>& range, Dimension dimension);
 
@@ -47,8 +47,8 @@ Slice ExampleOf(Dimension dimension);
 // "ns, us, ms, s, min, h"
 Slice UnitsOf(Dimension dimension);
 
-// A number without unit, e.g. "0.9" in millionths. False if malformed, negative
-// or finer than a millionth.
+// Parses a number without a unit, such as "0.9", into millionths. False if it
+// is malformed, negative or finer than a millionth.
 bool ParseMillionths(Slice text, std::uint32_t* millionths);
 std::string FormatMillionths(std::uint32_t millionths);
 

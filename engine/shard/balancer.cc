@@ -15,8 +15,8 @@ namespace {
 
 // The loads of two groups may differ by 1/kTolerated of the greater load.
 constexpr std::uint64_t kTolerated = 5;
-// Neighbouring shards are merged if together they are smaller than split_above
-// / kSmall.
+// Two neighbouring shards are merged if their total size is below `split_above`
+// divided by kSmall.
 constexpr std::uint64_t kSmall = 4;
 
 struct Total {

@@ -3,15 +3,15 @@
 // of the cluster's reports.
 //
 //   split  a shard that is too large, or that has most of the load of a busy
-//          group: only then can it be divided between groups
+//          group, so that its load can be divided between groups
 //   move   a shard from the fullest group to the emptiest, or from the busiest
-//          to the idlest: the one that evens them best
-//   merge  two small and idle neighbours of one group
+//          to the least busy; picks the shard that balances them best
+//   merge  two small and idle neighbouring shards of one group
 //
-// Each order makes the loads of the groups more even, or brings the number of
-// shards closer to the needed one, and no order undoes another. Orders can
-// ignore zones: each group has its replicas in different zones, so any group
-// may get any shard.
+// Each decision (an Order) makes the loads of the groups more even, or brings
+// the number of shards closer to the needed one. No decision undoes another.
+// Decisions can ignore zones: each group has its replicas in different zones,
+// so any group may get any shard.
 #ifndef WR_ENGINE_SHARD_BALANCER_H_
 #define WR_ENGINE_SHARD_BALANCER_H_
 
@@ -37,7 +37,7 @@ struct ShardLoad {
 };
 
 // `loads` has one element per shard of `table`, in the same order. `groups` are
-// all groups that may own shards. Returns nothing if the cluster is balanced.
+// all groups that may own shards. Returns nullopt if the cluster is balanced.
 std::optional<Order> NextOrder(const Table& table,
                                const std::vector<ShardLoad>& loads,
                                const std::vector<GroupId>& groups,
@@ -55,12 +55,12 @@ struct NodeState {
   bool dead = false;
 };
 
-// Returns the new row of a group whose members must change; nothing if no group
-// needs a change. First, dead members are replaced: if possible by a living
-// node in a zone where the group has no other member, and among these by the
-// node with the fewest replicas. Then, if two members are in one zone and a
-// node in another zone is free, that node replaces one of them. A group without
-// a majority of living members cannot change its members, so it is skipped.
+// Returns the new members of one group that needs a change; nullopt if no group
+// does. First, dead members are replaced: if possible by a living node in a
+// zone where the group has no other member, and among these by the node with
+// the fewest replicas. Then, if two members are in one zone and a node in
+// another zone is free, that node replaces one of them. A group without a
+// majority of living members cannot change its members, so it is skipped.
 std::optional<GroupMembers> NextReplacement(
     const std::vector<GroupMembers>& groups,
     const std::vector<NodeState>& nodes);

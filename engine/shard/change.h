@@ -1,14 +1,14 @@
 // Changes of the keys that a group owns, as entries of the group's own log
 // (OpKind::kShard).
 //
-// A range moves from group A to group B in this order. All steps have one epoch
-// e that is greater than any before it:
+// A range moves from group A to group B in these steps. All steps use the same
+// epoch, which is greater than any earlier one:
 //
-//   B  import  the records, part by part, while A still serves them
-//   A  freeze  from here on A neither reads nor writes the range
-//   B  import  the records written since the last pass
-//   B  grant   B owns the range, if its records equal those of A
-//   A  drop    removes the records, some with each entry
+//   B  import  copies the records in parts, while A still serves them
+//   A  freeze  stops reading and writing the range
+//   B  import  copies the records that were written in the meantime
+//   B  grant   becomes the owner, if its records equal those of A
+//   A  drop    deletes the records, a limited number per log entry
 //
 // ownership.h defines which change is possible in which state.
 #ifndef WR_ENGINE_SHARD_CHANGE_H_
@@ -27,7 +27,7 @@
 
 namespace wringer::shard {
 
-// Limit of the records in one import, which is one log entry.
+// Limit on the bytes of records in one import, which is one log entry.
 inline constexpr std::size_t kPartBytes = 256 << 10;
 // How many records one drop removes.
 inline constexpr std::size_t kDropAtOnce = 1000;
@@ -70,8 +70,8 @@ struct Change {
   Kind kind = Kind::kImport;
   KeyRange keys;
   ShardEpoch epoch;  // of the move
-  // kImport. Parts count from 0. A mover that starts the move again uses a
-  // greater term; later parts of the older mover are refused.
+  // For kImport. Parts are numbered from 0. A mover that starts the move again
+  // uses a greater term; later parts from the older mover are refused.
   Term term{};
   std::uint64_t part = 0;
   std::vector<Record> records{};
@@ -95,8 +95,8 @@ struct ChangeResult {
 // change:  kind u8 · begin bytes · end bytes · epoch varint, then
 //          import: term varint · part varint · count, records: key bytes ·
 //                  form u8 (0 a string, 1 a deletion, 2 a record of fields;
-//                  +4: the value ends) · tag varint · value bytes · the end
-//                  varint, if there is one
+//                  +4: the value expires) · tag varint · value bytes ·
+//                  expiry time varint (only with +4)
 //          grant:  count varint · digest u64
 //          freeze: to varint
 // result:  status u8 · more bool
@@ -104,7 +104,7 @@ struct ChangeResult {
 // Decoding returns kInvalidArgument for anything else.
 void EncodeChange(const Change& change, std::string* out);
 absl::Status DecodeChange(Slice bytes, Change* change);
-// Looks only at the kind of an encoded change.
+// True if the encoded change is a kImport. Decodes only the kind.
 bool IsImport(Slice change);
 void EncodeChangeResult(const ChangeResult& result, std::string* out);
 absl::Status DecodeChangeResult(Slice bytes, ChangeResult* result);

@@ -148,7 +148,7 @@ void Directory::BeginTasks() {
   while (place < std::min(tasks_.size(), kMovesAtOnce)) {
     Task& task = tasks_[place];
     const bool waits = task.epoch == ShardEpoch();
-    // Later tasks wait, too: all begin in the order of the queue.
+    // If this task must wait, later tasks wait too, to keep the queue's order.
     if (waits && MustWait(task.order, place)) return;
     if (!waits || Begin(&task)) {
       ++place;
@@ -244,7 +244,7 @@ void Directory::Finish(ShardEpoch epoch) {
   BeginTasks();
 }
 
-// ---- as data of group 1 ----
+// ---- storage in group 1 ----
 
 txn::Batch Directory::ChangeFrom(const Directory& before, OpId op) const {
   txn::Batch batch;
@@ -257,7 +257,7 @@ txn::Batch Directory::ChangeFrom(const Directory& before, OpId op) const {
                          .value = std::move(value)});
   };
   put(std::string(kHeadKey), EncodeHead(last_epoch_, paused_, tasks_));
-  // Write the rows that have changed. A row is never removed.
+  // Write the groups that have changed. A group's row is never removed.
   for (const GroupMembers& group : groups_) {
     const auto& old = before.groups_;
     if (std::find(old.begin(), old.end(), group) != old.end()) continue;
@@ -371,7 +371,7 @@ bool DirectoryRead::TakeGroup(const txn::ReadItem& item) {
 }
 
 absl::StatusOr<bool> DirectoryRead::Finish() {
-  // As text, "group/10" is less than "group/2".
+  // Sort by number, because as text "group/10" is less than "group/2".
   std::sort(next_->groups_.begin(), next_->groups_.end(),
             [](const auto& a, const auto& b) { return a.group < b.group; });
   WR_ASSIGN_OR_RETURN(

@@ -3,9 +3,9 @@
 //
 // The directory is ordinary data of group 1:
 //
-//   cluster             the last epoch, and the tasks. Every change writes it
+//   cluster             the last epoch and the tasks; written by every change
 //   group/ + number     the members of a group, if they have ever changed
-//   shard/ + first key  a shard: its end, its group, and since when
+//   shard/ + first key  a shard: its end key, its group and its epoch
 //
 // A change is computed from the directory that the caller has read. It is
 // written as one batch, which fails unless `cluster` still has the version that
@@ -13,12 +13,12 @@
 // anything has changed. Before the first change nothing is stored, and all
 // nodes and clients use the cluster's initial table.
 //
-// Splits, moves and merges are "orders". They wait in a queue and begin first
-// in, first out. Up to two run at a time; a running order has an epoch and
-// keys. Running orders have disjoint keys, and each group sends at most one
-// range and receives at most one. Their state is stored here and in the logs of
-// the groups (mover.h), so if the node that executes them dies, another node
-// continues. Pure data.
+// An Order requests a split, a move or a merge; a Task is an Order in the
+// queue. Tasks begin first in, first out, and up to two run at a time. Running
+// tasks have disjoint keys, and each group sends at most one range and receives
+// at most one. Their state is stored here and in the logs of the groups
+// (mover.h), so if the node that executes them dies, another node continues.
+// This file does no I/O.
 #ifndef WR_ENGINE_SHARD_DIRECTORY_H_
 #define WR_ENGINE_SHARD_DIRECTORY_H_
 
@@ -55,7 +55,7 @@ struct Order {
   bool operator==(const Order&) const = default;
 };
 
-// "the shard of k5 is to go to group 3".
+// Returns for example "the shard of k5 is to go to group 3".
 std::string OrderText(const Order& order,
                       Placement placement = Placement::kRange);
 
@@ -80,19 +80,19 @@ class Directory {
   const std::vector<Task>& tasks() const { return tasks_; }
   // The groups whose members have changed since the cluster began, ascending.
   const std::vector<GroupMembers>& groups() const { return groups_; }
-  // Replaces the group's row by `row`. False if the stored row has changed
-  // since `row` was read (the versions differ).
+  // Replaces the stored members of `row.group` by `row`. False if they have
+  // changed since `row` was read (the versions differ).
   bool SetMembers(GroupMembers row);
-  // While paused, the balancer gives no orders.
+  // While paused, the balancer starts no splits, moves or merges.
   bool paused() const { return paused_; }
   void set_paused(bool paused) { paused_ = paused; }
   // Tag of the last change; 0: nothing was ever changed.
   OpId version() const { return version_; }
-  // The table when all tasks are done.
+  // The table as it will be when all tasks are done.
   Table Outcome() const;
 
-  // kFailedPrecondition, with a reason for users, if the order would have no
-  // effect once all earlier ones are done.
+  // Queues `order`. Returns kFailedPrecondition, with a reason for users, if it
+  // would have no effect once all earlier tasks are done.
   absl::Status Add(const Order& order);
   // Writes the new owner of the range that moves with `epoch` into the table.
   // Like Finish, does nothing if that was done before.
@@ -109,13 +109,12 @@ class Directory {
  private:
   friend class DirectoryRead;
 
-  // Begins as many tasks as possible, and drops those that have no effect (any
-  // more).
+  // Begins as many tasks as possible, and drops tasks that have no effect.
   void BeginTasks();
-  // True if one of the first `under_way` tasks must be done before this order.
+  // True if `order` conflicts with one of the first `under_way` tasks.
   bool MustWait(const Order& order, std::size_t under_way) const;
   bool Begin(Task* task);
-  // The task under way with `epoch`; end() if it is done.
+  // The running task with `epoch`; end() if it is done.
   std::vector<Task>::iterator Find(ShardEpoch epoch);
 
   Table table_;
@@ -160,9 +159,8 @@ class DirectoryRead {
 };
 
 // cluster:   1 u8 · last epoch varint · paused bool · count, tasks: kind u8 ·
-// key bytes · to
-//            varint · epoch varint · begin bytes · end bytes · from varint · to
-//            varint · published bool
+//            key bytes · to varint · epoch varint · begin bytes · end bytes ·
+//            from varint · to varint · published bool
 // group/...: as in members.h
 // shard/...: end bytes · group varint · since varint
 

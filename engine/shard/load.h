@@ -16,10 +16,10 @@
 namespace wringer::shard {
 
 struct Load {
-  std::uint64_t bytes = 0;     // of keys and values, deletions included
+  std::uint64_t bytes = 0;     // size of keys and values, tombstones included
   std::uint64_t requests = 0;  // per second
-  // The keys that split the records, and the requests, into halves; empty: not
-  // known.
+  // The median key of the records, and the median key of the requests; empty if
+  // not known.
   std::string middle_record;
   std::string middle_request;
   bool operator==(const Load&) const = default;
@@ -29,7 +29,7 @@ struct Load {
 class LoadMeter {
  public:
   void Add(Slice key, Nanos now);
-  // Sets the members of `load` that concern requests.
+  // Sets `load->requests` and `load->middle_request`.
   void Measure(const KeyRange& keys, Nanos now, Load* load) const;
 
  private:
@@ -39,7 +39,7 @@ class LoadMeter {
     std::string key;
     Nanos at = 0;
   };
-  std::vector<Sample> samples_;  // a ring, once it is full
+  std::vector<Sample> samples_;  // a ring buffer
   std::size_t next_ = 0;
 };
 
@@ -57,9 +57,9 @@ class MiddleFinder {
   std::uint64_t stride_ = 1;
 };
 
-// ranges: count · begin bytes · end bytes, each
-// loads:  count · bytes varint · requests varint · middle_record bytes ·
-//         middle_request bytes, each
+// ranges: count, then per range: begin bytes · end bytes
+// loads:  count, then per load: bytes varint · requests varint ·
+//         middle_record bytes · middle_request bytes
 //
 // Decoding returns kInvalidArgument for anything else.
 void EncodeRanges(const std::vector<KeyRange>& ranges, std::string* out);

@@ -6,10 +6,10 @@
 //      notices that a node sends no reports, chooses another one
 //      (balancer.h: NextReplacement), and writes the members that the group
 //      should have into the directory.
-//   2. The answers to the reports contain these rows. The chosen node creates
-//      an empty replica.
-//   3. The leader of the group adds that replica as a learner. When it has the
-//      data, it votes, and in the same change the dead member leaves
+//   2. The answers to the reports contain these directory rows. The chosen node
+//      creates an empty replica.
+//   3. The leader of the group adds that replica as a learner. When the learner
+//      has the data, one change makes it a voter and removes the dead member
 //      (engine/node/node_reporter.h; rule 8 in raft.h).
 //   4. The leader reports the new voters, and the manager writes them into the
 //      directory, from which clients learn which nodes to ask.
@@ -21,7 +21,7 @@
 // says that it is a member. The rows may show that it has left the group, but
 // that is no proof, because a row may be stale. So the node asks the members,
 // and deletes its replica only if HasLeft returns true
-// (engine/node/departures.h). Pure data.
+// (engine/node/departures.h). This file does no I/O.
 #ifndef WR_ENGINE_SHARD_MEMBERS_H_
 #define WR_ENGINE_SHARD_MEMBERS_H_
 
@@ -41,7 +41,7 @@ namespace wringer::shard {
 // A row of the directory. All lists of nodes are ascending.
 struct GroupMembers {
   GroupId group;
-  // Grows with every change of the row, so that nodes can tell the newest one.
+  // Grows with every change of the row, so that nodes can find the newest row.
   std::uint64_t version = 0;
   std::vector<NodeId> members{};  // the voters, as their leader reported them
   std::vector<NodeId> wanted{};   // empty: the members stay as they are
@@ -74,18 +74,18 @@ struct MembersAnswer {
   bool operator==(const MembersAnswer&) const = default;
 };
 
-// Whether the answers to one question prove that `self` was not a member of the
-// group when it asked. They do if a leader says so and a majority of its voters
-// were still in its term: then no newer leader can have added the node again. A
-// missing answer proves nothing.
+// True if the answers to one question prove that `self` was not a member of the
+// group when it asked. The proof needs a leader that says so, and a majority of
+// its voters that were still in its term: then no newer leader can have added
+// the node again. A missing answer proves nothing.
 bool HasLeft(NodeId self,
              const absl::btree_map<NodeId, MembersAnswer>& answers);
 
-// nodes:   count · id varint, each
-// row:     version varint · members nodes · wanted nodes
-// rows:    count · group varint · row, each
-// reports: count · group varint · term varint · voters nodes, each
-// answer:  question varint · term varint · voters nodes · others nodes
+// nodes:   count, then per node: id varint
+// row:     version varint · members (nodes) · wanted (nodes)
+// rows:    count, then per row: group varint · row
+// reports: count, then per report: group varint · term varint · voters (nodes)
+// answer:  question varint · term varint · voters (nodes) · others (nodes)
 //
 // Decoding returns kInvalidArgument for anything else.
 void EncodeRow(const GroupMembers& row, Writer& out);

@@ -3,15 +3,15 @@
 //
 //   copy     reads the range and imports it, while its owner still serves it;
 //            repeats for the records written meanwhile, until few are left
-//   freeze   at the old owner, which then no longer serves the range
-//   copy     the records written since the last pass; each pass reads all
-//            records, so the last pass also computes the summary of the range
-//   grant    at the new owner, which compares the summary
-//   publish  the new owner in the directory
-//   drop     the records of the old owner
+//   freeze   makes the old owner stop serving the range
+//   copy     imports the records written since the last pass; each pass reads
+//            all records, so the last pass also computes the range's summary
+//   grant    makes the new owner compare the summary and take the range
+//   publish  writes the new owner into the directory
+//   drop     deletes the records at the old owner
 //
-// A move from a group to itself only gives the range a new epoch, with which
-// neighbouring shards can be merged: grant, publish.
+// A move from a group to itself has only the steps grant and publish. It gives
+// the range one new epoch, so that neighbouring shards can be merged.
 //
 // Every step may be repeated, because the groups know which steps were done. So
 // if no answer comes, for example after a leader crashed, the caller sends the
@@ -91,7 +91,7 @@ class Mover {
   // State of the current pass.
   std::uint32_t passes_ = 0;
   LogIndex after_;  // only records written after this are sent
-  LogIndex began_;  // the position of its first read
+  LogIndex began_;  // log index of the pass's first read
   std::size_t bytes_ = 0;
   Contents contents_;
   bool more_ = false;

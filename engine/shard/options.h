@@ -11,7 +11,7 @@ namespace wringer::shard {
 
 struct BalancerOptions {
   bool on = false;            // whether the balancer changes shards
-  Nanos every = 1 * kSecond;  // how often it looks at the groups
+  Nanos every = 1 * kSecond;  // how often it checks the groups
   Nanos rest = 10 * kSecond;  // a changed shard is left alone for this long
   std::uint64_t split_above = 64 << 20;  // bytes; a larger shard is split
   // The load of two groups may differ by this many requests per second.

@@ -4,16 +4,18 @@
 // The intervals of a group cover all keys exactly once. Each interval has one
 // state, and changes (change.h) in the group's log move it to the next state:
 //
-//   an interval that is        takes                      and becomes
-//   none, last epoch f         import(e > f, part 0)      importing(e)
-//                              grant(e > f) of no records owned since e
-//   importing(e), term t       import(e, t, next part)    importing(e)
-//                              import(e, > t, part 0)     importing(e) anew
-//                              grant(e), contents equal   owned since e
-//                              drop(e): given up          frozen(e)
-//   owned since s              freeze(e > s)              frozen(e)
-//                              grant(e > s)               owned since e
-//   frozen(e)                  drop(e), until empty       none(e)
+//   state                   change                      new state
+//   none, last epoch f      import(e > f, part 0)       importing(e)
+//                           grant(e > f), no records    owned since e
+//   importing(e), term t    import(e, t, next part)     importing(e)
+//                           import(e, > t, part 0)      importing(e), restarted
+//                           grant(e), contents equal    owned since e
+//                           drop(e): move is cancelled  frozen(e)
+//   owned since s           freeze(e > s)               frozen(e)
+//                           grant(e > s)                owned since e
+//   frozen(e)               drop(e), until empty        none(e)
+//
+// e, f and s are epochs; t is the term of the mover (mover.h).
 //
 // A range with keys that transactions have locked cannot be frozen. The first
 // freeze that fails for this reason closes the range: it is still owned, but no
@@ -23,10 +25,10 @@
 // mover may repeat any step. Every other change is refused. A change of a part
 // of an interval splits the interval.
 //
-// A request names the greatest epoch of the table with which its client chose
-// the group. The group serves it if it owns the key since that epoch or an
-// earlier one. So a late request is refused even if the key has left the group
-// and come back since.
+// A request carries the greatest epoch of the table that its client used
+// (`routed`). The group serves the request if it has owned the key since that
+// epoch or an earlier one. So a late request is refused even if the key has
+// left the group and come back since.
 #ifndef WR_ENGINE_SHARD_OWNERSHIP_H_
 #define WR_ENGINE_SHARD_OWNERSHIP_H_
 
@@ -55,7 +57,7 @@ enum class Holding : std::uint8_t {
 struct Interval {
   std::string end;  // excluded; empty: all keys that follow
   Holding holding = Holding::kNone;
-  ShardEpoch epoch;  // kOwned: owned since; otherwise: the latest move
+  ShardEpoch epoch;  // kOwned: when it was granted; else the last move
   // kImporting.
   Term term{};
   std::uint64_t next_part = 0;
@@ -71,7 +73,8 @@ class Ownership {
   // The group owns `born` since epoch 0; by default all keys.
   Ownership() : Ownership(std::vector<KeyRange>{KeyRange{}}) {}
   explicit Ownership(const std::vector<KeyRange>& born);
-  // From stored intervals. REQUIRES: they cover all keys exactly once.
+  // Builds it from stored intervals. REQUIRES: they cover all keys exactly
+  // once.
   explicit Ownership(Intervals intervals) : intervals_(std::move(intervals)) {}
 
   const Intervals& intervals() const { return intervals_; }
@@ -87,9 +90,10 @@ class Ownership {
   // the latest move.
   ShardEpoch Since(Slice key) const { return At(key)->second.epoch; }
 
-  // Executes `change`, except for the records: after kDone the caller adds
-  // those of an import, or removes some for a drop, and reports that with
-  // SetContents or Emptied. If the status is not kDone, nothing has changed.
+  // Executes `change`, but does not touch records. After kDone the caller adds
+  // the records of an import and calls SetContents, or removes records for a
+  // drop and calls Emptied when none are left. If the status is not kDone,
+  // nothing has changed.
   ChangeResult::Status Apply(const Change& change);
   // Closes a range to new transactions, because it cannot be frozen yet. False
   // if it was closed already. REQUIRES: Apply(a freeze of it) would be kDone.
@@ -99,7 +103,7 @@ class Ownership {
   void SetContents(const std::string& first, const Contents& contents) {
     intervals_.at(first).contents = contents;
   }
-  // The caller removed the last record. REQUIRES: Apply(a drop) was kDone.
+  // Call after the last record was removed. REQUIRES: Apply(a drop) was kDone.
   void Emptied(const std::string& first);
 
   bool operator==(const Ownership&) const = default;
@@ -109,8 +113,8 @@ class Ownership {
   // Makes `at` the first key of an interval. False if that would split an
   // import: only the summary of the whole import is known.
   bool Cut(const std::string& at);
-  // The interval of exactly these keys, split off or joined from neighbours in
-  // one state; null if the keys are in several states.
+  // Splits or joins intervals so that one interval has exactly `keys`, and
+  // returns it. Null if the keys are in different states.
   Interval* Isolate(const KeyRange& keys);
   static ChangeResult::Status Import(const Change& change, Interval* interval);
   static ChangeResult::Status Grant(const Change& change, Interval* interval);

@@ -21,7 +21,7 @@ class PartSize {
  public:
   std::uint32_t records() const { return records_; }
 
-  // The import of `records` took this long.
+  // Call when the import of `records` records has taken the time `took`.
   void OnImported(std::size_t records, Nanos took) {
     fastest_ = std::min(fastest_, took);
     const Nanos queued = took - fastest_;

@@ -9,8 +9,9 @@
 //          keys that are written in ascending order use all groups.
 //
 // The slot is that of Redis Cluster: CRC16 of the key, modulo 16,384. If the
-// key has a tag, as in "{user7}:name", the slot is that of the tag. So all keys
-// with one tag are in one shard. A slot is never divided.
+// key has a hash tag, such as user7 in "{user7}:name", only the hash tag is
+// hashed. So all keys with one hash tag are in one shard. A slot is never
+// divided.
 //
 // Clients translate between keys and routing keys (engine/client,
 // engine/query). Replicas, logs and the directory only know routing keys.

@@ -1,13 +1,13 @@
 // Which group owns which keys: the routing table of a cluster.
 //
-// A shard is a range of routing keys (placement.h) that one group owns since
-// one epoch. The shards of a table cover every key once. Every change of an
-// owner has an epoch of its own, greater than all before it. Clients send the
-// greatest epoch of the table with which they chose a group, so that the group
-// can detect a stale table.
+// A shard is a range of routing keys (placement.h) with one owning group and
+// the epoch since which that group owns it. The shards of a table cover every
+// key once. Every change of an owner gets a new epoch, greater than all before
+// it. Clients send the greatest epoch of the table that they used, so that the
+// group can detect a stale table.
 //
 // A cluster without shards has a table with one row: all keys, in the first
-// data group, since epoch 0. Pure data.
+// data group, since epoch 0.
 #ifndef WR_ENGINE_SHARD_TABLE_H_
 #define WR_ENGINE_SHARD_TABLE_H_
 
@@ -34,10 +34,10 @@ struct KeyRange {
 };
 // All keys that begin with `prefix`.
 KeyRange RangeOfPrefix(Slice prefix);
-// A range of routing keys in messages: "k1" .. "k5", or slots 0..5460.
+// Formats a range for messages: "k1" .. "k5", or slots 0..5460.
 std::string RangeText(const KeyRange& range,
                       Placement placement = Placement::kRange);
-// A routing key in messages: k1, or slot 5460.
+// Formats a routing key for messages: k1, or slot 5460.
 std::string KeyText(Slice routing_key, Placement placement);
 
 struct Row {
@@ -79,8 +79,8 @@ class Table {
   // epoch. REQUIRES: there are such shards, and one group owns both.
   void Merge(Slice at);
   // Gives the shard of `key` to `group`. REQUIRES: `since` is greater than the
-  // epoch since which the shard has its present owner. Two shards that move at
-  // once may arrive in either order.
+  // shard's current `since`. It need not exceed epoch(), because two concurrent
+  // moves may finish in either order.
   void Assign(Slice key, GroupId group, ShardEpoch since);
 
   bool operator==(const Table&) const = default;

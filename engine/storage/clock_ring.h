@@ -28,7 +28,7 @@ class ClockRing {
   // Moves the hand to the next element. REQUIRES: the ring is not empty.
   void Advance() { hand_ = hand_->after_; }
 
-  // The hand gets to `added` after all other elements.
+  // Inserts `added` so that the hand reaches it after all other elements.
   void Add(T* added) {
     ClockEntry* const entry = added;
     if (hand_ == nullptr) hand_ = entry->before_ = entry;

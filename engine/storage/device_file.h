@@ -27,8 +27,8 @@ class DeviceFile {
   static absl::StatusOr<std::unique_ptr<DeviceFile>> Open(
       env::FileSystem* files, Slice path);
 
-  // Reads `n` bytes at `offset` into `*out` (replaced), neither of which needs
-  // to be aligned. Fewer bytes mean end of file. May yield.
+  // Replaces `*out` by `n` bytes at `offset`. `n` and `offset` need not be
+  // aligned. Fewer bytes mean end of file. May yield.
   absl::Status ReadAt(std::uint64_t offset, std::size_t n, std::string* out);
 
  private:

@@ -16,7 +16,7 @@ namespace wringer::storage {
 // The names of all engines, sorted. An error for an unknown name lists them.
 std::vector<std::string> StorageEngineNames();
 
-// `barrier` makes the replicated log durable, from which the batches come; null
+// `barrier` waits until the replicated log is durable (see LogBarrier); null
 // without such a log. Returns kInvalidArgument for an unknown name.
 absl::StatusOr<std::unique_ptr<StorageEngine>> NewStorageEngine(
     const EngineOptions& options, env::Env* env, LogBarrier barrier = nullptr);

@@ -9,8 +9,8 @@
 
 namespace wringer::storage {
 
-// Replays the records after the base, and decides whether damage matters: an
-// unreadable part matters only if it hides batches that the base does not hold.
+// Replays the records after the checkpoint (Base). An unreadable part of the
+// journal matters only if it may contain batches that the checkpoint lacks.
 class Journal::Replayer : public wal::RecordSink {
  public:
   Replayer(Journal* journal, Replay replay)
@@ -38,7 +38,7 @@ class Journal::Replayer : public wal::RecordSink {
     }
     hole_.clear();
     journal_->end_ = place.end;
-    if (head.sequence <= journal_->last_) return;  // the base holds it
+    if (head.sequence <= journal_->last_) return;  // already checkpointed
     journal_->last_ = head.sequence;
     replay_(&batch_, head.sequence, payload.size());
   }
@@ -172,7 +172,7 @@ void Journal::OnWritten(Lsn) { moved_.WakeAll(); }
 
 void Journal::OnWalError(const absl::Status& status) {
   // On a full disk the waiting writes fail, which does no harm. But if a batch
-  // was applied without waiting, it is now missing in the journal.
+  // was applied without waiting, it is now missing from the journal, so latch.
   const bool harmless =
       absl::IsResourceExhausted(status) && end_ <= wal_->written();
   if (!harmless) Latch(status);

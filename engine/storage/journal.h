@@ -5,9 +5,9 @@
 //   journal.Append(batch, seq, durability);    // then apply the batch
 //   journal.DropBefore(end);                   // once a checkpoint covers it
 //
-// Under a replicated log an engine keeps no journal (EngineOptions::journal is
+// With a replicated log an engine keeps no journal (EngineOptions::journal is
 // false): then Append writes nothing, and only checkpoints make data durable.
-// The engine calls the same functions either way.
+// The engine calls the same functions in both cases.
 //
 // After an error whose outcome is unknown the journal is latched: it refuses
 // every later write, and so does the engine, until it is opened again.
@@ -46,12 +46,13 @@ class Journal final : private wal::WalListener {
   using Replay = absl::FunctionRef<void(WriteBatch* batch, SequenceNumber seq,
                                         std::size_t bytes)>;
 
-  // If `keep` is false, it writes nothing. `directory` is created if absent.
+  // If `keep` is false, the journal writes nothing. `directory` is created if
+  // absent.
   Journal(bool keep, const wal::WalOptions& options, std::string directory,
           env::Env* env);
 
-  // Call once, before everything else. kDataLoss if a batch that was durable,
-  // and that the base does not hold, cannot be read. May yield.
+  // Call once, before everything else. Returns kDataLoss if a durable batch
+  // after `base` cannot be read. May yield.
   absl::Status Open(const Base& base, Replay replay, RecoveryReport* report);
 
   // Writes the batch and waits until it has the given `durability`. On an error
@@ -70,8 +71,8 @@ class Journal final : private wal::WalListener {
   // OK, or the error that refuses writes while the journal is latched.
   absl::Status latched() const;
 
-  // The position after the last batch that was appended. A checkpoint with
-  // this batch covers all records before this position.
+  // The position after the last appended batch. A checkpoint that includes this
+  // batch covers all records before this position.
   Lsn end() const { return end_; }
   // Removes segments that end at or before `covered`. Does not yield.
   void DropBefore(Lsn covered);

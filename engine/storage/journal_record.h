@@ -3,8 +3,8 @@
 //   varint generation, varint previous, varint sequence, batch
 // `generation` counts how often the whole contents were replaced: records of
 // earlier generations are ignored. `previous` is the sequence number of the
-// batch before this one, so that replay can tell whether damage in front of a
-// record hides batches that its checkpoint does not have.
+// batch before this one. With it, replay can tell whether damage before a
+// record has destroyed batches that the checkpoint lacks.
 #ifndef WR_ENGINE_STORAGE_JOURNAL_RECORD_H_
 #define WR_ENGINE_STORAGE_JOURNAL_RECORD_H_
 

@@ -19,8 +19,8 @@ inline constexpr EngineName kEngineNames[] = {
 #undef WR_STORAGE_ENGINE
 };
 
-// False if the options of the engine leave out all syncs. A power loss may then
-// damage its files, as SQLite documents for synchronous = "off".
+// False if the engine is configured to never sync. A power loss may then damage
+// its files, as SQLite documents for synchronous = "off".
 inline bool SyncsItsFiles(Slice engine, const sqlite::Options& sqlite) {
   return engine != "sqlite" || sqlite.synchronous != sqlite::Synchronous::kOff;
 }

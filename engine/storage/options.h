@@ -21,7 +21,7 @@ struct EngineOptions {
   // Whether the engine keeps its own journal. False if it gets its batches from
   // a replicated log, which can replay them.
   bool journal = true;
-  wal::WalOptions wal;  // of the journal
+  wal::WalOptions wal;  // options of the journal
   // HasWork() asks for a checkpoint after this many applied bytes.
   std::uint64_t checkpoint_bytes = 1 << 20;
   lsm::Options lsm;

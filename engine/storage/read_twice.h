@@ -1,6 +1,6 @@
-// A second read before an engine reports damage.
+// Reads data a second time before an engine reports damage.
 //
-// A disk may once return the bytes of another location, although the stored
+// A single read may return the bytes of another location, although the stored
 // data is fine. The page cache keeps these wrong bytes, so they must be dropped
 // from it before the second read.
 #ifndef WR_ENGINE_STORAGE_READ_TWICE_H_

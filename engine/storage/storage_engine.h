@@ -6,18 +6,18 @@
 // The caller (the applier) runs one write at a time; readers may run while a
 // write has yielded.
 //
-// Order: every batch carries the sequence number its caller gave it, strictly
-// increasing. After recovery the engine holds exactly the batches 1..n for the
-// n it reports, without gaps. With `journal = true` every batch
-// applied with Durability::kDurable is within n. With `journal = false` the
-// engine owns no log: n is the last checkpoint's, and the caller replays the
-// rest from the replicated log.
+// Order: the caller gives each batch a strictly increasing sequence number.
+// After recovery the engine reports a number n, and holds exactly the batches
+// up to n, without gaps. With `journal = true` this includes every batch
+// applied with Durability::kDurable. With `journal = false` the engine has no
+// log: n is the number of the last checkpoint, and the caller replays the rest
+// from the replicated log.
 //
-// Errors: kResourceExhausted (no space: nothing was applied), kDataLoss
-// (damage found: damaged data is never served), kUnavailable (I/O error,
-// outcome unknown: the engine latches and refuses writes until reopened),
-// kFailedPrecondition (latched). Engines know nothing of terms, replicas or
-// sessions.
+// Errors: kResourceExhausted (no space: nothing was applied), kDataLoss (damage
+// found: damaged data is never served), kUnavailable (I/O error with unknown
+// outcome: the engine "latches", which means it refuses writes until it is
+// reopened), kFailedPrecondition (already latched). Engines know nothing of
+// terms, replicas or sessions.
 #ifndef WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
 #define WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
 
@@ -70,7 +70,7 @@ class Iterator {
   // Positions at the last key < target, or at the last key.
   virtual void SeekBefore(Slice target) = 0;
   virtual void SeekToLast() = 0;
-  // Both may follow any other call. A change of the direction costs a search.
+  // Next and Prev may follow any other call. Changing direction costs a search.
   // REQUIRES: Valid()
   virtual void Next() = 0;
   virtual void Prev() = 0;
@@ -82,9 +82,9 @@ class Iterator {
 
 // Fields that an engine does not count stay 0.
 struct EngineStats {
-  std::uint64_t keys = 0;           // live ones; an estimate in engines on disk
-  std::uint64_t live_bytes = 0;     // of their keys and values; an estimate too
-  std::uint64_t disk_bytes = 0;     // of the files in use, journal excluded
+  std::uint64_t keys = 0;           // live keys; on disk, an estimate
+  std::uint64_t live_bytes = 0;     // live keys and values; an estimate
+  std::uint64_t disk_bytes = 0;     // files in use, without the journal
   std::uint64_t bytes_written = 0;  // to files, journal included
   std::uint64_t syncs = 0;
   std::uint64_t checkpoints = 0;
@@ -97,18 +97,19 @@ struct EngineStats {
 // What one call of Verify did.
 struct Verified {
   std::uint64_t bytes = 0;  // read from the device
-  // The round is complete, and the next call begins a new one.
+  // True if a full pass over the data is complete. The next call starts a new
+  // one.
   bool round_done = false;
 };
 
-// New contents that are added in sorted runs and then replace the old contents
-// at once. Replica snapshots are installed this way. Until Commit the engine
-// reads and writes its old contents. Destroying a Replacement without Commit
-// drops what was added, and does not yield.
+// New contents that are added in sorted batches and then replace the old
+// contents at once. Replica snapshots are installed this way. Until Commit the
+// engine reads and writes its old contents. Destroying a Replacement without
+// Commit drops what was added, and does not yield.
 class Replacement {
  public:
   virtual ~Replacement() = default;
-  // Adds a run of puts. Keys must ascend over all calls. May yield.
+  // Adds a batch of puts. Keys must ascend over all calls. May yield.
   virtual absl::Status Add(const WriteBatch& run) = 0;
   // Writes the added data to disk, as far as possible while the old contents
   // still exist. Commit calls this if the caller did not. May yield.
@@ -121,8 +122,8 @@ class Replacement {
   virtual absl::Status Commit(SequenceNumber seq) = 0;
 };
 
-// The write-ahead rule for an engine that gets its batches from a replicated
-// log: the engine calls this before its state up to a batch becomes durable. It
+// Enforces the write-ahead rule if the batches come from a replicated log. The
+// engine calls this before it makes its state up to a batch durable. The call
 // returns once the log is durable up to that batch. May yield. Null without
 // such a log.
 using LogBarrier = std::function<void(SequenceNumber)>;
@@ -146,7 +147,8 @@ class StorageEngine {
     return Apply(*batch, seq, durability);
   }
 
-  // The value of `key` at `view` (null: now), or nothing. May yield.
+  // Returns the value of `key` in `view` (null: the newest state), or nullopt.
+  // May yield.
   virtual absl::StatusOr<std::optional<std::string>> Get(
       Slice key, const ReadView* view = nullptr) = 0;
   // Like Get for the newest version, without a copy where the engine has the
@@ -186,13 +188,13 @@ class StorageEngine {
   // values, in steps that need little extra space. Does not yield.
   virtual void Reclaim() {}
 
-  // Finds damage in places that are rarely read. Reads about `budget` more
-  // bytes of the files in use from the device, not from a cache, and checks
-  // their checksums. One round covers all data that stays in use during the
-  // whole round. Returns kDataLoss, with the place, if something is damaged;
-  // the next call checks that place again. Journals are skipped: recovery
-  // checks them, and checkpoints remove them. May yield; other calls may
-  // continue meanwhile.
+  // Finds damage in data that is rarely read. Reads about `budget` more bytes
+  // of the files in use from the device, not from a cache, and checks their
+  // checksums. One full pass covers all data that stays in use during the whole
+  // pass. If something is damaged, returns kDataLoss with its location; the
+  // next call checks that location again. Journals are skipped: recovery checks
+  // them, and checkpoints remove them. May yield; other calls may continue
+  // meanwhile.
   virtual absl::StatusOr<Verified> Verify(std::uint64_t budget) = 0;
 
   virtual EngineStats stats() const = 0;

@@ -22,8 +22,8 @@ struct Write {
 class WriteBatch {
  public:
   void Put(Slice key, Slice value) { Assign(PutAt(key), value); }
-  // Like Put, but the caller writes the value into the returned string, which
-  // is empty, before any other call to the batch.
+  // Like Put, but returns an empty string. The caller must write the value into
+  // it before any other call to the batch.
   std::string* PutAt(Slice key) { return Add(Write::Kind::kPut, key); }
   void Delete(Slice key) { Add(Write::Kind::kDelete, key); }
   // Deletes every key in [begin, end).

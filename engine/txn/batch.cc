@@ -113,8 +113,8 @@ class Execution {
   }
 
   // Call after each expectation and operation. Counts the bytes of the key's
-  // value. Drops it from memory if it is unchanged and the batch holds too
-  // much.
+  // value. Drops an unchanged value from memory if the values read so far
+  // exceed kMostWrittenBytes.
   void Account(const std::string& key) {
     const auto it = keys_.find(key);
     if (it == keys_.end()) return;

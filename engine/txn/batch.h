@@ -7,15 +7,17 @@
 //                          {.kind = Op::Kind::kAdd, .op = id2, .key = "b",
 //                           .number = 30}}};
 //
-// If an expectation does not hold, nothing is executed, and the result names
-// it. Otherwise the operations are executed in order, and each sees the effects
-// of those before it. An operation that does not fit the value (kAdd to "abc")
-// fails alone, as in Redis. Each changed key is written once, with the tag of
-// the last operation that changed it.
+// If an expectation (a condition in `expects`) does not hold, nothing is
+// executed, and the result names that expectation. Otherwise the operations are
+// executed in order, and each sees the effects of the earlier ones. An
+// operation that is invalid for the value (kAdd to "abc") fails without
+// affecting the others, as in Redis. Each changed key is written once, with the
+// tag of the last operation that changed it.
 // A value is a string or a record of fields (record.h).
 //
-// Execution is a function of the batch and of the values it reads: every
-// replica gets the same result. So the limits here are constants, not options.
+// Every replica must get the same result, so execution depends only on the
+// batch and on the values it reads. That is why these limits are constants, not
+// options.
 #ifndef WR_ENGINE_TXN_BATCH_H_
 #define WR_ENGINE_TXN_BATCH_H_
 
@@ -41,7 +43,7 @@ inline constexpr std::size_t kMostValueBytes = 1 << 20;
 // for retries.
 inline constexpr std::size_t kMostReturnedBytes = 1 << 20;
 // Limit for all values that one batch writes. A short operation can write a
-// long value, and all of them are in memory until the batch ends.
+// long value, and all written values are in memory until the batch ends.
 inline constexpr std::size_t kMostWrittenBytes = 64 << 20;
 
 struct Expect {
@@ -70,21 +72,21 @@ struct Op {
     kGet = 0,
     kPut = 1,
     kDelete = 2,
-    kAdd = 3,     // adds `number` to a decimal int64; no value counts as 0
-    kAppend = 4,  // appends `value`; no value counts as empty
+    kAdd = 3,     // adds `number` to a decimal int64 (0 if absent)
+    kAppend = 4,  // appends `value`; an absent key counts as empty
     kLength = 5,  // reads the length of the value only
-    // On a record; no value counts as a record without fields.
+    // Operations on records. An absent key counts as a record without fields.
     kSetFields = 6,  // sets `fields`
     // Removes the fields in `fields`; deletes the key if none is left.
     kDropFields = 7,
     kAddField = 8,  // adds `number` to the one field in `fields`, like kAdd
     // Times to live (TTL). They need the time of the log entry: Batch::now.
     kExpire = 9,     // sets the expiry time to `end`, or removes it
-    kPutUntil = 10,  // kPut with `end`; if none, keeps the old expiry
+    kPutUntil = 10,  // kPut; sets the expiry time only if `end` has one
     kEnd = 11,       // reads only the expiry time
     // The following kinds exist since format 2 (engine/base/format.h).
-    // Writes `value` into the string, from its byte `number` on. Fills a gap
-    // with zero bytes. Without a `value` it changes nothing.
+    // Writes `value` into the string at byte offset `number`. Fills a gap with
+    // zero bytes. Changes nothing if `value` is empty.
     kPutPart = 12,
     kAddDecimal = 13,    // adds the decimal number `value` (decimal.h)
     kSetNewFields = 14,  // kSetFields, but only for fields that do not exist
@@ -114,8 +116,8 @@ struct Op {
   // the answer, the operation is not executed, because that value would be
   // lost.
   bool returns = false;
-  // kPut without conditions: the result says nothing about the state before,
-  // so a replica need not read it.
+  // Only for a kPut without conditions. The result does not describe the old
+  // value, so a replica need not read it.
   bool blind = false;
   bool is_record = false;       // kPut: `value` is an encoded record
   std::vector<Field> fields{};  // k...Fields; kAddField: one
@@ -129,7 +131,7 @@ struct Batch {
   // The time of the log entry, in ms since 1970. It is not part of the encoded
   // batch: see wire::Command::time.
   std::int64_t now = 0;
-  Format format = kNewestFormat;  // of the log; not encoded either
+  Format format = kNewestFormat;  // the log's format; not encoded either
   bool operator==(const Batch&) const = default;
 };
 
@@ -185,23 +187,21 @@ absl::StatusOr<BatchResult> Execute(
     const Batch& batch, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
     absl::FunctionRef<void(Slice key, const Version&)> write);
 
-// batch:   count, expects: kind u8 · key bytes · tag varint (kTag only)
-//          count, ops:     kind + 16 when (3: blind) + 64 returns +
-//                          128 is_record u8 ·
-//                          op varint · key bytes, then
-//                          kPut, kPutUntil, kAppend, kPutPart, kAddDecimal:
-//                          value bytes
-//                          kAdd, kAddField, kPutPart: number zig-zag varint
-//                          kExpire, kPutUntil: 1 from_now + 2 if_none +
-//                          4 if_some + 8 if_later + 16 if_earlier u8 ·
-//                          time zig-zag varint
-//                          k...Field(s): count, then for each field: name
-//                          bytes, and for kSet...Fields its value bytes
-// result:  failed + 1 varint (0: none) · count, results: status u8 · presence
-//          (engine/base/presence.h) · tag varint · value bytes · number zig-zag
-//          varint
+// batch:   count · expects · count · ops
+// expect:  kind u8 · key bytes · tag varint (kTag only)
+// op:      (kind + 16 when (3: blind) + 64 returns + 128 is_record) u8 ·
+//          op varint · key bytes, then depending on the kind:
+//          - kPut, kPutUntil, kAppend, kPutPart, kAddDecimal: value bytes
+//          - kAdd, kAddField, kPutPart: number zig-zag varint
+//          - kExpire, kPutUntil: (1 from_now + 2 if_none + 4 if_some + 8
+//            if_later + 16 if_earlier) u8 · time zig-zag varint
+//          - k...Field(s): count, then for each field: name bytes, and for
+//            kSet...Fields also value bytes
+// result:  (failed + 1) varint (0: none) · count, then for each operation:
+//          status u8 · presence (engine/base/presence.h) · tag varint ·
+//          value bytes · number zig-zag varint
 //
-// Decoding returns kInvalidArgument for anything else, also for keys and values
+// Decoding returns kInvalidArgument for malformed input, for keys and values
 // that are too long, and for operations that `format` does not have.
 void EncodeBatch(const Batch& batch, std::string* out);
 // Encodes a batch in parts: call BeginBatch, then append `ops` operations.

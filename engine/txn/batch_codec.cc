@@ -188,7 +188,7 @@ absl::Status DecodeBatch(Slice bytes, Batch* batch, Format format) {
 bool DecodeBlindPuts(Slice bytes, std::vector<BlindPut>* puts) {
   puts->clear();
   Reader in(bytes);
-  if (in.Varint() != 0) return false;  // it has expectations
+  if (in.Varint() != 0) return false;  // the batch has expectations
   std::size_t n = in.Count(3);
   puts->reserve(n);
   for (; n > 0 && in.ok(); --n) {

@@ -93,8 +93,8 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     return;
   }
   if (way_ == Way::kVote && fate != Fate::kAnswered) {
-    // Ask again, or send the decision if there is one: the group may hold
-    // locks.
+    // The group did not answer and may hold locks. Ask again, or send the
+    // decision if there is one.
     group->stage =
         outcome_ == Outcome::kOpen ? Stage::kUnasked : Stage::kSilent;
     return;
@@ -126,7 +126,7 @@ void Coordinator::Decide() {
     return;
   }
   if (Count(Stage::kSilent) == 0 || Count(Stage::kAsked) > 0) return;
-  // A group that was never asked never votes yes.
+  // If a group was never asked, it cannot vote yes, so the abort is certain.
   const bool certain = Count(Stage::kUnasked) > 0;
   outcome_ = certain ? Outcome::kAborted : Outcome::kUnknown;
   if (certain) reason_ = Reason::kRefused;
@@ -137,8 +137,8 @@ std::vector<GroupId> Coordinator::TakeForgetful() {
   if (!done() && !WR_MUTANT(kTxnForgetsEarly)) return forgetful;
   for (auto& [id, group] : groups_) {
     if (group.stage != Stage::kTold || group.forgets) continue;
-    // The part of an aborted transaction may still arrive, and must then be
-    // refused.
+    // Keep the record of an aborted transaction if its part may still arrive,
+    // because the group must then refuse the part.
     const bool may_arrive = way_ == Way::kVote || group.was_silent;
     if (outcome_ == Outcome::kAborted && may_arrive) continue;
     group.forgets = true;

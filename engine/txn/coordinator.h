@@ -6,15 +6,16 @@
 //   for (auto& question : transaction.TakeQuestions()) Send(question);
 //   ... transaction.OnAnswer(group, fate, result);  // then take again
 //
-// All groups are asked at once. As soon as all have voted yes, the transaction
-// is committed, and the client can be answered; the groups get the decision
+// Each group has a "part": the batch with its share of the transaction. All
+// groups are asked at once. As soon as all have voted yes, the transaction is
+// committed, and the client can be answered; the groups get the decision
 // afterwards. If a group votes no, or has certainly not received its part, the
 // transaction is aborted.
 //
-// Nothing here needs to survive a crash. If the coordinator dies, the leaders
-// of the groups notice that keys stay locked, and one of them ends the
-// transaction (`Ending`). So a coordinator that did not get a vote must not
-// guess: the outcome is then unknown.
+// No state of this class needs to survive a crash. If the coordinator dies, the
+// leaders of the groups notice that keys stay locked, and one of the leaders
+// commits or aborts the transaction (see Ending). So a coordinator that is
+// missing a vote must not guess: it reports the outcome as unknown.
 #ifndef WR_ENGINE_TXN_COORDINATOR_H_
 #define WR_ENGINE_TXN_COORDINATOR_H_
 
@@ -32,7 +33,7 @@ class Coordinator {
  public:
   using Parts = absl::btree_map<GroupId, Batch>;
   enum class Outcome : std::uint8_t { kOpen, kCommitted, kAborted, kUnknown };
-  // Why it was aborted.
+  // Why the transaction was aborted.
   enum class Reason : std::uint8_t {
     kNone,
     kRefused,  // a group has not executed its part, and never will
@@ -46,12 +47,12 @@ class Coordinator {
     Step step;
   };
 
-  // `one_by_one`: asks the groups in ascending order, each after the previous
-  // group has voted yes. This is slower, but if several transactions keep
-  // conflicting on locks, one of them succeeds.
+  // If `one_by_one` is true, asks the groups in ascending order, each after the
+  // previous group has voted yes. This is slower, but it ensures that one of
+  // several conflicting transactions succeeds.
   Coordinator(OpId txn, Parts parts, bool one_by_one);
-  // Ends a transaction that another coordinator has begun. `committed`: its
-  // outcome is known already, and only the groups must be told.
+  // Finishes a transaction that another coordinator has begun. If `committed`
+  // is true, the outcome is already known and is only sent to the groups.
   static Coordinator Ending(OpId txn, const std::vector<GroupId>& groups,
                             bool committed);
 
@@ -70,7 +71,8 @@ class Coordinator {
   // again; the caller should wait before it retries.
   std::vector<Question> TakeQuestions();
   void OnAnswer(GroupId group, Fate fate, StepResult result);
-  // Returns the groups that may forget the transaction now, each only once.
+  // Returns the groups that may now delete their record of the transaction.
+  // Each group is returned only once.
   std::vector<GroupId> TakeForgetful();
 
  private:

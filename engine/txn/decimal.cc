@@ -47,7 +47,7 @@ std::optional<Scaled> Parse(Slice text) {
   }
   if (digits.empty()) return {};
   if (point < 0) point = int(digits.size());
-  // Digits that count: all before the point, and kDigits after it.
+  // `count` digits are used: all before the point, and kDigits after it.
   const int count = point + exponent + kDigits;
   const auto first = std::min(digits.find_first_not_of('0'), digits.size());
   if (count - int(first) > kMostWhole + kDigits && first < digits.size()) {

@@ -1,8 +1,8 @@
 // Reading many keys, or a range of keys, from one point in time.
 //
-// An answer has a limit in bytes. If something does not fit, `more` is true:
-// ask again for the missing keys, or for the range from `next` on. The next
-// answer reads a later point in time.
+// The size of an answer is limited. If not all items fit, `more` is true. The
+// caller then asks again for the missing keys, or for the range from `next` on.
+// The next answer shows a later point in time.
 #ifndef WR_ENGINE_TXN_MULTI_READ_H_
 #define WR_ENGINE_TXN_MULTI_READ_H_
 
@@ -21,10 +21,10 @@ namespace wringer::txn {
 inline constexpr std::size_t kMostAnswerBytes = 4 << 20;
 
 struct MultiRead {
-  std::vector<std::string> keys;  // if empty, a range is read:
-  std::string begin{};            // its first key
-  std::string end{};              // excluded; empty: no upper bound
-  std::uint32_t limit = 1000;     // maximum number of keys of a range
+  std::vector<std::string> keys;  // if empty, [begin, end) is read
+  std::string begin{};
+  std::string end{};           // excluded; empty: no upper bound
+  std::uint32_t limit = 1000;  // maximum number of keys of a range
   // Set when a range moves to another group. The read then returns only the
   // records that were written after this log index, including deletions, but
   // counts all records. It also works for keys that the group no longer serves.
@@ -33,7 +33,7 @@ struct MultiRead {
 };
 
 struct ReadItem {
-  // Only for a range; a list is answered in the order of its keys.
+  // Set only for a range read. For a list of keys, the items are in list order.
   std::string key{};
   bool found = false;  // always true for a range read
   OpId tag{};          // of the value, or of the deletion
@@ -55,13 +55,14 @@ struct MultiReadResult {
 };
 
 // read:    count, keys: bytes · begin bytes · end bytes · limit varint ·
-//          moving_after + 1 varint (0: none)
-// result:  more bool · next bytes · count, items: key bytes · presence
-//          (engine/base/presence.h) · tag varint · value bytes, then count
-//          varint · digest u64 · for each value with an end: the number of
-//          items since the last one varint · end varint
+//          (moving_after + 1) varint (0: none)
+// result:  more bool · next bytes · count, items · `count` varint ·
+//          digest u64 · for each item that expires: distance in items from
+//          the previous such item varint · expiry time varint
+// item:    key bytes · presence (engine/base/presence.h) · tag varint ·
+//          value bytes
 //
-// Decoding returns kInvalidArgument for anything else.
+// Decoding returns kInvalidArgument for malformed input.
 void EncodeMultiRead(const MultiRead& read, std::string* out);
 absl::Status DecodeMultiRead(Slice bytes, MultiRead* read);
 void EncodeMultiReadResult(const MultiReadResult& result, std::string* out);

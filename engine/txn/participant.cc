@@ -74,7 +74,7 @@ absl::StatusOr<StepResult> Participant::Execute(
     if (aborted && step.kind == Step::Kind::kPrepare) WR_MARK(kTxnRefusedLate);
     if (step.kind == Step::Kind::kPrepare && known->second.reads_all &&
         !MayExecute(step.part, locks_)) {
-      return StepResult{.vote = Vote::kLocked};  // the pin still waits
+      return StepResult{.vote = Vote::kLocked};  // the pin waits for locks
     }
     return StepResult{.vote = aborted ? Vote::kNo : Vote::kYes};
   }

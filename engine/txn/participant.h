@@ -1,7 +1,7 @@
 // One group's state in transactions over several groups. The state depends only
 // on the group's log.
 //
-//   a transaction that is    takes             and becomes       answer
+//   old state                step              new state         answer
 //   unknown                  prepare, locked   unknown           kLocked
 //                            prepare, refused  unknown           no
 //                            prepare           prepared          yes
@@ -14,11 +14,12 @@
 //   aborted                  vote, prepare     aborted           no
 //                            decide            aborted           no
 //
-// The answer to a decision only says whether it has ended a prepared part. A
-// pin that meets locks is prepared anyway, but gets kLocked until they are
-// gone.
+// "locked": the part conflicts with a lock. "refused": an expectation does not
+// hold. All other steps change nothing.
 //
-// All other steps change nothing. "refused": an expectation does not hold.
+// The answer to a decision only says whether the decision has ended a prepared
+// part. A pin that conflicts with locks is prepared anyway, but the answer is
+// kLocked until these locks are released.
 //
 // Three rules make a transaction atomic:
 //
@@ -56,7 +57,7 @@ struct Written {
   bool operator==(const Written&) const = default;
 };
 
-// What a group remembers of a transaction.
+// The state that a group stores for one transaction.
 struct TxnRecord {
   enum class State : std::uint8_t {
     kPrepared = 0,
@@ -64,7 +65,7 @@ struct TxnRecord {
     kAborted = 2
   };
   State state = State::kPrepared;
-  std::vector<GroupId> groups{};  // unless aborted: all that have a part
+  std::vector<GroupId> groups{};  // all participants; empty if aborted
   // kPrepared only.
   std::vector<Written> writes{};
   std::vector<std::string> reads{};  // keys that are read and not written
@@ -72,9 +73,10 @@ struct TxnRecord {
   bool operator==(const TxnRecord&) const = default;
 };
 
-// state + 4 reads_all u8 · count, groups: varint · count, writes: key bytes ·
+// (state + 4 reads_all) u8 · count, groups: varint · count, writes: key bytes ·
 // tag varint · presence (engine/base/presence.h) · value bytes · count, reads:
-// key bytes · for each write, if one of the values ends: its end varint
+// key bytes. If any written value expires, an expiry time varint follows for
+// each write.
 void EncodeTxnRecord(const TxnRecord& record, std::string* out);
 bool DecodeTxnRecord(Slice bytes, TxnRecord* record);
 
@@ -108,7 +110,7 @@ class Participant {
   absl::StatusOr<StepResult> Prepare(
       const Step& step, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
       Changes* changes) const;
-  // True if it ended a prepared part.
+  // Returns true if the decision ended a prepared part.
   bool Decide(const Step& step, Changes* changes) const;
   void Set(OpId txn, TxnRecord record);
   void Unlock(const TxnRecord& record);

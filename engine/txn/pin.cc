@@ -2,8 +2,9 @@
 
 namespace wringer::txn {
 
-// Each ask takes one replicated round, and a transaction needs two. Writes are
-// refused meanwhile, so the pin does not wait for a client that has died.
+// Each retry takes one replication round trip, and a running transaction needs
+// two to end. Retries are limited because writes are refused meanwhile: the pin
+// must not wait for a client that has died.
 constexpr std::size_t kAsksPerGroup = 8;
 
 Pin::Pin(OpId txn, std::vector<GroupId> groups)

@@ -1,20 +1,20 @@
-// Stops the writes of some groups for a moment, so that a query can begin to
-// read all of them in the same state.
+// Stops the writes of several groups for a moment, so that a query can read all
+// these groups at one point in time.
 //
 // A pin is a transaction that locks every key of its groups against writes.
 // Once all groups have voted yes, their newest states belong to one moment. The
-// caller reads the first page of each group, which keeps that state for the
-// next pages, and releases the pin. That takes some milliseconds.
+// caller then reads the first page of each group, and releases the pin. That
+// takes some milliseconds. Each group keeps its state for the later pages.
 //
-// Under load a group is never free of transactions. So it refuses new writers
-// as soon as the pin arrives, and the pin asks again until the old ones have
-// ended.
+// Under load a group always has running transactions. So the group refuses new
+// writers as soon as the pin arrives, and the pin retries until the running
+// transactions have ended.
 //
 // If the caller dies, the leaders of the groups end the pin after a second,
-// like any transaction. A group tells the caller if the pin ended before the
-// release. A write may then have happened between the reads (kBroken).
+// like any transaction. If the pin ended before Release, the group reports
+// that. A write may then have happened between the reads (kBroken).
 //
-// Pure: the caller sends the steps.
+// This class does no I/O: the caller sends the steps.
 #ifndef WR_ENGINE_TXN_PIN_H_
 #define WR_ENGINE_TXN_PIN_H_
 
@@ -40,13 +40,13 @@ class Pin {
     kBroken,     // the reads may belong to different moments
   };
 
-  // `txn` is a transaction number. REQUIRES: `groups` ascend.
+  // `txn` is a transaction number. REQUIRES: `groups` is sorted.
   Pin(OpId txn, std::vector<GroupId> groups);
 
   State state() const { return state_; }
   // Returns the steps to send now.
   std::vector<std::pair<GroupId, Step>> TakeSteps();
-  // `result`: null if the group did not answer, or has refused the step.
+  // `result` is null if the group did not answer, or has refused the step.
   void OnAnswer(GroupId group, const StepResult* result);
   // Call when the first pages have arrived, or are no longer needed.
   void Release();
@@ -60,7 +60,7 @@ class Pin {
   State state_ = State::kAsking;
   std::size_t open_ = 0;  // answers that are missing
   bool all_yes_ = true;
-  std::size_t asks_left_;  // of groups that still have writers
+  std::size_t asks_left_;  // retries left for groups that answer kLocked
   std::vector<std::pair<GroupId, Step>> steps_;
 };
 

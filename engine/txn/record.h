@@ -1,9 +1,9 @@
 // A value that is a record: fields, each with a value of its own.
 //
-//   record:  (field bytes · value bytes)*, fields ascending, none of them twice
+//   record:  (field bytes · value bytes)*, sorted by field, no duplicates
 //
-// The bytes alone do not tell a record from a string, so a flag `is_record` is
-// stored with each value. A record has at least one field.
+// A record cannot be distinguished from a string by its bytes, so a flag
+// `is_record` is stored with each value. A record has at least one field.
 #ifndef WR_ENGINE_TXN_RECORD_H_
 #define WR_ENGINE_TXN_RECORD_H_
 
@@ -44,7 +44,7 @@ class FieldReader {
   Slice value_;
 };
 
-// A view into the record; nothing if it has no such field.
+// Returns a view into the record, or nullopt if it has no such field.
 std::optional<Slice> FindField(Slice record, Slice name);
 // True if `bytes` are a valid encoding of 1 to kMostFields fields.
 bool IsRecord(Slice bytes);

@@ -1,8 +1,8 @@
 // One step of a transaction over several groups: an entry in the log of one of
 // them (OpKind::kTxn).
 //
-//   prepare  executes a part of the transaction, buffers its writes and locks
-//            its keys; the answer is this group's vote
+//   prepare  executes this group's part of the transaction, buffers its writes
+//            and locks its keys; the answer is this group's vote
 //   decide   applies or drops the buffered writes, and unlocks the keys
 //   vote     asks how the group has voted. If its part has not arrived, the
 //            group votes no, and will refuse the part
@@ -38,10 +38,10 @@ struct Step {
     kIndex = 4,
   };
   Kind kind = Kind::kPrepare;
-  // Numbers of transactions: one, or for kForget at least one. Each attempt to
+  // Exactly one transaction number; for kForget, one or more. Each attempt to
   // execute a transaction has its own number.
   std::vector<OpId> txns{};
-  std::vector<GroupId> groups{};  // kPrepare: all that have a part; ascending
+  std::vector<GroupId> groups{};  // kPrepare: all participants, ascending
   Batch part{};                   // kPrepare
   bool commit = false;            // kDecide
   std::string index{};            // kIndex: the encoded command
@@ -66,10 +66,10 @@ struct StepResult {
 // step:    kind u8 · count, txns: varint, then
 //          prepare: count, groups: varint · batch bytes
 //          decide:  commit bool
-//          index:   order bytes
+//          index:   command bytes
 // result:  vote u8 · batch result bytes
 //
-// Decoding returns kInvalidArgument for anything else.
+// Decoding returns kInvalidArgument for malformed input.
 void EncodeStep(const Step& step, std::string* out);
 inline bool IsForIndexes(Slice bytes) {
   return !bytes.empty() && bytes[0] == char(Step::Kind::kIndex);

@@ -1,13 +1,14 @@
 // The queue of encoded records that wait for a WAL's writer, in order of
 // submission.
 //
-// A record gets its segment, offset and LSN when it is submitted. Its bytes are
-// appended to the open group, a buffer that the writer passes to one WriteAt.
-// The last group stays open until the writer takes it, so groups grow when the
+// A record gets its segment, offset and LSN (its byte position in the whole
+// WAL) when it is submitted. Its bytes are appended to the open group. Here, a
+// "group" is a buffer of records that the writer passes to one WriteAt. The
+// last group stays open until the writer takes it, so groups grow when the
 // writer is busy. Nothing here yields or touches a file.
 //
-// Invariant: the queued groups and rolls cover the LSNs from the end of what
-// the writer has taken to submitted(), without gaps.
+// Invariant: the queued items cover all LSNs from the end of the last popped
+// item to submitted(), without gaps.
 #ifndef WR_ENGINE_WAL_GROUP_QUEUE_H_
 #define WR_ENGINE_WAL_GROUP_QUEUE_H_
 
@@ -39,7 +40,7 @@ struct WorkItem {
   Lsn end;
   std::string bytes;
   std::uint32_t records = 0;  // number of records that must be synced
-  bool has_data = false;      // holds more than markers
+  bool has_data = false;      // holds a record of type kData
   Lsn stamp;  // highest durable LSN stored in one of its records
   absl::AnyInvocable<absl::Status()> action;
 };
@@ -65,7 +66,8 @@ class GroupQueue {
 
   bool empty() const { return items_.empty(); }
   std::size_t size() const { return items_.size(); }
-  // Records that must be synced, in the group that Pop() returns next.
+  // The number of records that must be synced in the group that Pop returns
+  // next.
   std::uint32_t records() const {
     return items_.empty() ? 0 : items_.front().records;
   }
@@ -84,8 +86,9 @@ class GroupQueue {
   void Append(WorkItem* group, const RecordSpec& spec, Slice head, Slice body);
 
   const WalOptions options_;
-  // Groups end at multiples of this, so that no later write touches a sector
-  // with synced records. 1 if a torn write cannot damage the bytes next to it.
+  // Groups end at multiples of this value, so that no later write touches a
+  // sector with synced records. It is 1 if a torn write cannot damage adjacent
+  // bytes.
   const std::uint64_t group_align_;
   std::deque<WorkItem> items_;
   std::string spare_;

@@ -115,8 +115,8 @@ std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
                                       std::uint64_t file_offset, Slice rest) {
   const std::optional<RecordView> record = ParseUnchecked(rest);
   if (!record.has_value()) return std::nullopt;
-  // The header fields after the checksum and the payload are contiguous, so one
-  // call covers both.
+  // One call covers the rest of the header and the payload, because they are
+  // adjacent.
   const std::uint64_t place[] = {file_offset};
   const std::uint32_t want = Crc32c(rest.substr(4, record->size() - 4),
                                     Crc32c(BytesOf(place), identity.seed()));

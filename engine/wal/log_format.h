@@ -1,12 +1,12 @@
 // The byte format of a WAL: segment header and record. README.md in this folder
-// is the specification; no other code encodes or decodes it.
+// is the specification. No other code encodes or decodes this format.
 //
-// The checksum of a record covers its position (WAL id, segment, file offset).
-// So intact bytes at the wrong position, left over from an older file or
-// misdirected by the disk, are not accepted as a record.
+// The checksum of a record includes its position (WAL id, segment, file
+// offset). So intact bytes at the wrong position are not accepted as a record.
+// Such bytes can come from an older file or from a misdirected write.
 //
 // These are pure functions; none yields. The parsers accept any bytes and
-// return nothing for invalid ones.
+// return nullopt for invalid input.
 #ifndef WR_ENGINE_WAL_LOG_FORMAT_H_
 #define WR_ENGINE_WAL_LOG_FORMAT_H_
 
@@ -20,10 +20,10 @@
 
 namespace wringer::wal {
 
-// Random id chosen when a WAL is created, so that records of another WAL are
-// never mistaken for its own.
+// Random id chosen when a WAL is created, so that recovery never accepts
+// records of another WAL.
 using WalId = StrongInt<struct WalIdTag>;
-// Counts the segments of a WAL from 1. Never reused.
+// Segments are numbered from 1. A number is never reused.
 using SegmentNumber = StrongInt<struct SegmentNumberTag>;
 
 inline constexpr std::uint64_t kSegmentMagic = 0x314745534c415257;  // WRALSEG1
@@ -53,14 +53,14 @@ struct SegmentHeader {
   bool operator==(const SegmentHeader&) const = default;
 };
 
-// Exactly kSegmentHeaderBytes.
+// The result is exactly kSegmentHeaderBytes long.
 std::string EncodeSegmentHeader(const SegmentHeader& header);
-// Returns the first intact copy of the header in the first bytes of a segment,
-// or nothing. Does not check that the header belongs to this file.
+// Returns the first intact copy of the header at the start of `segment`, or
+// nullopt. Does not check that the header belongs to this file.
 std::optional<SegmentHeader> DecodeSegmentHeader(Slice segment);
 
-// The WAL id and segment number that each record's checksum covers, hashed once
-// per segment.
+// The hash of a WAL id and a segment number. It is computed once per segment,
+// and is the seed of each record's checksum.
 class SegmentIdentity {
  public:
   SegmentIdentity() = default;
@@ -93,7 +93,7 @@ struct RecordSpec {
 void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
                  Slice head, Slice body, std::string* out);
 
-// Parses the record at `file_offset`, where `rest` begins. Returns nothing if
+// Parses the record at `file_offset`, where `rest` begins. Returns nullopt if
 // these bytes are not a record written to exactly that position.
 std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
                                       std::uint64_t file_offset, Slice rest);

@@ -12,7 +12,7 @@ namespace wringer::wal {
 enum class SyncPolicy : std::uint8_t {
   kEvery,     // one sync per record, before it is reported durable
   kGroup,     // records wait up to `delay` and share one sync
-  kInterval,  // a sync every `delay`; records are reported before it
+  kInterval,  // syncs every `delay`; records are reported before the sync
   kNone,  // never sync; records are reported once they are in the page cache
 };
 
@@ -21,15 +21,16 @@ struct WalOptions {
   // kGroup: how long the first record of a group waits for more records.
   // kInterval: time between syncs.
   Nanos delay = 0;
-  // kGroup: a group waits for as many records as the last sync made durable or
-  // left in the queue, because clients that just got an answer will soon write
-  // again. It waits at most an eighth of the last sync's duration, and not at
-  // all if there is only one client. Replaces `delay`.
+  // For kGroup, instead of `delay`: the writer waits for more records, because
+  // clients that just got an answer will soon write again. It expects as many
+  // records as the last sync made durable or left in the queue. It waits at
+  // most an eighth of the last sync's duration, and not at all if there is only
+  // one client.
   bool gather = false;
   std::uint64_t segment = 4 * kMiB;  // size of one file
   // The writer fills up to this many bytes after its last record with zeros.
-  // Small groups then overwrite the zeros, so their syncs need not update the
-  // file size, which takes a second write. 0: every group extends the file.
+  // Small groups then overwrite the zeros, so their syncs avoid a second disk
+  // write for the file size. 0: every group extends the file.
   std::uint64_t prefill = 0;
   std::uint64_t max_group_bytes = 1 * kMiB;
   // After this idle time the WAL writes a marker record, which stores the

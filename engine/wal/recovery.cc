@@ -16,7 +16,7 @@ namespace {
 // One segment file as recovery sees it.
 struct Candidate {
   SegmentNumber number;
-  std::uint64_t size = 0;  // of the file
+  std::uint64_t size = 0;  // file size
   std::optional<SegmentHeader> header;
 };
 
@@ -48,8 +48,8 @@ class Recoverer {
   absl::Status ReadGapsAgain(std::size_t i, env::File* file,
                              std::string* bytes);
   // True if the most recently read segment has an unreadable sector at or after
-  // `offset`. A torn write never leaves such a sector. So its records may have
-  // been synced, and may have stored a higher durable LSN.
+  // `offset`. A torn write never makes a sector unreadable. So the records in
+  // that sector may have been synced, and may have stored a higher durable LSN.
   bool UnreadableFrom(std::uint64_t offset) const {
     return !unreadable_.empty() && offset < unreadable_.back().end;
   }
@@ -113,8 +113,8 @@ absl::Status Recoverer::LoadHeaders() {
     c.header = DecodeSegmentHeader(bytes);
     if (c.header.has_value()) {
       if (!result_.wal.has_value()) result_.wal = c.header->wal;
-      // The header is intact but belongs to another WAL, another file, or an
-      // older version of this file.
+      // Reject a header that is intact but belongs to another WAL, another
+      // file, or an older version of this file.
       const bool ours = c.header->wal == *result_.wal &&
                         c.header->number == number && c.header->start >= start;
       if (!ours) c.header.reset();
@@ -129,9 +129,9 @@ absl::Status Recoverer::LoadHeaders() {
   return absl::OkStatus();
 }
 
-// Removes unreadable segments at the end that are no larger than a header. A
-// segment is used only after its header is durable, so the node crashed while
-// it was creating these.
+// Removes unreadable segments at the end that are no larger than a header. They
+// were being created when the node crashed. They hold no records, because a
+// segment is used only after its header is durable.
 void Recoverer::DiscardUnfinished() {
   while (!candidates_.empty()) {
     const Candidate& last = candidates_.back();
@@ -146,8 +146,8 @@ absl::Status Recoverer::FindWatermark() {
     if (!c.header.has_value()) continue;
     result_.watermark = std::max(result_.watermark, c.header->durable);
   }
-  // A record can hold a higher durable LSN than the headers only if its segment
-  // does not end before the watermark. Skip the others.
+  // Records may store a higher durable LSN than the headers. Segments that end
+  // at or before the watermark cannot raise it, so skip them.
   for (std::size_t i = 0; i < candidates_.size(); ++i) {
     const Candidate& c = candidates_[i];
     if (!c.header.has_value()) continue;
@@ -216,8 +216,9 @@ void Recoverer::Scan(std::size_t i, Slice bytes) {
   }
 }
 
-// Keeps the bytes of `c` between the watermark and the last record delivered,
-// except unreadable sectors: the next recovery must find them again.
+// Copies the bytes of `c` between the watermark and the last delivered record
+// to result_.tail. Skips unreadable sectors, so that they are not overwritten
+// and the next recovery detects them too.
 void Recoverer::KeepTail(const Candidate& c, Slice bytes) {
   const Lsn begin = std::max(c.header->start, result_.watermark);
   if (begin >= cursor_) return;
@@ -323,9 +324,9 @@ absl::StatusOr<std::string> Recoverer::ReadAll(std::size_t i) {
 }
 
 // Reads the gaps again, because a disk may return wrong bytes once. At the end
-// of the WAL they would look like a torn tail, and good records would be
-// truncated. Other bytes are not read again: they may exist only in the page
-// cache.
+// of the WAL, wrong bytes would look like a torn tail, and good records would
+// be truncated. The valid records are not read again, because they may exist
+// only in the page cache.
 absl::Status Recoverer::ReadGapsAgain(std::size_t i, env::File* file,
                                       std::string* bytes) {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;

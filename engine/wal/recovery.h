@@ -12,9 +12,10 @@
 //     damage if the device returns an error for a sector there or later. A torn
 //     write never causes such an error, and the sector may have stored a higher
 //     W.
-//   * missing segment: a hole in the LSNs between two segments, a sealed
-//     segment without a successor, or records in a file with an unreadable
-//     header before the first readable segment. Reported like damage.
+//   * missing segment: there is a hole in the LSNs between two segments, or a
+//     sealed segment has no successor, or the first readable segment comes
+//     after a file that has records but an unreadable header. Recovery reports
+//     this like damage.
 // If the node crashes before anything is written after the last group, damage
 // in that group looks like a torn tail. WalOptions::marker_delay limits the
 // time in which this can happen.
@@ -50,7 +51,7 @@ struct RecordPlace {
   SegmentNumber segment{};
   std::uint64_t offset = 0;
   std::uint64_t size = 0;  // header included
-  Lsn end{};               // LSN after it
+  Lsn end{};               // LSN after the record
 };
 
 // Receives the records and the damage in order. Must not yield.
@@ -76,8 +77,8 @@ struct SegmentBytes {
 struct Recovered {
   // Empty if no intact segment was found.
   std::optional<WalId> wal;
-  // The WAL holds LSNs [begin, end). Records before `begin` were removed
-  // because they were no longer needed, or are lost; only the caller can tell.
+  // The WAL holds LSNs [begin, end). Records before `begin` were either removed
+  // as obsolete or lost; only the caller can know which.
   Lsn begin;
   Lsn end;
   // Highest LSN known to have been synced before this start of the node.
@@ -111,13 +112,13 @@ absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
                                      std::optional<WalId> expected, Tail tail,
                                      RecordSink* sink);
 
-// Performs the truncation that `recovered` describes, and writes its tail
-// again. A sync alone does not make the tail durable: after a failed sync the
-// page cache holds pages that are clean but were never written (Rebello et al.,
-// ATC 2020). The cache can drop them at any time, so the tail is taken from
-// `recovered` and not read again. If the node crashes during this call, the
-// next recovery finds the same records, except that part of the tail may be
-// missing. May yield.
+// Performs the truncation that `recovered` describes, and writes
+// `recovered.tail` again. A sync alone does not make the tail durable: after a
+// failed sync the page cache holds pages that are clean but were never written
+// (Rebello et al., ATC 2020). The cache can drop these pages at any time, so
+// the tail is taken from `recovered` and not read again. If the node crashes
+// during this call, the next recovery finds the same records, except that part
+// of the tail may be missing. May yield.
 absl::Status RepairWal(env::FileSystem* files, Slice directory,
                        const Recovered& recovered);
 

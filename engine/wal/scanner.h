@@ -1,8 +1,9 @@
 // Iterates over the bytes of one segment and separates records from gaps.
 //
-// After damage it searches for the next offset with a valid record. The
-// checksum of a record covers its position, so such a record was really written
-// there. It reads no file, and the caller decides whether a gap is damage.
+// After invalid bytes, the scanner searches for the next offset with a valid
+// record. The checksum of a record includes its position, so such a record was
+// really written there. The scanner reads no file, and the caller decides
+// whether a gap is damage.
 #ifndef WR_ENGINE_WAL_SCANNER_H_
 #define WR_ENGINE_WAL_SCANNER_H_
 
@@ -16,8 +17,9 @@ namespace wringer::wal {
 class SegmentScanner {
  public:
   // `segment` holds the file from its first byte and must outlive the scanner.
-  // Offsets from `limit` on are ignored. An earlier scan of the same bytes has
-  // found only records before `intact`, so their checksums are not computed.
+  // Offsets from `limit` on are ignored. Checksums before the offset `intact`
+  // are not computed, because an earlier scan of the same bytes has checked
+  // them.
   SegmentScanner(const SegmentIdentity& identity, Slice segment,
                  std::uint64_t limit, std::uint64_t intact = 0);
 

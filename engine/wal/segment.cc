@@ -60,8 +60,8 @@ absl::Status MakeDirectory(env::FileSystem* files, Slice path) {
   }
   if (!stat.ok()) return stat.status();
   // An empty directory may be left from an attempt that crashed or failed
-  // before its name was durable. If it has contents, its name was synced before
-  // they were written.
+  // before the parent was synced. A directory with contents is already durable,
+  // because the parent is synced before any contents are written.
   WR_ASSIGN_OR_RETURN(const std::vector<std::string> names, files->List(path));
   if (!names.empty()) return absl::OkStatus();
   return files->SyncDirectory(ParentOf(path));

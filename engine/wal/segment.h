@@ -48,16 +48,17 @@ struct FileRange {
 // Reads [begin, end) of `file`. Sectors that the device cannot read are
 // returned as zeros, which are never a valid record, and are added to
 // `unreadable` if it is given. Returns fewer bytes at the end of the file.
-// Returns all errors except kDataLoss. May yield.
+// Never returns kDataLoss, but passes on all other errors. May yield.
 absl::StatusOr<std::string> ReadSalvaging(
     env::File* file, std::uint64_t begin, std::uint64_t end,
     std::vector<FileRange>* unreadable = nullptr);
 
 // Rewrites `bytes`, which were read from `file` at `offset`, so that the next
-// sync makes them durable: after a failed sync they may be clean in the page
-// cache, but not on the device. If a power loss can destroy a sector that is
-// being overwritten, skips the leading sectors that are already on the device,
-// because they may have been acknowledged. May yield.
+// sync makes them durable. After a failed sync they may be clean in the page
+// cache, but not on the device. On some devices a power loss can destroy a
+// sector that is being overwritten. There, the leading sectors that are already
+// on the device are skipped, because they may hold acknowledged data. May
+// yield.
 absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
                         const env::DeviceInfo& device);
 

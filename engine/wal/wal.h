@@ -6,10 +6,10 @@
 //   wal.Submit({}, "record");          // does not yield
 //   ... listener.OnDurable(lsn)        // from the writer fiber, in order
 //
-// One fiber writes. The records submitted while it is busy form the next group:
-// one WriteAt, and under kEvery and kGroup one DataSync. A sync makes durable
-// only what was written before it began, so a record that arrives during a sync
-// waits for the next one.
+// One fiber writes. The records that are submitted while it is busy form the
+// next "group". A group takes one WriteAt, and under kEvery and kGroup one
+// DataSync. A sync makes durable only the data written before it began, so a
+// record that arrives during a sync waits for the next sync.
 //
 // After a failed write or sync the WAL accepts nothing more, because the
 // contents of its tail are unknown: a second sync on the file may succeed
@@ -50,9 +50,9 @@ class WalListener {
   // unknown. With kResourceExhausted they are certainly not in the WAL and
   // never will be.
   virtual void OnWalError(const absl::Status& status) = 0;
-  // Returns a record to write at the start of a new segment, so that removing
-  // older segments loses no state, or an empty string. Called by Submit, before
-  // its record is encoded.
+  // Returns a record to write at the start of a new segment, or an empty string
+  // for none. The record saves state that would be lost when older segments are
+  // removed. Submit calls this before it encodes its own record.
   virtual std::string SegmentPreamble() { return {}; }
 };
 
@@ -94,10 +94,10 @@ class Wal {
   // Appends a record of `head` then `body` and returns its position. Does not
   // yield. After an error the record is refused: `end` is kNeverDurable.
   RecordPlace Submit(Promise promise, Slice head, Slice body = Slice());
-  // Calls `action`, which may yield, on the writer fiber. Everything submitted
-  // before it is then as durable as the policy makes it (kInterval: synced),
-  // and nothing submitted later has been written. If it returns an error, the
-  // WAL stops accepting records.
+  // Calls `action` on the writer fiber; `action` may yield. At that time, all
+  // earlier records are as durable as the policy makes them (kInterval:
+  // synced), and no later record has been written. If `action` returns an
+  // error, the WAL stops accepting records.
   void SubmitAction(absl::AnyInvocable<absl::Status()> action);
   // Removes segments that hold nothing at or beyond `lsn`.
   void SubmitDropBefore(Lsn lsn);
@@ -116,8 +116,8 @@ class Wal {
   // on what was reported to OnDurable.
   Lsn synced() const;
   // Recovery would detect the loss of any record that ends at or before this
-  // LSN, even if one sector of the WAL is damaged, because another sector
-  // stores that the record was durable.
+  // LSN. This holds even if one sector of the WAL is damaged, because another
+  // sector stores that the record was durable.
   Lsn proven() const;
   WalStats stats() const;
   std::string SegmentPathOf(SegmentNumber segment) const;

@@ -26,8 +26,8 @@ absl::Status UnknownOutcome(const absl::Status& cause, Slice what) {
 }
 
 WalId DrawId(const env::Env& env, Slice directory) {
-  // The entropy makes the id differ from that of a WAL on the same disk before
-  // it was wiped.
+  // Use the entropy, so that a new WAL on a wiped disk gets a different id than
+  // the old WAL.
   std::uint64_t entity = env.entropy;
   for (const char c : directory) {
     entity = Mix64(entity ^ static_cast<unsigned char>(c));
@@ -75,8 +75,8 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
   return found;
 }
 
-// Every start of the node writes to a new segment. So the segment holds no
-// bytes of an earlier run, and its file descriptor has not seen an error.
+// Every boot writes to a new segment. So the segment holds no bytes of an
+// earlier boot, and its file descriptor has no earlier I/O error.
 absl::Status WalWriter::StartSegment(const Recovered& found) {
   const SegmentHeader header{.wal = id_,
                              .number = found.next_number,
@@ -105,11 +105,11 @@ absl::Status WalWriter::SealLast(const Recovered& found, SegmentNumber next) {
   WR_ASSIGN_OR_RETURN(
       auto file, env_->files->Open(SegmentPath(directory_, last.number), {}));
   const std::uint64_t end = kSegmentHeaderBytes + (found.end - last.start);
-  // The segment is already sealed, or its end is missing. In both cases
-  // recovery can detect that another segment follows.
+  // If the size differs, the segment is already sealed or its end is missing.
+  // In both cases recovery can detect that another segment follows.
   if (file->Size() != end) return absl::OkStatus();
-  // A torn group has lost its padding, so the seal would share a sector with
-  // synced records.
+  // Do not write a seal into a sector with synced records. The end can be
+  // unaligned because a torn group has lost its padding.
   const env::DeviceInfo device = env_->files->Device();
   if (!device.power_safe_overwrite && end % device.physical_sector != 0) {
     return absl::OkStatus();
@@ -117,7 +117,7 @@ absl::Status WalWriter::SealLast(const Recovered& found, SegmentNumber next) {
   return SealSegment(file.get(), SegmentIdentity(id_, last.number), end, next);
 }
 
-// Removes segments without records, left by runs that wrote nothing.
+// Removes segments without records, left by boots that wrote nothing.
 void WalWriter::RemoveEmpty(const Recovered& found) {
   while (!segments_.empty() && segments_.back().start == found.end) {
     const absl::Status removed =
@@ -189,8 +189,9 @@ void WalWriter::WaitForMore() {
     if (options_.delay > 0) env_->fibers->Sleep(options_.delay);
     return;
   }
-  // Do not wait before an action: it cannot share its sync. It also does not
-  // update `sync_time_`, so after one slow sync every election vote would wait.
+  // Do not wait before an action, because records cannot share its sync. An
+  // action also does not update `sync_time_`. So after one slow sync, every
+  // election vote (which is an action) would wait.
   if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;
@@ -309,9 +310,9 @@ absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
   return absl::OkStatus();
 }
 
-// The durable LSN in a record cannot prove the loss of records in the same
-// sector, because both are lost together. So it counts only for records that
-// end at least one sector before the group.
+// Advances proving_. The durable LSN stored in a record cannot reveal the loss
+// of records in the same sector, because they are lost together. So it counts
+// only for records that end at least one sector before the group.
 void WalWriter::Prove(const WorkItem& group) {
   const Lsn reach(std::min(group.begin.value(), kSectorReach));
   const Lsn clear(group.begin.value() - reach.value());
@@ -350,8 +351,8 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
     WR_MARK(kWalNoSpace);
     const absl::Status removed =
         env_->files->Remove(SegmentPath(directory_, item.segment));
-    // If a power loss brought the file back, its header would hide all records
-    // that are added to the old segment from now on.
+    // Make the removal durable. If the file reappeared after a power loss, its
+    // header would make recovery ignore all later records of the old segment.
     resumable_ = absl::IsNotFound(removed) ||
                  (removed.ok() && env_->files->SyncDirectory(directory_).ok());
     if (resumable_) return created.status();
@@ -432,7 +433,7 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   }
   WR_CHECK(cookie == kMarkerTimer);
   marker_timer_ = env::TimerId{};
-  if (stamped_ >= synced_data_) return;  // a later record has stored it
+  if (stamped_ >= synced_data_) return;  // a later record stored this LSN
   if (queue_.submitted() == armed_at_) {
     PushMarker();
   } else {

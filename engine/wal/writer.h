@@ -85,7 +85,7 @@ class WalWriter : public env::TimerTarget {
 
   WalId id_;
   std::unique_ptr<env::File> file_;  // the last segment
-  std::uint64_t filled_ = 0;         // end of its zeros (WalOptions::prefill)
+  std::uint64_t filled_ = 0;         // end of the prefilled zeros in file_
   // Segments on disk, oldest first. Records are written to the last one.
   std::deque<RecoveredSegment> segments_;
   bool removal_unsynced_ = false;  // last segment removal is not synced
@@ -102,7 +102,7 @@ class WalWriter : public env::TimerTarget {
   bool sync_due_ = false;  // kInterval: the time for a sync has come
   env::TimerId interval_timer_;
 
-  // State of the marker: a record that stores the durable LSN once all records
+  // State for marker records. A marker stores the durable LSN after all records
   // with data are synced.
   env::TimerId marker_timer_;
   Lsn stamped_;      // highest durable LSN stored in any record
@@ -114,7 +114,7 @@ class WalWriter : public env::TimerTarget {
   // it made durable or left waiting.
   Nanos sync_time_ = 0;
   std::uint32_t writers_ = 0;
-  int busy_groups_ = 0;  // next groups to write without waiting
+  int busy_groups_ = 0;  // how many more groups skip the wait
 
   // proven() returns proven_ now, and proving_ after the next sync.
   Lsn proving_;

@@ -27,17 +27,17 @@ enum class WriteLevelKind : std::uint8_t {
 enum class ReadLevelKind : std::uint8_t {
   kLocal = 0,    // no check: may be stale
   kSession = 1,  // not older than the session's token
-  kBounded = 2,  // not older than `bound`
+  kBounded = 2,  // at most `bound` old
   kLeader = 3,   // a node that believes it is the leader answers
   kLease = 4,    // a leader with a valid lease answers
   kQuorum = 5,   // the newest of the answers of R replicas
-  kStrong = 6,   // linearizable: confirmed by a round of messages
+  kStrong = 6,   // linearizable: confirmed by a message round trip
 };
 
 // Which replicas may answer reads of level kLease.
 enum class LeaseReader : std::uint8_t {
   kLeader,
-  kOneReplica,  // the end of a chain
+  kOneReplica,  // the last replica of a replication chain
   kAnyReplica,
 };
 

@@ -75,8 +75,8 @@ SessionToken DecodeToken(Reader& in) {
   return token;
 }
 
-// Packs both into one varint, so that messages without a boot need no extra
-// byte.
+// Packs `attempt` and `boot` into one varint, so that messages without a boot
+// need no extra byte.
 void EncodeAttempt(std::uint32_t attempt, std::uint32_t boot, Writer& writer) {
   writer.Varint(std::uint64_t{boot} << 32 | attempt);
 }

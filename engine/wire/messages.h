@@ -56,7 +56,7 @@ enum class OpKind : std::uint8_t {
   kGet = 0,
   kPut = 1,
   kDelete = 2,
-  kCas = 3,              // put if the current tag is `expected_tag`
+  kCas = 3,              // compare-and-set: put if the tag is `expected_tag`
   kRegisterSession = 4,  // opens the session that `client` names
   kBatch = 5,            // conditions and operations on many keys, atomically
   kRead = 6,             // many keys or a range, read from one point in time
@@ -98,8 +98,8 @@ struct Command {
   // For kCas: the tag that the key must have. 0 expects a key that was never
   // written; after a deletion, the tag is that of the tombstone.
   OpId expected_tag;
-  // The client has received the answers to all requests up to this one, so the
-  // session table may drop them.
+  // The client has received the answers to all requests up to this sequence
+  // number, so the session table may drop these answers.
   RequestSeq acknowledged;
   // Version of the shard table with which the client chose the group.
   ShardEpoch epoch;
@@ -143,9 +143,9 @@ struct ClientRequest {
   ReadLevel read_level;
   SessionToken token;
   std::uint32_t attempt = 1;  // counts how often this request was sent
-  // For writes to leaderless models: only this boot of the receiver may execute
-  // the attempt. The client takes it from the last kOtherBoot reply. 0:
-  // unknown.
+  // For writes to leaderless models: the request is executed only if this is
+  // the receiver's current boot number. The client takes the number from the
+  // last kOtherBoot reply. 0: unknown.
   std::uint32_t boot = 0;
   bool operator==(const ClientRequest&) const = default;
 };
@@ -176,8 +176,8 @@ struct ClientReply {
   Outcome outcome = Outcome::kOk;
   std::uint32_t boot = 0;  // for kOtherBoot
   NodeId hint;             // for kNotLeader: the probable leader; 0 if unknown
-  // What the operation read (get, failed cas) or wrote. If `found` is false,
-  // the tag is that of a tombstone, or 0 for a key never written.
+  // The version that the operation read (get, failed cas) or wrote. If `found`
+  // is false, `tag` is the tag of a tombstone, or 0 for a key never written.
   bool found = false;
   bool cas_applied = false;
   OpId tag;
@@ -208,7 +208,8 @@ absl::Status DecodeRequest(Slice body, ClientRequest* request,
 void EncodeReply(const ClientReply& reply, std::string* out);
 absl::Status DecodeReply(Slice body, ClientReply* reply);
 
-// Return "not_leader", "cas": the names used in traces and histories.
+// Return the names used in traces and histories, such as "not_leader" and
+// "cas".
 const char* OutcomeName(Outcome outcome);
 const char* OpKindName(OpKind kind);
 

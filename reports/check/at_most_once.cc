@@ -77,8 +77,8 @@ class AtMostOnceChecker {
     AtTheEnd(key, newest, seen_by, blamed);
   }
 
-  // True if write `made` is older than `newest`, was retried, and answer
-  // `late` still shows it at a higher log index than that of `newest`.
+  // True if write `made` was retried and is older than `newest`, but the answer
+  // of `late` shows it at a higher log index than the index of `newest`.
   bool Again(OpIndex made, OpIndex newest, OpIndex seen_by,
              OpIndex late) const {
     const Operation& op = history_.op(late);
@@ -92,7 +92,7 @@ class AtMostOnceChecker {
 
   void AtTheEnd(KeyId key, OpIndex newest, OpIndex seen_by, OpIndex blamed) {
     // A lagging replica still holds old versions, so the final state is
-    // evidence only if the replicas are at rest.
+    // evidence only if the replicas have stopped changing.
     if (!history_.final_state().at_rest) return;
     for (const FinalReplica& replica : history_.final_state().replicas) {
       if (!replica.reachable || !replica.authoritative) continue;

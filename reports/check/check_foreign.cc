@@ -263,9 +263,10 @@ class SearchStory {
   Finding finding_;
 };
 
-// Decides key by key. Keys that the zone test can decide cost no budget. The
-// others are searched in rounds, each with a larger share of the budget, so
-// that one hard key cannot hide an easy violation in another key.
+// Checks each key separately. Keys that the zone test can decide cost no
+// budget. The other keys are searched in several passes, each with a larger
+// share of the budget. So one hard key cannot use up the budget before an easy
+// violation in another key is found.
 class ForeignChecker {
  public:
   ForeignChecker(const ForeignHistory& history, const SearchBudget& budget)
@@ -301,7 +302,8 @@ class ForeignChecker {
   }
 
  private:
-  // If no object was both changed and read, every history is legal.
+  // Reports "not applicable" if no object was both changed and read, because
+  // then every history is legal.
   void LookForTest(const std::vector<std::vector<OpIndex>>& parts) {
     bool any_changed = false;
     bool any_told = false;
@@ -414,7 +416,8 @@ class ForeignChecker {
 CheckResult CheckForeign(const ForeignHistory& history,
                          const SearchBudget& budget) {
   CheckResult result = ForeignChecker(history, budget).Run();
-  // Many tests of several registers set them to 0 first, and do not record it.
+  // Many multi-register tests set the registers to 0 without recording it. So
+  // if the check fails, try 0 as the initial value.
   const bool assumed =
       history.initial_assumed && history.model == ForeignModel::kMultiRegister;
   if (!assumed || result.findings.empty()) return result;
@@ -430,7 +433,7 @@ CheckResult CheckForeign(const ForeignHistory& history,
 
 namespace {
 
-// Which parts of the file were not judged, and why.
+// Returns notes that say which operations were not checked, and why.
 std::vector<std::string> LeftOutOf(const ForeignHistory& history) {
   const LeftOut& left = history.left_out;
   std::vector<std::string> parts;

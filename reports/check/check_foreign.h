@@ -1,6 +1,7 @@
-// Checks linearizability of a foreign history (recorded by another tool). The
-// zone test decides registers whose values were each written once; a search
-// decides all others. Keys are independent; the multi-register is one object.
+// Checks linearizability of a foreign history (recorded by another tool).
+// Registers whose values were each written once are checked by the fast zone
+// test (zones.h); all other objects by a search. Each key is checked
+// separately, except that a multi-register is one object.
 #ifndef WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 #define WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 

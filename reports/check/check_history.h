@@ -27,7 +27,7 @@ enum class Check : std::uint8_t {
   kAtMostOnce,
   kRegular,
   kStaleness,
-  kSessions,  // four results
+  kSessions,  // produces four results
   kScans,
 };
 
@@ -41,8 +41,9 @@ struct CheckOptions {
   std::vector<Check> promised = {Check::kLinearizable, Check::kLostAcks,
                                  Check::kPhantoms, Check::kConvergence,
                                  Check::kAtMostOnce};
-  // kLinearizable ignores reads answered at level local, session or bounded,
-  // because these levels promise no order. kScans lets such scans be old.
+  // If true, kLinearizable ignores reads answered at level local, session or
+  // bounded, because these levels promise no order. kScans then allows scans at
+  // these levels to be stale.
   bool only_claimed = false;
   // For designs in which clients may see a write before it is committed, and
   // the write may then be undone. kPhantoms then accepts the value of a
@@ -51,7 +52,7 @@ struct CheckOptions {
   // operations.
   bool effects_may_be_undone = false;
   // For designs whose replicas may differ forever. kLostAcks then uses the
-  // final state of the leader, even if the replicas never came to rest.
+  // final state of the leader, even if the replicas never stopped changing.
   bool may_stay_apart = false;
   StalenessBound staleness{};
   SearchBudget search{};
@@ -61,9 +62,9 @@ struct CheckOptions {
 std::vector<CheckResult> CheckHistory(const History& history,
                                       const CheckOptions& options = {});
 
-// The verdict of all checks together: violated if a promised check is; else
-// inconclusive if a promised check is, or if none had anything to check; else
-// holds.
+// Combines the results of the promised checks. Returns kViolated if one of them
+// is violated. Otherwise returns kInconclusive if one is inconclusive or if
+// none had anything to check. Otherwise returns kHolds.
 CheckStatus Overall(const std::vector<CheckResult>& results);
 
 // The finding to show first: the earliest one of all promised checks that are

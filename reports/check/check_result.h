@@ -23,21 +23,22 @@ enum class CheckStatus : std::uint8_t {
 
 // One proven violation, with the operations that prove it.
 struct Finding {
-  // What kind of damage: lost-ack, stale-read, dirty-read, lost-update,
+  // The kind of violation: lost-ack, stale-read, dirty-read, lost-update,
   // phantom, split-brain, duplicate-apply, divergence, non-linearizable, ...
   std::string kind{};
   KeyId key = 0;
   std::string key_text{};
   std::int64_t at_ns = 0;  // when it became visible to a client
-  // The operations that prove it, in order of call: at most 6 from the zone
-  // test, a reduced counterexample from the search. CheckForeign refers to
-  // ForeignHistory::ops.
+  // The operations that prove the violation, in order of call. The zone test
+  // gives at most 6; the search gives a reduced counterexample. For
+  // CheckForeign these are indexes into ForeignHistory::ops.
   std::vector<OpIndex> ops{};
   // The operation that observed the violation; kNoOp if none did.
   OpIndex witness_op = kNoOp;
   // The write that was lost or not seen; kNoOp if none.
   OpIndex victim_op = kNoOp;
-  // Fault windows open while the operations ran; indexes into History::faults.
+  // The faults that were active while the operations ran, as indexes into
+  // History::faults.
   std::vector<std::uint32_t> faults{};
   // Numbered sentences in plain words; the last one names the rule broken.
   std::vector<std::string> explanation{};
@@ -53,9 +54,9 @@ struct CheckResult {
   CheckStatus status = CheckStatus::kHolds;
   bool promised = true;          // false: only measured; cannot fail a run
   std::uint64_t violations = 0;  // total; may exceed findings.size()
-  // Only for lost writes: how many are visible in the answer of another
-  // operation. The others were overwritten, or are visible only in the final
-  // state or the logs.
+  // Only for lost writes: how many of the losses show in the answer of another
+  // operation. The other lost writes were overwritten, or their loss shows only
+  // in the final state or the logs.
   std::uint64_t noticed = 0;
   std::uint64_t coverage = 0;  // operations that the check looked at
   // Operations that the check skipped, because they make no promise that it
@@ -87,20 +88,20 @@ Slice CheckStatusName(CheckStatus status);
 // Changes "holds" to "not applicable", because nothing could have failed.
 void SetUntested(std::string why, CheckResult* result);
 
-// Why a check of the order of operations had nothing to test. Only a key that
-// is both written and read can show a wrong order.
+// Returns the reason why a check of the order of operations had nothing to
+// test. Only a key that is both written and read can show a wrong order.
 Slice UntestedOrder(bool any_written, bool any_read);
 
-// Sorts findings by when they became visible and drops those over the cap.
+// Sorts findings by when they became visible, and keeps at most kFindingsMost.
 void Finish(CheckResult* result);
 
 // Sorts `ops` and fills in key_text, at_ns (of `witness_op` if any) and
 // faults.
 void Complete(const History& history, Finding* finding);
 
-// Sets at_ns and faults of a finding that no client saw. It appears only at the
-// end of the run, so any fault since the first operation's call may have caused
-// it.
+// Sets at_ns and faults of a finding that no client saw. Such a finding shows
+// only at the end of the run, so any fault since the call of its first
+// operation may have caused it.
 void ShownAtTheEnd(const History& history, Finding* finding);
 
 }  // namespace wringer::reports

@@ -22,8 +22,8 @@ class ForeignZones {
   enum class Answer : std::uint8_t {
     kLegal,
     kIllegal,
-    // A value was written twice, or a failed compare-and-set shows only which
-    // value the register did not have: another method has to decide.
+    // The zone test cannot decide: a value was written twice, or a failed
+    // compare-and-set shows only which value the register did not have.
     kRepeats,
   };
   // `ops`: all operations of one key. Fills `*finding` if the result is

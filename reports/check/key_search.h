@@ -18,8 +18,9 @@ struct KeySearchInput {
   std::vector<SearchOp> ops;  // source: index in the history
 };
 
-// Versions are identified by tag if every answer has one, otherwise by digest;
-// all absent versions are one value then.
+// Versions are identified by tag if every answer has one. Otherwise they are
+// identified by the digest of the value, and all absent versions count as
+// equal.
 KeySearchInput BuildKeySearch(const HistoryIndex& index, OpSpan ops);
 
 // Searches. If the key is not linearizable, reduces the counterexample and

@@ -88,8 +88,8 @@ class LinearizableChecker {
     return finding;
   }
 
-  // Sets tested_ if this key could show a violation. A key that never had a
-  // value, or was never read, cannot.
+  // Sets tested_ if this key could show a violation, which means that it had a
+  // value at some time and was read.
   void LookForTest(OpSpan ops) {
     bool had_value = false;
     bool read = false;
@@ -106,7 +106,7 @@ class LinearizableChecker {
     any_read_ |= read;
   }
 
-  // The operations on the key that must have an order.
+  // Returns the operations on the key that must be linearizable.
   OpSpan Ordered(KeyId key) {
     const OpSpan all = index_.OnKey(key);
     if (!options_.only_claimed) return all;
@@ -129,7 +129,7 @@ class LinearizableChecker {
     ++result_.left_out;
   }
 
-  // "1100 local reads"
+  // For example "1100 local reads".
   std::string LeftOutText() const {
     return absl::StrCat(result_.left_out, " ", weak_level_,
                         result_.left_out == 1 ? " read" : " reads");

@@ -1,9 +1,10 @@
 // Linearizability, key by key: keys are independent objects (Herlihy & Wing
 // 1990), so the history is linearizable iff every key is.
 //
-// For each key, the order that the implementation reports is checked first, in
-// one pass. If that proves nothing, the zone test decides. Only histories
-// without tags need a search. Every key with a violation is reported.
+// For each key, the order that the database reports is checked first, in one
+// pass (witness_order.h). If that proves nothing, the zone test decides
+// (zones.h). Only histories without tags need a search. Every key with a
+// violation is reported.
 #ifndef WR_REPORTS_CHECK_LINEARIZABLE_H_
 #define WR_REPORTS_CHECK_LINEARIZABLE_H_
 

@@ -89,8 +89,8 @@ class LostAckChecker {
     const FinalState& end = history_.final_state();
     const KeyOwners* owners = end.OwnersOf(key);
     if (owners == nullptr) return leader_;
-    // If the replicas are not at rest, a group's only remaining replica may
-    // lack committed entries.
+    // If the replicas have not finished applying entries, a group's only
+    // remaining replica may lack committed entries.
     if (!end.at_rest) return nullptr;
     const FinalReplica* first = nullptr;
     std::size_t agree = 0;
@@ -236,8 +236,9 @@ class LostAckChecker {
     }
   }
 
-  // `proof`: the operation that saw an older version, or that has the same log
-  // index; kNoOp if the final state is the proof.
+  // Records the loss of `write`. `proof` is the operation that saw an older
+  // version or has the same log index, or kNoOp if the final state is the
+  // proof.
   void Lose(Acked* write, OpIndex proof) {
     write->lost = true;
     result_.status = CheckStatus::kViolated;
@@ -328,10 +329,10 @@ class LostAckChecker {
   bool tested_ = false;      // some loss would have been detectable
   CheckResult result_;
   std::uint64_t acked_count_ = 0;
-  std::vector<Acked> acked_;  // of the current key, by call
+  std::vector<Acked> acked_;  // of the current key, in order of call
   std::vector<Loss> losses_;  // of the current key, not yet reported
   std::vector<std::uint64_t>
-      earliest_;  // by index: earliest return of this write and all later ones
+      earliest_;  // [i]: the earliest return among acked_[i] and later writes
   std::vector<std::pair<Tag, std::uint64_t>> met_;
 };
 

@@ -1,15 +1,14 @@
 // Checks durability: no acknowledged write is lost.
 //
-// A write W counts as lost only if one of these facts proves it:
-//   - at the end, an authoritative replica holds a version whose write had
-//     returned before W was called;
-//   - a compare-and-set called after W returned succeeded against such a
-//     version;
-//   - the store put another acknowledged write of the key, of another term, at
-//     the log index that it had reported for W;
-//   - a read called after W returned saw such a version, and W was not seen
-//     later, nor is it in the final state. This counts only for a read at a
-//     strong level that no follower answered, and while there was one leader.
+// A write W counts as lost only if one of these facts proves it. "Older
+// version" means a version whose write had returned before W was called.
+//   - At the end, an authoritative replica holds an older version.
+//   - A compare-and-set, called after W returned, replaced an older version.
+//   - Another acknowledged write of the key has the same log index as W, but a
+//     different term.
+//   - A read, called after W returned, saw an older version, and W was neither
+//     seen later nor is in the final state. This counts only if the read had a
+//     strong level, no follower answered it, and there was only one leader.
 // A write that was overwritten before any read could see it is never reported.
 #ifndef WR_REPORTS_CHECK_LOST_ACKS_H_
 #define WR_REPORTS_CHECK_LOST_ACKS_H_
@@ -19,7 +18,7 @@
 
 namespace wringer::reports {
 
-// Uses the final state only if the replicas had come to rest, or if
+// The final state is used only if the replicas had stopped changing, or if
 // `may_stay_apart` is set.
 CheckResult CheckLostAcks(const HistoryIndex& index,
                           bool may_stay_apart = false);

@@ -71,8 +71,8 @@ class PhantomChecker {
         ExplainConflict(index_, op.key, index_.OnKey(op.key), conflict));
   }
 
-  // True if the operation was refused. It may have succeeded first, then been
-  // undone, and been refused when it was executed again.
+  // True if the operation with id `tag` was refused. It may still have been
+  // seen: it can succeed, be undone, and be refused when it is executed again.
   bool WasRefused(KeyId key, Tag tag) const {
     const OpIndex tried = index_.ById(tag);
     if (tried == kNoOp) return false;
@@ -88,8 +88,8 @@ class PhantomChecker {
     if (made && ValueMatches(history_, writer, entry.found, entry.digest)) {
       return;
     }
-    // The operation was refused, but the refusal was undone: the replica holds
-    // its effect.
+    // The client was told that the operation was refused, but the replica holds
+    // its effect. That is allowed if effects may be undone.
     if (!made && effects_may_be_undone_ && WasRefused(entry.key, entry.tag)) {
       ++undone_;
       return;
@@ -114,7 +114,7 @@ class PhantomChecker {
   const History& history_;
   const bool effects_may_be_undone_;
   std::size_t undone_ = 0;
-  bool tested_ = false;  // there was a value, not only absent keys
+  bool tested_ = false;  // some value was seen, not only absent keys
   CheckResult result_;
 };
 

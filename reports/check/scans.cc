@@ -32,7 +32,7 @@ struct Version {
 
 struct KeyFacts {
   std::vector<Version> versions;
-  bool maybe_deleted = false;  // by an operation whose outcome is unknown
+  bool maybe_deleted = false;  // a delete of the key has an unknown outcome
   // The order in the log contradicts the order of the answers. Other checks
   // report that; this check ignores the key.
   bool disordered = false;
@@ -212,10 +212,10 @@ class ScanChecker {
     return fit;
   }
 
-  // The log entries of a group after which version i was the newest one. The
-  // group owns the key since epoch `since`. Versions of earlier epochs were
-  // written by another group and were copied before the first entry. Versions
-  // of later epochs never reached this group.
+  // Returns the log entries of a group after which version i was the newest
+  // one. The group has owned the key since epoch `since`. Versions of earlier
+  // epochs were written by another group, and count as present from the first
+  // entry. Versions of later epochs never reached this group.
   static Span SpanOf(const KeyFacts& facts, std::size_t i,
                      std::uint64_t since) {
     const auto local = [since](const Witness& place) -> std::uint64_t {
@@ -227,7 +227,7 @@ class ScanChecker {
     if (span.from == kForEver) return {.from = 1, .to = 0};
     if (i + 1 == facts.versions.size()) return span;
     const std::uint64_t next = local(facts.versions[i + 1].place);
-    // Replaced before this group owned the key.
+    // The version was replaced before this group owned the key.
     if (next == 0) return {.from = 1, .to = 0};
     if (next != kForEver) span.to = next - 1;
     return span;
@@ -267,8 +267,8 @@ class ScanChecker {
   }
 
   // Returns two keys that contradict each other: the one whose version was
-  // written last, and the one whose version was replaced first. Returns nothing
-  // if no two keys are enough to show the contradiction.
+  // written last, and the one whose version was replaced first. Returns nullopt
+  // if two keys are not enough to show the contradiction.
   static std::optional<std::pair<const Fit*, const Fit*>> Contradiction(
       const std::vector<Fit>& fits) {
     const Fit* newest = nullptr;

@@ -22,7 +22,7 @@
 
 namespace wringer::reports {
 
-// `only_claimed` false: scans at weaker read levels must be fresh, too.
+// If `only_claimed` is false, scans at weaker read levels must be fresh, too.
 CheckResult CheckScans(const HistoryIndex& index, bool only_claimed = true);
 
 }  // namespace wringer::reports

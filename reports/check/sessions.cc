@@ -49,8 +49,8 @@ constexpr std::array<Words, kGuarantees> kWords = {{
 
 // One step of a session on one key: the version it wrote or saw.
 struct Step {
-  std::uint32_t place = 0;  // number among the reads, or writes, of the session
-  OpIndex version = kNoOp;  // the write that made it
+  std::uint32_t place = 0;  // index among the session's reads, or its writes
+  OpIndex version = kNoOp;  // the write that made the version
   OpIndex op = kNoOp;       // the operation itself
 };
 using StepMap =

@@ -1,8 +1,9 @@
 // The four session guarantees (Terry et al. 1994). Each client is one session:
 //   read your writes     a read sees the session's last write or a newer one
-//   monotonic reads      a read never sees an older version than one before it
+//   monotonic reads      a read never sees an older version than earlier reads
 //   monotonic writes     the writes of a session are seen in their order
-//   writes follow reads  a write is never seen without what its writer had read
+//   writes follow reads  a session that sees a write also sees the versions
+//                        that the writer had read before
 // Versions are ordered by version_order.h; a read is reported only if the order
 // is certain. A session whose operations overlap is checked for the first two
 // guarantees only.
@@ -16,7 +17,7 @@
 
 namespace wringer::reports {
 
-// Four results, in the order above.
+// Returns four results, in the order above.
 std::vector<CheckResult> CheckSessions(const HistoryIndex& index);
 
 }  // namespace wringer::reports

@@ -38,8 +38,8 @@ class Writes {
     }
   }
 
-  // The age of the version of `writer` (kNoOp: the key was never written) for
-  // a read that was called at this event and time.
+  // Returns the age of the version that `writer` made (kNoOp: the key was never
+  // written), for a read called at event `call_seq` and time `call_ns`.
   ReadAge AgeOf(OpIndex writer, std::uint64_t call_seq,
                 std::int64_t call_ns) const {
     const auto over = [&](OpIndex write) {
@@ -55,8 +55,9 @@ class Writes {
     return age;
   }
 
-  // Of the deletions called before event `seq`, the one that returned last, or
-  // never; kNoOp if there is none.
+  // Among the deletions called before event `seq`, returns the one that
+  // returned last. A deletion that never returned counts as last. kNoOp if
+  // there is none.
   OpIndex LastDeletion(std::uint64_t seq) const {
     OpIndex last = kNoOp;
     for (const OpIndex i : deletions_) {
@@ -227,8 +228,8 @@ void MarkIfUntested(const std::vector<ReadAge>& ages, CheckResult* result) {
   }
 }
 
-// Each finding costs a pass over the key, so only the first ones are
-// explained.
+// Explaining a finding takes a pass over the key's operations, so only the
+// first findings are explained.
 void AddFinding(const HistoryIndex& index, const ReadAge& age,
                 const std::string& rule, CheckResult* result) {
   result->status = CheckStatus::kViolated;

@@ -1,10 +1,11 @@
 // Measures how old the versions are that reads return.
 //
-// A read of version w is stale if some write was called after w's returned,
-// and returned before the read was called. It is then at least as old as the
-// time since the first such write returned, and that many versions old. In
-// simulated time this is exact. A regular register promises that there are no
-// stale reads (Lamport 1986).
+// A read is stale if it missed a write. A missed write was called after the
+// write of the returned version had returned, and itself returned before the
+// read was called. The read's age is the time from the first return of a missed
+// write to the call of the read; its age in versions is the number of missed
+// writes. In simulated time this is exact. A regular register promises that
+// there are no stale reads (Lamport 1986).
 //
 // A scan is as old as the oldest of the keys in its range.
 #ifndef WR_REPORTS_CHECK_STALENESS_H_
@@ -19,7 +20,7 @@
 
 namespace wringer::reports {
 
-// One answered read; zeros if it was fresh.
+// The age of one answered read. `ns` and `versions` are 0 if it was fresh.
 struct ReadAge {
   OpIndex read = kNoOp;  // kNoOp for a scan
   const Scan* scan = nullptr;
@@ -30,12 +31,13 @@ struct ReadAge {
   std::uint32_t versions = 0;
 };
 
-// Every answered read whose version is known, by key and then by call.
+// Measures every answered read whose version is known. The result is sorted by
+// key, then by call.
 std::vector<ReadAge> MeasureAges(const HistoryIndex& index);
-// The same, followed by every answered scan.
+// Like MeasureAges, but also appends the age of every answered scan.
 std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index);
 
-// "regular": no read is stale.
+// Checks that no read is stale.
 CheckResult CheckRegular(const HistoryIndex& index,
                          const std::vector<ReadAge>& ages);
 
@@ -44,8 +46,8 @@ struct StalenessBound {
   std::uint32_t versions = 0;        // 0: no bound on versions
 };
 
-// "bounded staleness": within the bound. With no bound the figures are only
-// measured, and the result never fails.
+// Checks that no read is older than `bound`. Without a bound, the ages are only
+// measured, and the check never fails.
 CheckResult CheckStaleness(const HistoryIndex& index,
                            const std::vector<ReadAge>& ages,
                            const StalenessBound& bound);

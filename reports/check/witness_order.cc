@@ -93,7 +93,7 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
   std::sort(inside.begin(), inside.end(), [](const Place& a, const Place& b) {
     return std::tie(a.index, a.sub, a.op) < std::tie(b.index, b.sub, b.op);
   });
-  OpIndex last = kNoOp;  // write
+  OpIndex last = kNoOp;  // the last write so far
   for (const Place& place : inside) {
     const Operation& op = history.op(place.op);
     if (op.Writes()) {

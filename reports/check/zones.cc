@@ -116,8 +116,8 @@ void ZoneChecker::LinkCompareAndSets() {
   for (ClusterId id = 1; id < clusters_.size(); ++id) {
     if (clusters_[id].live) work.push_back(id);
   }
-  // Starts in order of call. So if two compare-and-sets replaced the same
-  // version, the later one is reported.
+  // Process the writes in order of call. So if two compare-and-sets replaced
+  // the same version, the later one is reported.
   std::reverse(work.begin(), work.end());
   while (!work.empty()) {
     const ClusterId id = work.back();

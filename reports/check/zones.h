@@ -1,22 +1,26 @@
-// The zone test: linearizability of one key whose values are unique.
+// The zone test checks linearizability of one key whose values are unique.
 //
-// All operations that wrote or saw one version form its cluster. f is the
-// earliest return in it, s the latest call. If f < s the version must have
-// been current at both ends of [f, s] (a forward zone); otherwise it was
-// current somewhere in [s, f] (a backward zone). The key is linearizable iff
-// every version seen was written, none was seen before its write was called,
-// no two forward zones overlap, and no backward zone lies inside a forward one
-// (Gibbons & Korach, "Testing Shared Memories", 1997). Every delete writes a
-// version of its own (a tombstone), so two absences are different versions.
+// The "cluster" of a version is the set of operations that wrote or saw it. Let
+// f be the earliest return in a cluster, and s the latest call. If f < s, the
+// version must have been current at both ends of [f, s] (a "forward zone").
+// Otherwise it was current somewhere in [s, f] (a "backward zone"). The key is
+// linearizable if and only if (Gibbons & Korach, "Testing Shared Memories",
+// 1997):
+//   - every version that was seen was written,
+//   - no version was seen before its write was called,
+//   - no two forward zones overlap, and
+//   - no backward zone lies inside a forward zone.
+// Every delete writes its own version (a tombstone).
 //
-// A successful compare-and-set from a to b forces b's cluster to follow a's
-// directly. Clusters linked like this form a chain, which must be contiguous:
-// no operation in it may return before an operation of an earlier cluster is
-// called, no version may have two successors, and the whole chain is one zone.
+// After a successful compare-and-set from a to b, the cluster of b must
+// directly follow that of a. Clusters linked like this form a chain, and the
+// whole chain is one zone. In a chain, no operation may return before an
+// operation of an earlier cluster is called, and no version may have two
+// successors.
 //
-// Operations of unknown outcome need no search: if a version was seen, its
-// write took effect; all others are dropped. O(n log n) for the sort of the
-// zones.
+// Writes of unknown outcome need no search: if their version was seen, they
+// took effect; otherwise they are ignored. The time is O(n log n), because the
+// zones are sorted.
 #ifndef WR_REPORTS_CHECK_ZONES_H_
 #define WR_REPORTS_CHECK_ZONES_H_
 
@@ -42,14 +46,15 @@ enum class ConflictKind : std::uint8_t {
 // whose order is contradictory.
 struct Conflict {
   ConflictKind kind = ConflictKind::kOutOfOrder;
-  // kOutOfOrder inside a chain: A comes before B because compare-and-sets
-  // lead from one to the other; a_first and b_late are not set.
+  // True for kOutOfOrder inside a chain: A comes before B because
+  // compare-and-sets lead from A to B. Then a_first and b_late are not set.
   bool chained = false;
   std::uint64_t time = 0;  // call or return that completes the proof
-  // kOutOfOrder: a_first returned before b_late was called, so version A came
-  // before B; b_first returned before a_late was called, so B before A. The
-  // initial version has no operations: kNoOp. Others: a_late is the reader
-  // (kLostUpdate: the later compare-and-set, b_late the earlier one).
+  // For kOutOfOrder: a_first returned before b_late was called, so version A
+  // came before B. Also, b_first returned before a_late was called, so B came
+  // before A. The fields of the initial version are kNoOp. For kLostUpdate:
+  // a_late is the later compare-and-set, and b_late the earlier one. For other
+  // kinds: a_late is the reader.
   OpIndex a_write = kNoOp;
   OpIndex a_first = kNoOp;
   OpIndex a_late = kNoOp;
@@ -86,7 +91,7 @@ class ZoneChecker {
     OpIndex first_op = kNoOp;
     OpIndex last_op = kNoOp;
     ClusterId source = kNone;     // the version that this cas replaced
-    ClusterId successor = kNone;  // the cas that replaced this one
+    ClusterId successor = kNone;  // the cas that replaced this version
     bool live = false;            // the version certainly existed
     bool placed = false;          // in a chain already
   };
@@ -114,7 +119,7 @@ class ZoneChecker {
   std::vector<ClusterId> cluster_of_;  // by writing operation
 
   KeyId key_ = 0;
-  std::vector<Cluster> clusters_;  // 0 is the initial version's
+  std::vector<Cluster> clusters_;  // [0] is the initial version
   std::vector<Zone> zones_;
   ZoneVerdict verdict_;
 };

@@ -18,8 +18,8 @@ std::string SizeText(const MeasureInfo& info, std::int64_t difference) {
   return std::string(absl::StripPrefix(text, "+"));
 }
 
-// True if, in some run of the cell, the measure shows the clients' timeout
-// before a retry instead of the time until the cluster served again.
+// True if, in some run of the cell, the measure is determined by the clients'
+// retry timeout, and not by the time that the cluster needed to recover.
 bool ClientDecides(const ComparedCell& cell, Measure measure) {
   if (measure != Measure::kWriteOutage && measure != Measure::kCanWrite) {
     return false;
@@ -75,7 +75,7 @@ bool AllEqual(const Comparison& comparison, Measure measure) {
   return true;
 }
 
-// "\"accounts keep their sum\" failed"; "acknowledged writes were lost".
+// Describes a missed condition, for example "acknowledged writes were lost".
 std::string MissedText(const Need& need) {
   if (need.text == "lost_acks==0") return "acknowledged writes were lost";
   const std::string text =
@@ -118,8 +118,8 @@ std::string ReasonAgainst(const Comparison& comparison,
   return absl::StrJoin(reasons, ", ");
 }
 
-// "It may lose acknowledged writes after a lost or damaged disk." for the
-// designs that an answer recommends. Empty if there is no such risk.
+// Describes the risks of the recommended designs, for example "It may lose
+// acknowledged writes after a lost or damaged disk.". Empty if there are none.
 std::string RisksOf(const Comparison& comparison,
                     const std::vector<std::string>& recommended) {
   std::vector<std::pair<std::string, std::vector<std::string>>> risks;
@@ -146,7 +146,8 @@ std::string RisksOf(const Comparison& comparison,
   return text;
 }
 
-// The answer if no design is clearly the best. A few may still beat the rest.
+// Returns the answer for the case that no design is clearly the best. A few
+// designs may still be better than the rest.
 std::string AlikeText(const Comparison& comparison) {
   constexpr std::size_t kNamed = 3;
   const std::vector<std::size_t> front = Front(comparison);
@@ -204,7 +205,8 @@ Wins WinsOf(const Comparison& comparison) {
   }
   if (winners.empty()) return wins;
   // Several designs may be equally good in a measure. The first of them still
-  // wins it if it is clearly better there than the winners of other measures.
+  // wins that measure if it is clearly better in it than all winners of other
+  // measures.
   for (const Choice& choice : choices) {
     if (!choice.next || choice.difference.clear()) continue;
     const ComparedCell& best = comparison.cells[choice.cell];
@@ -258,7 +260,8 @@ std::vector<Answer> ChangesOf(const Comparison& comparison) {
   return answers;
 }
 
-// The answers under each load; with one design, how its measures change.
+// Returns the answers under each load. If there is only one design, returns how
+// its measures change with the load.
 std::vector<Answer> AnswersByLoad(const Comparison& comparison) {
   std::vector<Answer> answers;
   for (const Comparison& load : UnderEachLoad(comparison)) {

@@ -19,45 +19,47 @@ struct Answer {
   std::string value;      // "1.2 ms"
   std::string against{};  // "38 % less than btree (34 % to 41 %)"
   bool clear = false;     // the interval does not contain zero
-  std::string load{};     // "count 1000", if some axis is a load
+  std::string load{};     // for example "count 1000"; see loads.h
 };
 std::vector<Answer> AnswersOf(const Comparison& comparison);
 
-// "Take lsm.", "lsm for write, median; btree for read, p99." One sentence.
+// Returns the recommendation in one sentence, for example "Take lsm.".
 std::string Headline(const Comparison& comparison);
 
-// "Best trade-offs: a; b. ..." Names the designs of Front(). Empty if Front()
-// has only one design, or all designs that meet the conditions.
+// Returns "Best trade-offs: a; b. ...", with the designs of Front(). Returns an
+// empty string if Front() has only one design, or all designs that meet the
+// conditions.
 std::string TradeOffs(const Comparison& comparison);
 
-// Cells that are not in the answer, each with the reason.
+// Describes the cells (designs) that cannot be recommended, each with the
+// reason.
 std::vector<std::string> RefusedCells(const Comparison& comparison);
 
 // Cells that meet the conditions, but may lose acknowledged writes under faults
 // that the safest cells survive. Gives the risk and the gain of each.
 std::vector<std::string> RiskierCells(const Comparison& comparison);
 
-// "Medians of 8 runs; of losses and outages the worst run".
+// For example "Medians of 8 runs; of losses and outages the worst run".
 std::string FiguresTitle(const Comparison& comparison);
 
 // Sentences that say whether all cells ran under equal conditions, and what
 // this number of runs can show.
 std::vector<std::string> FairnessOf(const Comparison& comparison);
 
-// Measures that some run has.
+// Returns the measures for which at least one run has a value.
 std::vector<Measure> MeasuresShown(const Comparison& comparison);
-// Guarantees that belong in the table: some run violated or did not decide
-// them, or only some of the designs were tested for them.
+// Returns the guarantees to show in the table: those that are violated or
+// undecided in some run, and those that were tested for only some designs.
 std::vector<std::size_t> GuaranteesShown(const Comparison& comparison);
 // Sentences about the guarantees that are not in the table. At most three: held
 // in every run, held in the runs that tested them, tested in no run.
 std::vector<std::string> GuaranteeNotes(const Comparison& comparison);
 
-// The number of runs of the cell with this result.
+// The number of runs of `cell` in which `guarantee` has this `state`.
 std::size_t RunsWith(const ComparedCell& cell, std::size_t guarantee,
                      GuaranteeState state);
-// "violated in 2", "undecided in 1", "holds", "holds in 4 of 6" if the other
-// runs did not test it, "not checked".
+// Returns a text such as "violated in 2", "undecided in 1", "holds", "not
+// checked", or "holds in 4 of 6" (the other runs did not test the guarantee).
 std::string GuaranteeText(const ComparedCell& cell, std::size_t guarantee);
 
 }  // namespace wringer::reports

@@ -2,9 +2,9 @@
 // of `wringer compare` is made from it.
 //
 // A cell is one design. All cells have runs of the same seeds, in the same
-// order, so the n-th runs of two cells are a pair: same workload, same planned
-// faults. Differences are taken pair by pair; influences of the seed cancel
-// out.
+// order. So the n-th runs of two cells are a pair with the same workload and
+// the same planned faults. Differences are computed pair by pair, so the
+// influence of the seed cancels out.
 #ifndef WR_REPORTS_COMPARE_COMPARISON_H_
 #define WR_REPORTS_COMPARE_COMPARISON_H_
 
@@ -38,23 +38,24 @@ struct ComparedRun {
   // A bug of the database or the simulator, unacceptable in any design: a
   // crash, a broken invariant, a cluster that stays stuck. Empty: none.
   std::string defect{};
-  // Why the cluster did not serve again after the last fault. This is not a bug
-  // if the faults exceeded the design's tolerance. Empty: it served.
+  // Why the cluster did not recover after the last fault; empty if it did. This
+  // is not a bug if the faults exceeded the design's tolerance.
   std::string dead{};
-  // The longest write outage lasted until a client's time limit ended. The
-  // cluster may have served earlier.
+  // True if the longest write outage lasted until a client's timeout. The
+  // cluster may have recovered earlier.
   bool client_decides = false;
 };
 
 struct ComparedCell {
   std::string name;                 // "lsm, raft"
-  std::vector<std::string> values;  // of each axis, as TOML
-  std::vector<std::string> labels;  // of each axis, for people
+  std::vector<std::string> values;  // value on each axis, as TOML
+  std::vector<std::string> labels;  // the same values, for display
   std::string command;              // repeats a run, without its seed
-  // What the design may do under faults that no run contained: "may lose
-  // acknowledged writes after a power loss". Empty: it keeps its promises.
+  // The design's risk under faults that no run contained, for example "may lose
+  // acknowledged writes after a power loss". Empty if there is no such risk.
   std::string risk{};
-  // When it may lose acknowledged writes: a bit for each class of faults.
+  // One bit for each class of faults under which the design may lose
+  // acknowledged writes.
   std::uint32_t loses = 0;
   // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
   std::string design{};
@@ -80,10 +81,11 @@ struct Comparison {
   std::string title;
   std::string about;
   std::string command;            // makes this comparison again
-  std::vector<std::string> axes;  // keys
-  // Axes that are loads or other circumstances, not design choices.
+  std::vector<std::string> axes;  // the scenario keys that are varied
+  // Indexes of the axes that are loads or other conditions, not design choices.
   std::vector<std::size_t> loads;
-  // For each cell, what a year costs (yearly.h). Empty if not requested.
+  // For each cell, the expected cost of one year (yearly.h). Empty if not
+  // requested.
   std::vector<std::string> years;
   // Workload, hardware, clocks and faults of all runs, as sentences.
   std::vector<std::string> tested;
@@ -98,17 +100,18 @@ struct Comparison {
 // Parses `text` into `*need`. Returns an empty string, or what is wrong with
 // the text.
 std::string ParseNeed(Slice text, Need* need);
-// False if the run proves that the design breaks the condition. A guarantee
-// that the run did not test is not broken.
+// Returns false if the run proves that the design breaks the condition. A
+// guarantee that the run did not test counts as met.
 bool Meets(const ComparedRun& run, const Need& need);
 // True if some run of the cell tested the condition.
 bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
-// Meets all needs, and no run had a defect or ended with a dead cluster.
+// True if the cell meets all needs, and no run had a defect or ended with a
+// dead cluster.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
-// True if the classes of faults under which `a` loses acknowledged writes are a
-// proper subset of those of `b`.
+// True if `b` loses acknowledged writes under all classes of faults under which
+// `a` does, and under at least one more.
 bool IsSafer(const ComparedCell& a, const ComparedCell& b);
 
 }  // namespace wringer::reports

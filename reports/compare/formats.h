@@ -1,4 +1,4 @@
-// A comparison as data and as a table for documents.
+// Prints a comparison as JSON, CSV or Markdown.
 #ifndef WR_REPORTS_COMPARE_FORMATS_H_
 #define WR_REPORTS_COMPARE_FORMATS_H_
 
@@ -11,7 +11,7 @@ namespace wringer::reports {
 // One document, format "wringer-compare-1":
 //
 //   format, version, scenario, title, about, command
-//   axes: ["storage.engine", ..]   baseline: place in cells
+//   axes: ["storage.engine", ..]   baseline: index in cells
 //   needs: ["lost_acks==0", ..]    best: ["write_p99", ..]
 //   head: the answer as a sentence
 //   answers: [{measure, cell, value, against, clear}]   in words
@@ -19,12 +19,12 @@ namespace wringer::reports {
 //   riskier, refused, left_out, years, tested, notes, guarantee_notes:
 //     sentences
 //   measures: [{id, title, about, unit, more, relative, worst, blur}]
-//     only those that some run has; worst: the worst run counts;
+//     only measures that some run has; worst: ranked by the worst run;
 //     blur: a difference up to this many per mille is ignored
 //   guarantees: [{id, title}]
-//   seeds: ["1", ..]               as text: they have 64 bits
-//   ranks: [low, high]   of the sorted runs: a 95 % interval of the median
-//   front: places in cells
+//   seeds: ["1", ..]               as text, because they have 64 bits
+//   ranks: [low, high]   indexes in the sorted runs: 95 % interval of median
+//   front: indexes in cells
 //   cells: [{name, labels, command, eligible, risk: sentence,
 //            loses: bits, one for each class of faults
 //            values: {write_p99: [one for each seed; null: none], ..},
@@ -35,8 +35,9 @@ namespace wringer::reports {
 // Values are integers: ns, per million, bytes, thousandths, counts.
 std::string ComparisonJson(const Comparison& comparison);
 
-// A row for each run, a header row first: axes, seed, digest, guarantees
-// (holds, not checked, violated, undecided), measures. Empty: no value.
+// Returns a header row, then one row for each run: axes, seed, digest, defect,
+// guarantees (holds, not checked, violated, undecided), measures. A missing
+// value gives an empty field.
 std::string ComparisonCsv(const Comparison& comparison);
 
 // The answer and the table of medians.

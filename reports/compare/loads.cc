@@ -9,7 +9,7 @@
 namespace wringer::reports {
 namespace {
 
-// "With count 1000, 10000: ": loads that have the same answer.
+// Loads that have the same answer, so that they can share one sentence.
 struct SameAnswer {
   std::string head;
   std::vector<std::string> loads;

@@ -34,8 +34,8 @@ std::optional<std::size_t> KneeOf(const Curve& curve);
 // "write, median: 1.2 ms with open 1000/s, 48 ms with open 8000/s."
 std::string CurveText(const Comparison& comparison, const Curve& curve);
 
-// "Take lsm, under every load."; with one design, how the first measure
-// changes.
+// Returns the recommendation for each load. If there is only one design, says
+// how the first measure changes with the load.
 std::string LoadHeadline(const Comparison& comparison);
 
 }  // namespace wringer::reports

@@ -17,7 +17,7 @@ constexpr std::int64_t kAll = 1'000'000;
 // Reads or writes of the load.
 struct Stream {
   Histogram latency;
-  std::int64_t answers = 0;  // before the load ended
+  std::int64_t answers = 0;  // answers before the load ended
 
   // `op` is an operation or a transaction.
   template <typename Op>

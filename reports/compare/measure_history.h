@@ -12,9 +12,10 @@ namespace wringer::reports {
 
 // Uses the operations called in [from_ns, to_ns). Fills in latency, throughput
 // and staleness; leaves the rest of `*values` unchanged. Read (or write)
-// measures are kNoValue if no read (or write) was answered. REQUIRES: sealed.
+// measures are kNoValue if no read (or write) was answered. REQUIRES: the
+// history is sealed.
 //
-// Client n lives in region (n - 1) % regions; 0: there are no regions.
+// Client n is in region (n - 1) % regions. `regions` is 0 if there are none.
 void MeasureHistory(const History& history, std::int64_t from_ns,
                     std::int64_t to_ns, std::size_t regions,
                     MeasuredValues* values);

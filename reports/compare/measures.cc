@@ -16,11 +16,11 @@ constexpr bool kAbsolute = false;
 constexpr bool kWorst = true;
 constexpr bool kMedian = false;
 
-// Values for MeasureInfo::blur. Three real nodes served 6 % more than the
-// simulator predicted, and their 99th percentile was twice as long
-// (tests/bench/README.md, Servers). Most of this error is equal for two
-// designs. Counts are exact, but depend a little on timing, which sets the
-// batch sizes.
+// Values for MeasureInfo::blur. Three real nodes had 6 % more throughput than
+// the simulator predicted, and twice the 99th percentile latency
+// (tests/bench/README.md, Servers). Most of this error is the same for all
+// designs. Counts are exact, but depend a little on timing, because timing
+// determines the batch sizes.
 constexpr std::int64_t kModel = 100;
 constexpr std::int64_t kTail = 250;
 constexpr std::int64_t kCounted = 30;
@@ -155,7 +155,7 @@ std::string ValueText(Unit unit, std::int64_t value) {
     case Unit::kTime:
       return TimeText(value);
     case Unit::kShare:
-      // Rounded down: 100 % means always.
+      // Round down, so that "100 %" is shown only for exactly 100 %.
       if (value % 10'000 == 0) return absl::StrCat(value / 10'000, " %");
       return absl::StrFormat("%d.%d %%", value / 10'000, value / 1'000 % 10);
     case Unit::kCount:

@@ -69,7 +69,8 @@ struct MeasureInfo {
   const char* about;  // how it is measured
   Unit unit;
   bool more_is_better;
-  // Differences are in per cent of the baseline, else in the unit itself.
+  // If true, differences are shown in per cent of the baseline; otherwise in
+  // the measure's unit.
   bool relative;
   // True if the design is judged by its worst run, not by the median: an outage
   // of a minute matters even if only one failover in ten has it.
@@ -99,7 +100,8 @@ struct GuaranteeInfo {
   const char* title;
 };
 inline constexpr std::size_t kGuaranteeCount = 11;
-// The last ones are about transactions, which most workloads do not have.
+// The number of guarantees, at the end of the list, that are about
+// transactions. Most workloads have no transactions.
 inline constexpr std::size_t kTransactionGuarantees = 2;
 const std::array<GuaranteeInfo, kGuaranteeCount>& Guarantees();
 // The index in Guarantees().

@@ -24,7 +24,7 @@ std::int64_t SquareRoot(std::int64_t n) {
 // The greatest k for which n tosses of a coin show fewer than k heads with a
 // probability of at most 2.5 %.
 std::size_t CoinsBelow(std::size_t n) {
-  constexpr std::size_t kExact = 60;  // 2^60 outcomes fit
+  constexpr std::size_t kExact = 60;  // 2^60 outcomes fit into 64 bits
   if (n > kExact) {
     // By the normal distribution: n/2 - 1.96 sqrt(n)/2.
     const auto count = static_cast<std::int64_t>(n);
@@ -37,7 +37,7 @@ std::size_t CoinsBelow(std::size_t n) {
   std::size_t k = 0;
   while (outcomes + ways <= limit) {
     outcomes += ways;
-    // Exact, and without overflow as the factors are small.
+    // The division is exact, and the product fits into 128 bits.
     ways = static_cast<std::uint64_t>(static_cast<unsigned __int128>(ways) *
                                       (n - k) / (k + 1));
     ++k;
@@ -55,7 +55,7 @@ std::int64_t Cost(const ComparedCell& cell, Measure measure) {
 
 // True if `a` and `b` differ by less than the error of the simulator's model.
 bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
-  // A shorter outage is only an operation that took a little longer.
+  // An outage shorter than this is only a slow operation, so it is ignored.
   constexpr std::int64_t kShortestOutage = 50'000'000;
   const std::int64_t larger = std::max(std::abs(a), std::abs(b));
   if (info.worst && info.unit == Unit::kTime && larger < kShortestOutage) {

@@ -29,9 +29,10 @@ struct Spread {
 };
 Spread SpreadOf(const ComparedCell& cell, Measure measure);
 
-// The median over all possible seeds lies between the values of these ranks
-// (from 0) of `n` sorted runs, with a confidence of at least 95 %. No value if
-// n < 6: even the smallest and the largest value do not give that confidence.
+// Returns two 0-based indexes into `n` sorted runs. The median over all
+// possible seeds lies between their values, with a confidence of at least 95 %.
+// Returns nullopt if n < 6, because then even the smallest and the largest
+// value do not give that confidence.
 struct Ranks {
   std::size_t low = 0;
   std::size_t high = 0;
@@ -63,8 +64,8 @@ std::vector<std::size_t> EligibleCells(const Comparison& comparison);
 // The eligible cells for which no other eligible cell is safer.
 std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
-// The Pareto front of the safest cells: those for which no other one is at
-// least as good in every measure of `comparison.best` and better in one.
+// The Pareto front of the safest cells. A cell is left out if another one is at
+// least as good in every measure of `comparison.best`, and better in one.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.
@@ -75,7 +76,7 @@ struct Choice {
   Difference difference{};  // of `cell` against `next`
 };
 // Chooses among the safest cells. Returns one Choice for each measure of
-// `comparison.best` for which at least one of them has a value.
+// `comparison.best` for which at least one of these cells has a value.
 std::vector<Choice> Choose(const Comparison& comparison);
 
 // The run that shows most clearly what is wrong with the cell. Ranks by: a

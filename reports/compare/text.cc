@@ -106,7 +106,7 @@ class TextPage {
     }
   }
 
-  // Columns of one cell: wide enough for its labels and values.
+  // The width of one cell's column: wide enough for its labels and values.
   std::size_t ColumnsOf(const ComparedCell& cell) const {
     std::size_t columns = kNarrowest;
     for (const std::string& label : cell.labels) {
@@ -138,7 +138,7 @@ class TextPage {
     return absl::StrCat(sign, " ", held, "/", cell.runs.size());
   }
 
-  // As many cells side by side as fit; the others follow below.
+  // Prints as many cells side by side as fit; the others follow below.
   void AddTable() {
     Head(FiguresTitle(c_));
     for (std::size_t from = 0; from < c_.cells.size();) {
@@ -220,8 +220,8 @@ class TextPage {
     }
   }
 
-  // The command that repeats the worst run of each cell in which something
-  // broke.
+  // Prints the command that repeats the worst run of each cell that had a
+  // defect, a dead cluster or a violated guarantee.
   void AddWorst() {
     bool first = true;
     for (const ComparedCell& cell : c_.cells) {

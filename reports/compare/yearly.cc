@@ -45,7 +45,7 @@ std::string TimeOf(double seconds) {
   return absl::StrFormat("%.1f h", seconds / 3'600);
 }
 
-// Digits up to the second one after the nines: 99.9994.
+// Prints enough digits to show two after the leading nines, as in 99.9994.
 std::string ShareText(double outage_seconds) {
   const double lost = 100 * outage_seconds / kSeconds;
   int digits = 1;

@@ -1,7 +1,7 @@
 // What a design costs in a year: its downtime and its data loss.
 //
-// Failures are too rare to simulate a year of them. So the runs measure what
-// one failure does, and a formula adds up a year:
+// Failures are too rare to simulate a whole year. So the runs measure the
+// effect of one failure, and a formula extrapolates to a year:
 //
 //   outage = failures of all nodes * measured outage of one
 //          + a year * P(more nodes are down than the design can lose)
@@ -28,21 +28,23 @@
 namespace wringer::reports {
 
 struct FailureRates {
-  double failures = 0;       // of one node, in a year
+  double failures = 0;       // failures of one node per year
   double repair_hours = 0;   // until the node is back
   double disks = 0;          // lost disks of one node, in a year
   double rebuild_hours = 0;  // until a new disk has all data
 };
 
-// "failures=4,repair=1h,disks=1.57%,rebuild=6h": all four, in any order.
-// Returns an empty string, or what is wrong with the text.
+// Parses a text such as "failures=4,repair=1h,disks=1.57%,rebuild=6h". All four
+// values are required, in any order. Returns an error message, or "" on
+// success.
 std::string ParseRates(Slice text, FailureRates* rates);
 
-// One design: from sim/design, and from runs with one failure each.
+// The behaviour of one design in one failure. The values come from sim/design,
+// and from runs with one failure each.
 struct OneFailure {
   std::uint32_t nodes = 1;
   std::uint32_t can_lose = 0;  // nodes that may fail without an outage
-  std::uint32_t copies = 1;    // of a write when it is acknowledged
+  std::uint32_t copies = 1;    // copies of a write when it is acknowledged
   double outage_seconds = 0;   // mean over the runs
   double lost_writes = 0;      // mean over the runs
 };

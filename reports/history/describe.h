@@ -9,14 +9,13 @@
 
 namespace wringer::reports {
 
-// "1.8 s", "255 ms", "40.2 us", "13 ns": three digits, and always a unit.
+// Returns at most three digits and a unit: "1.8 s", "255 ms", "40.2 us".
 std::string DurationText(std::int64_t ns);
 // A moment of the run, always in seconds to the millisecond: "7.412 s".
 std::string MomentText(std::int64_t ns);
-// "v902"; the version of tag 0 is "nothing". If the operation is known, a
-// tombstone is "nothing (deleted by 17)".
+// Returns for example "v902", or "nothing" for tag 0.
 std::string VersionText(Tag tag);
-// Keys as a person writes them: "k17"; unprintable bytes as \x00.
+// Returns the key as text, such as "k17". Unprintable bytes are escaped: \x00.
 std::string KeyText(const History& history, KeyId key);
 // An operation and its result:
 //   "put k17 = v902", "get k17 -> v871", "cas k17 v5 => v9 refused, saw v7".
@@ -26,8 +25,8 @@ std::string OutcomeText(const History& history, const Operation& op);
 // "client 3"
 std::string ClientText(const Operation& op);
 
-// The role a node held at a moment: the last role event at or before `ns`, or
-// null if there is none, or the node was down.
+// Returns the last role event of `node` at or before `ns`. Returns null if
+// there is none, or if the node was down.
 const NodeEvent* RoleAt(const History& history, NameId node, std::int64_t ns);
 
 }  // namespace wringer::reports

@@ -265,7 +265,7 @@ class EdnStream::Parser {
     return true;
   }
 
-  // After "\u"; a character beyond U+FFFF is written as two such escapes.
+  // Parses the digits after "\u". A character beyond U+FFFF takes two escapes.
   bool Unicode(std::string* out) {
     std::uint32_t code = 0;
     if (!Hex(&code)) return false;
@@ -285,7 +285,7 @@ class EdnStream::Parser {
   bool Token(Edn* out) {
     out->items.clear();
     const std::size_t start = at_;
-    if (Peek() == '\\') at_ += 2;  // a character may itself end a token
+    if (Peek() == '\\') at_ += 2;  // the character after \ may be a delimiter
     while (!AtEnd() && !EndsToken(Peek())) ++at_;
     if (at_ > text_.size()) at_ = text_.size();
     const Slice token = text_.substr(start, at_ - start);
@@ -339,8 +339,8 @@ class EdnStream::Parser {
   const bool json_;
   std::size_t at_ = 0;
   std::uint32_t line_ = 1;
-  std::size_t values_ = 0;  // of the current top-level form
-  char close_ = 0;          // of the list that holds all events; 0: none
+  std::size_t values_ = 0;  // values in the current top-level form
+  char close_ = 0;          // closing bracket of the event list; 0: none
   std::uint32_t opened_ = 0;
   bool first_ = true;
   std::string problem_;

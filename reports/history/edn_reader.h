@@ -35,7 +35,7 @@ struct Edn {
     kMap,     // `items`: key, value, key, value
   };
   Type type = Type::kNil;
-  std::uint32_t line = 0;  // where it starts, from 1
+  std::uint32_t line = 0;  // first line of the value; 1-based
   std::int64_t integer = 0;
   std::string text;
   std::vector<Edn> items;
@@ -76,7 +76,7 @@ class EdnStream {
   std::unique_ptr<Parser> parser_;
 };
 
-// All top-level forms. InvalidArgument naming the line if malformed.
+// Returns all top-level forms, or InvalidArgument with the line number.
 absl::StatusOr<std::vector<Edn>> ParseEdn(Slice text);
 
 // The canonical text of a value, e.g. "[0 3]", ":x", "\"a\"".

@@ -1,8 +1,9 @@
-// A history that another tool recorded. It has no tags and no witnesses, and
-// values may repeat.
+// A history that another tool recorded. It has no tags and no reported log
+// positions (witnesses), and values may repeat.
 //
-// Times are positions in the file (events never tie) unless the format says
-// otherwise; nanoseconds are kept for display. Values are interned texts.
+// Times are positions in the file, so no two events have the same time, unless
+// the format says otherwise. Nanoseconds are kept only for display. Values are
+// interned texts.
 #ifndef WR_REPORTS_HISTORY_FOREIGN_H_
 #define WR_REPORTS_HISTORY_FOREIGN_H_
 
@@ -47,7 +48,7 @@ struct MicroOp {
   std::uint32_t key = 0;
   ValueId value = kNilValue;
   bool write = false;
-  bool known = true;  // a read whose answer is known
+  bool known = true;  // false for a read without a known result
 
   bool operator==(const MicroOp&) const = default;
   template <typename H>
@@ -60,7 +61,7 @@ struct ForeignOp {
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
 
   ForeignKind kind = ForeignKind::kRead;
-  bool unknown = false;  // may have taken effect or not; returns kNever
+  bool unknown = false;  // may have taken effect or not; ret is kNever
   std::uint32_t key = 0;
   ValueId value = kNilValue;  // read: result; write, append: argument; cas: new
   ValueId expected = kNilValue;  // cas
@@ -81,7 +82,7 @@ struct NemesisEvent {
   std::uint32_t line = 0;
 };
 
-// Operations read from the file that say nothing about the state, so that they
+// Counts the operations of the file that say nothing about the state, and so
 // are not in ForeignHistory::ops.
 struct LeftOut {
   std::size_t failed = 0;      // without effect
@@ -97,9 +98,9 @@ struct ForeignHistory {
   Interner values;
   Interner keys;
   Interner processes;
-  ValueId initial = kNilValue;  // of every register
+  ValueId initial = kNilValue;  // initial value of every register
   // True if neither the file nor the caller gives an initial value. `initial`
-  // is then what the model usually starts with.
+  // is then the model's default.
   bool initial_assumed = false;
   LeftOut left_out{};
   std::vector<NemesisEvent> nemesis{};  // in order of line

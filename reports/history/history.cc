@@ -40,7 +40,8 @@ bool Parse(const std::array<const char*, N>& names, Slice text, Enum* out) {
   return false;
 }
 
-// std::stable_sort of libstdc++ 12 uses a function clang calls deprecated.
+// Replaces std::stable_sort, which in libstdc++ 12 causes a deprecation warning
+// with clang.
 template <typename T, typename Less>
 void SortStably(std::vector<T>* items, Less less) {
   if (absl::c_is_sorted(*items, less)) return;

@@ -14,13 +14,13 @@
 //   h.Complete(op, Outcome::kOk, {seq, now});
 //
 // There are two time axes. `seq` is the number of the simulator's event. It is
-// strictly increasing, and the checkers order by it. `ns` is simulated time and
-// is only displayed. Equal numbers mean "concurrent".
+// strictly increasing, and the checkers order by it; calls and returns with
+// equal `seq` are concurrent. `ns` is simulated time and is only displayed.
 //
-// Tags. Every write carries its op_id into the version metadata (tombstones
-// too), and every read and every refused compare-and-set hands back the tag
-// of the version it saw. So values are unique, and most checks are
-// O(n log n) (Gibbons & Korach 1997) instead of NP-complete.
+// Every write stores its op_id as the tag of the version it makes (also of a
+// tombstone). Every read and every refused compare-and-set returns the tag of
+// the version it saw. So versions are unique, and most checks are O(n log n)
+// (Gibbons & Korach 1997) instead of NP-complete.
 #ifndef WR_REPORTS_HISTORY_HISTORY_H_
 #define WR_REPORTS_HISTORY_HISTORY_H_
 
@@ -55,7 +55,7 @@ enum class OpKind : std::uint8_t { kGet, kPut, kDelete, kCas };
 enum class Outcome : std::uint8_t {
   kUnknown,  // may take effect at any time after its call, or never
   kOk,       // answered; see `observed_*` and `cas_succeeded`
-  kFail,     // certain to have no effect, ever; says nothing about the state
+  kFail,     // certainly has no effect; says nothing about the state
 };
 
 // Consistency levels (README.md), both for the level that the client asked for
@@ -90,9 +90,10 @@ struct Moment {
 // Where in the log an operation took effect, as the implementation reports it.
 // Checkers do not trust it: they verify it before they use it.
 //
-// Order of effect is (index, sub): `index` is the index in the replicated log
-// (for a read: the last entry it saw), `sub` the position inside that entry,
-// kAfterAll for reads. `term` is shown and not part of the order.
+// Operations took effect in the order of (index, sub). `index` is the index in
+// the replicated log; for a read, it is the last entry that the read saw. `sub`
+// is the position inside that entry, or kAfterAll for reads. `term` is only
+// displayed.
 struct Witness {
   static constexpr std::uint32_t kAfterAll =
       std::numeric_limits<std::uint32_t>::max();
@@ -103,9 +104,9 @@ struct Witness {
   bool present() const { return index != 0; }
 };
 
-// One client operation. 112 bytes; a million of them is an ordinary run.
+// One client operation. Keep it small: a run often has a million of them.
 struct Operation {
-  Tag op_id = 0;  // unique in the run, never 0; the tag of what it writes
+  Tag op_id = 0;  // unique in the run, never 0; the tag that it writes
   // Version seen by an answered get or a refused cas: the op_id of the write
   // that made it (a delete's op_id for a tombstone), or kInitialTag.
   // Meaningless unless Observes().
@@ -122,7 +123,7 @@ struct Operation {
   Witness witness;
   std::uint32_t client = 0;
   KeyId key = 0;
-  NameId node = 0;   // that answered, or that was asked last
+  NameId node = 0;   // the node that answered, or was asked last
   NameId error = 0;  // text of the error, 0 if none
   OpKind kind = OpKind::kGet;
   Outcome outcome = Outcome::kUnknown;
@@ -167,7 +168,7 @@ static_assert(sizeof(Operation) == 112);
 struct ScannedKeys {
   std::string begin{};
   std::string end{};
-  std::uint64_t since = 0;  // when the group got the shard; 0: at the start
+  std::uint64_t since = 0;  // shard epoch at which the group got the shard
 };
 
 // The answer of one group to a scan: its state at one moment.
@@ -203,7 +204,7 @@ struct TxnAccess {
   std::uint32_t key = 0;  // KeyId
   bool reads = false;
   bool writes = false;
-  std::uint64_t seen = 0;  // reads: the tag of the version; 0: none yet
+  std::uint64_t seen = 0;  // reads: tag of the version; 0: never written
   // Writes of a committed transaction: the tag of the previous version.
   std::uint64_t replaced = 0;
   std::int64_t number = 0;  // reads: the value, if it is a number
@@ -215,21 +216,21 @@ struct Transaction {
   Tag op_id = 0;  // shares one id space with operations and scans
   std::uint32_t client = 0;
   Outcome outcome = Outcome::kUnknown;
-  NameId node = 0;             // that answered last
+  NameId node = 0;             // the node that answered last
   NameId error = 0;            // text of the error, 0 if none
-  std::uint32_t groups = 0;    // that took part in the last attempt
+  std::uint32_t groups = 0;    // groups in the last attempt
   std::uint32_t attempts = 1;  // it restarts after each conflict
   std::uint64_t call_seq = 0;
   std::uint64_t return_seq = kNeverSeq;
   std::int64_t call_ns = 0;
   std::int64_t return_ns = kNeverNs;
-  // Of the last attempt. Each key at most once.
+  // The accesses of the last attempt. Each key occurs at most once.
   std::vector<TxnAccess> accesses{};
   // Set if the transaction read every key of a set whose sum never changes. The
   // numbers that it read must then add up to this value.
   std::optional<std::int64_t> expected_sum{};
 
-  // False if it tried to write something, even if it failed.
+  // False if the transaction tried to write, even if it failed.
   bool ReadsOnly() const {
     for (const TxnAccess& access : accesses) {
       if (access.writes) return false;
@@ -255,7 +256,7 @@ enum class NodeEventKind : std::uint8_t {
   kDown,
   kPaused,
   kResumed,
-  kLeader,  // roles: each lasts until the next role or kDown
+  kLeader,  // a role lasts until the next role event or kDown
   kFollower,
   kCandidate,
   kLearner,
@@ -300,11 +301,11 @@ struct FinalReplica {
   const FinalEntry* Find(KeyId key) const;
 };
 
-// True if clients cannot tell the two entries apart. A tombstone and no entry
+// True if clients cannot distinguish the two entries. A tombstone and no entry
 // (null) look the same.
 bool SameToClients(const FinalEntry* a, const FinalEntry* b);
 
-// The replicas that must hold a key, in groups where not every replica must.
+// The replicas that must hold a key, if not all replicas of the group must.
 struct KeyOwners {
   KeyId key = 0;
   std::vector<NameId> nodes{};
@@ -332,8 +333,8 @@ struct FinalState {
 // Append-only while the run lasts; call Seal once before checking.
 class History {
  public:
-  // Starts an operation; fill in what is known, the call time comes from
-  // `now`. REQUIRES: op.op_id != 0.
+  // Starts an operation. `op` holds the fields that are known at the call; the
+  // call time comes from `now`. REQUIRES: op.op_id != 0.
   OpIndex Call(Operation op, Moment now);
   // Ends an operation. Set the observed fields and levels through op() first.
   // kUnknown records when the client gave up; the operation stays open.
@@ -385,7 +386,7 @@ class History {
   const std::vector<FaultWindow>& faults() const { return faults_; }
   std::vector<FaultWindow>& faults() { return faults_; }
   const std::vector<NodeEvent>& node_events() const { return node_events_; }
-  // By time.
+  // Sorted by time.
   const std::vector<GroupRole>& group_roles() const { return group_roles_; }
   const FinalState& final_state() const { return final_; }
 
@@ -401,13 +402,14 @@ class History {
   FinalState final_;
 };
 
-// "get", "put", ...; "ok", "fail", "unknown"; "k(2)" with its count.
+// Return the names used in files and reports, such as "get", "ok" or "k(2)".
 Slice OpKindName(OpKind kind);
 Slice OutcomeName(Outcome outcome);
 std::string WriteLevelName(WriteLevel level, std::uint8_t copies);
 Slice ReadLevelName(ReadLevel level);
 Slice NodeEventName(NodeEventKind kind);
-// The reverse of the above. For an unknown name: false, and `*out` unchanged.
+// Parse these names. For an unknown name they return false and leave `*out`
+// unchanged.
 bool ParseOpKind(Slice text, OpKind* out);
 bool ParseOutcome(Slice text, Outcome* out);
 bool ParseWriteLevel(Slice text, WriteLevel* out, std::uint8_t* copies);

@@ -1,13 +1,13 @@
-// Reads histories in the formats of other tools. All are strict: malformed
-// input is InvalidArgument "line N: what is wrong", never a crash and never a
-// guess.
+// Reads histories in the formats of other tools. All importers are strict: they
+// never guess or crash, and return InvalidArgument "line N: what is wrong" for
+// malformed input.
 //
 //   jepsen-edn    maps {:process :type :f :value ...}, one after another or all
 //                 in one vector or list; models cas-register, multi-register,
-//                 mutex, kv. A failed operation is dropped: it tells nothing.
-//                 Registers and locks of several keys are told apart by :key,
-//                 or by :value [key value] as in jepsen.independent. A read
-//                 of nil with `:found false` saw that there was no value.
+//                 mutex, kv. Failed operations are dropped. The key of a
+//                 register or lock is in :key, or in :value [key value] as in
+//                 jepsen.independent. A read of nil with `:found false` saw
+//                 that there was no value.
 //   jepsen-json   the same events as JSON objects, {"process": 0, "type":
 //                 "invoke", ...}, one after another or all in one array.
 //   jepsen-log    "INFO  jepsen.util - 3\t:invoke\t:cas\t[0 3]"; cas-register.
@@ -48,7 +48,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
     Slice text, std::optional<std::string> initial = std::nullopt);
 
-// Reads the format of this name, except "wringer".
+// Calls the importer for `format`, which must not be "wringer".
 absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
                                              const ImportOptions& options);
 

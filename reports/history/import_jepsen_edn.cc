@@ -1,6 +1,7 @@
-// Jepsen's histories, as EDN or JSON. Rules taken from Knossos: failed
-// operations are dropped, operations that end in :info may have taken effect
-// or not, a nil read may have seen anything.
+// Imports Jepsen's histories, as EDN or JSON. The rules are those of Knossos
+// (Jepsen's checker): failed operations are dropped, operations that end in
+// :info may have taken effect or not, and a read of nil may have seen any
+// value.
 //
 // Events are read one at a time, so that memory holds the operations and never
 // the whole file as a tree.
@@ -63,8 +64,9 @@ bool IsPair(const Edn* value) {
 }
 
 // Detects the KeyPlace from the first calls. A pair as :value is ambiguous,
-// because a register may hold pairs too. Only with kTuple does a call without
-// an argument have a value, and does a cas have the value [key [old new]].
+// because a register may hold pairs too. Two signs identify kTuple: a call
+// without an argument (such as a read) has a value, or a cas has the value [key
+// [old new]].
 KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
   EdnStream events(text, dialect);
   Edn map;
@@ -265,7 +267,7 @@ class EdnImporter {
   // Sets `*known` to false if the txn has only reads and all returned nil.
   Slice Txn(const JepsenEvent& event, bool asks, ForeignOp* op, bool* known) {
     const Edn* value = event.value;
-    // Registers with the same name but under different keys are different.
+    // The same register name under different keys means different registers.
     const std::string group =
         event.key == nullptr ? "" : absl::StrCat(EdnText(*event.key), " ");
     if (value == nullptr || !value->IsSequence()) {
@@ -335,7 +337,7 @@ absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
     if (!forms.ok() || forms->size() != 1) {
       return absl::InvalidArgumentError("the initial value is not one value");
     }
-    // A word without quotes means the string.
+    // Treat a word without quotes as a string.
     const Edn& value = (*forms)[0];
     options.initial = value.type == Edn::Type::kSymbol
                           ? absl::StrCat("\"", value.text, "\"")
@@ -383,7 +385,7 @@ Slice GuessFormat(Slice text) {
   if (absl::StartsWith(opened, "\"")) {
     return absl::StrContains(start, "\"process\"") ? "jepsen-json" : "wringer";
   }
-  // Registers may have keys that are strings, too.
+  // A string key alone does not prove the kv model, so also check :f.
   const bool strings = absl::StrContains(event, ":key \"") &&
                        (absl::StrContains(event, ":f :get") ||
                         absl::StrContains(event, ":f :put") ||

@@ -1,6 +1,7 @@
-// The text log of early Jepsen, as kept with its etcd runs:
+// Imports the text log of early Jepsen versions, such as those of its etcd
+// tests:
 //   INFO  jepsen.util - 3<TAB>:invoke<TAB>:cas<TAB>[0 3]
-// Lines without "jepsen.util - " come from other programs and are skipped.
+// INFO and WARN lines without "jepsen.util - " are skipped.
 #include <string>
 #include <utility>
 #include <vector>

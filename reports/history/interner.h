@@ -24,7 +24,7 @@ class Interner {
   Interner(Interner&&) = default;
   Interner& operator=(Interner&&) = default;
 
-  // The number of `text`; a new one, size(), if not seen before.
+  // Returns the number of `text`. A new text gets the next free number.
   std::uint32_t Intern(Slice text);
   // The number of `text`, or size() if not seen before.
   std::uint32_t Find(Slice text) const;

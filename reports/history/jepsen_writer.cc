@@ -23,7 +23,7 @@ struct Event {
   // number, so it sorts last.
   std::uint64_t seq = kNeverSeq;
   Phase phase = Phase::kCall;
-  std::uint32_t index = 0;  // of the operation or the fault
+  std::uint32_t index = 0;  // index of the operation or the fault
 };
 
 std::string Quoted(Slice text) {

@@ -1,6 +1,6 @@
-// Writes one JSON document, keys in the order they are given, so that equal
-// data gives equal bytes. No spaces; integers only, because the digits of a
-// float depend on the library that prints them.
+// Writes one JSON document without spaces. Keys stay in the order given, so
+// equal data gives equal bytes. There are no floats, because their digits
+// depend on the library that prints them.
 //
 //   JsonWriter json(&out);
 //   json.Object().Key("key").String("k17").Key("at_ns").Int(7412).End();
@@ -32,7 +32,8 @@ class JsonWriter {
   JsonWriter& Decimal(Slice digits);
   JsonWriter& Bool(bool value);
   JsonWriter& Null();
-  // 64 bits as 16 hex digits in quotes: exact in every JSON reader.
+  // Writes 16 hex digits as a string, because some JSON readers round 64-bit
+  // numbers.
   JsonWriter& Hex(std::uint64_t value);
 
   // Key and value in one call.
@@ -55,7 +56,7 @@ class JsonWriter {
 
   std::string* out_;
   std::vector<char> closers_;
-  bool first_ = true;  // nothing written yet at this depth, or after a key
+  bool first_ = true;  // true if the next value needs no comma
 };
 
 }  // namespace wringer::reports

@@ -1,5 +1,5 @@
-// The `wringer` history format: one JSON object a line. README.md beside this
-// file is the reference.
+// The `wringer` history format: one JSON object per line. README.md in this
+// folder is the reference.
 //
 // A history that is written and read again is equal to the first one, and
 // writing it again gives the same bytes.
@@ -13,11 +13,10 @@
 
 namespace wringer::reports {
 
-// The whole file. REQUIRES: history is sealed.
+// Returns the whole file. REQUIRES: history is sealed.
 std::string WriteJsonl(const History& history);
 
-// InvalidArgument "line N: what is wrong" unless every line is valid; the
-// history returned is sealed.
+// Returns a sealed history, or InvalidArgument "line N: what is wrong".
 absl::StatusOr<History> ReadJsonl(Slice text);
 
 }  // namespace wringer::reports

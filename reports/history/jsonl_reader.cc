@@ -84,7 +84,7 @@ class Fields {
     return number;
   }
 
-  // [seq, ns]
+  // Reads a member of the form [seq, ns].
   Moment Time(Slice name) {
     Moment moment;
     const Json* value = Need(name);
@@ -468,7 +468,7 @@ class Reader {
   History history_;
   absl::flat_hash_set<Tag> seen_;
   bool started_ = false;
-  std::uint64_t lines_ = 0;  // below the header
+  std::uint64_t lines_ = 0;  // lines read after the header
   std::optional<std::uint64_t> lines_announced_;
   // Version of the format. 2: has "owners" lines; 3: has "scan" lines;
   // 4: has "txn" lines.

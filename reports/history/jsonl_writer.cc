@@ -239,7 +239,7 @@ class LineWriter {
 
   const History& history_;
   std::string text_;
-  std::uint64_t lines_ = 0;  // of text_
+  std::uint64_t lines_ = 0;  // number of lines in text_
   JsonWriter json_{&text_};
 };
 

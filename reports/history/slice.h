@@ -1,5 +1,5 @@
-// The string view of reports/. Debian's Abseil has its own, which does not
-// convert to std::string_view; ToStd and FromStd are for std APIs.
+// The string view used in reports/. In Debian's Abseil, absl::string_view does
+// not convert to std::string_view, so use ToStd and FromStd for std APIs.
 #ifndef WR_REPORTS_HISTORY_SLICE_H_
 #define WR_REPORTS_HISTORY_SLICE_H_
 

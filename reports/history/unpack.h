@@ -1,7 +1,7 @@
 // Turns the bytes of a history file into text.
 //
-// Files packed by gzip or zstd are recognised by their first bytes, whatever
-// they are called, and unpacked. A byte order mark of UTF-8 is dropped.
+// Files compressed with gzip or zstd are recognised by their first bytes, not
+// by their name, and are decompressed. A UTF-8 byte order mark is dropped.
 // UTF-16, xz, bzip2 and zip are recognised but not read: the error names the
 // command that converts them.
 #ifndef WR_REPORTS_HISTORY_UNPACK_H_
@@ -14,8 +14,8 @@
 
 namespace wringer::reports {
 
-// InvalidArgument if the file is damaged, has an unsupported encoding, or is
-// longer than `most` bytes when unpacked (a small file can unpack to any size).
+// Returns InvalidArgument if the file is damaged, has an unsupported encoding,
+// or unpacks to more than `most` bytes (a small file can unpack to any size).
 absl::StatusOr<std::string> UnpackHistory(std::string bytes,
                                           std::size_t most = std::size_t{4}
                                                              << 30);

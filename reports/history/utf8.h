@@ -10,8 +10,9 @@
 
 namespace wringer::reports {
 
-// Bytes of the well-formed character at the front of `text`, 0 if there is
-// none (empty, malformed, overlong, surrogate, beyond U+10FFFF).
+// Returns the length in bytes of the first character of `text`, or 0 if `text`
+// is empty or the character is invalid (malformed, overlong, surrogate, beyond
+// U+10FFFF).
 std::size_t Utf8Length(Slice text);
 // True if every character of `text` is well-formed.
 bool IsUtf8(Slice text);

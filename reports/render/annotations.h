@@ -1,7 +1,7 @@
 // Annotations of GitHub Actions: lines on stdout that become notes on a commit.
 //
 // GitHub shows at most ten annotations of a kind in a step and silently drops
-// the others. So at most eight are written, and a ninth that says how many
+// the others. So at most eight are written, and a ninth says how many more
 // there are.
 #ifndef WR_REPORTS_RENDER_ANNOTATIONS_H_
 #define WR_REPORTS_RENDER_ANNOTATIONS_H_

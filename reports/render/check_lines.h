@@ -20,7 +20,7 @@ namespace wringer::reports {
 std::string CheckLines(const std::vector<CheckResult>& results,
                        const Style& style);
 
-// A line in the same columns for other results that hold or not, such as
+// Formats a line with the same columns for other pass/fail results, such as
 // availability and latency.
 std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
                       const Style& style);

@@ -36,7 +36,8 @@ std::int64_t GreatestOf(const Values& values) {
   return values.empty() ? 0 : *absl::c_max_element(values);
 }
 
-// One bar for each value, and a blank for 0. `full` gets the highest bar.
+// Returns one bar for each value, or a blank for 0. The value `full` gets the
+// highest bar.
 std::string Sparkline(const Values& values, std::int64_t full,
                       const Style& style) {
   static constexpr const char* kBars[] = {"\u2581", "\u2582", "\u2583",
@@ -55,8 +56,8 @@ std::string Sparkline(const Values& values, std::int64_t full,
   return line;
 }
 
-// Empty if all values are 0. `tell` turns the greatest value into words. The
-// highest bar stands for `scale` or the greatest value, whichever is more.
+// Returns the line of one curve, or "" if all values are 0. `tell` formats the
+// greatest value. The highest bar stands for max(`scale`, greatest value).
 template <typename Tell>
 std::string Line(Slice name, const Values& values, const Style& style,
                  Tell tell, std::int64_t scale = 1) {
@@ -108,7 +109,8 @@ std::string LatencyText(const Buckets& buckets, const Style& style) {
   });
 }
 
-// The name of each leader of one group, and a line for as long as it led.
+// Draws the name of each leader of one group, followed by a line for the time
+// that it was leader.
 std::string LeadersText(absl::Span<const ReportLeader> leaders,
                         std::int64_t length_ns, const Style& style) {
   if (leaders.size() < 2) return "";

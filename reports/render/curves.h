@@ -8,9 +8,10 @@
 //   lag       ▁▁▁▁▁▁▃▅▇█▇▃▁▁▁▁▁▁   up to 212 entries, n2
 //   disk      ▁▁▁▁▁▁▁▁▁▁▁▁▃▁▁▁▁▁   up to 1.40 requests, n3
 //
-// `lag`: how far a replica is behind the newest one. `disk`: requests that wait
-// for a disk or are served by it. Both show the greatest value of all nodes and
-// name the node that had the peak. `leader` is left out if there was only one.
+// `lag` is how far a replica is behind the newest one. `disk` is the number of
+// queued or running disk requests. Both show the maximum over all nodes and
+// name the node that had the peak. `leader` is left out if there was only one
+// leader.
 #ifndef WR_REPORTS_RENDER_CURVES_H_
 #define WR_REPORTS_RENDER_CURVES_H_
 

@@ -41,8 +41,9 @@ std::string EndOf(const std::string& name) {
                                               : "";
 }
 
-// Each fault from its first event to the first event that ends it. Jepsen
-// writes each event twice: when it is asked for, and when it is done.
+// Returns the range of each fault, from its first event to the first event that
+// ends it. Jepsen writes each event twice: when it is requested, and when it is
+// done.
 std::vector<Stretch> FaultStretches(const ForeignHistory& history) {
   std::vector<Stretch> lanes;
   std::vector<std::pair<std::string, std::size_t>>
@@ -132,7 +133,7 @@ class Drawing {
     return static_cast<std::size_t>(at - ticks_.begin()) * step_;
   }
 
-  // The numbers of the lines, where there is room for them.
+  // Prints the line numbers, where there is room for them.
   std::string Axis() const {
     std::string axis;
     for (const std::uint32_t line : ticks_) {
@@ -149,7 +150,7 @@ class Drawing {
 
   const std::vector<Stretch> lanes_;
   const Style& style_;
-  std::vector<std::uint32_t> ticks_;  // lines at which something begins or ends
+  std::vector<std::uint32_t> ticks_;  // lines where a lane begins or ends
   std::size_t room_ = 0;
   std::size_t step_ = 0;  // columns from one tick to the next
 };

@@ -1,5 +1,5 @@
-// The operations of a finding in a foreign history, drawn in the order of their
-// lines, with the faults that its nemesis injected beside them.
+// Draws the operations of a finding in a foreign history, in the order of their
+// lines. The faults injected by the history's nemesis are drawn below them.
 //
 //                                     12     15 16     19     23 25
 //   process 4: write 424              |------|

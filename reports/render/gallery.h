@@ -15,12 +15,12 @@ struct GalleryItem {
   std::string about;  // a sentence or two; may be empty
   std::vector<std::string> tags;
   std::string shows;    // "safety/lost-ack"; empty: nothing goes wrong
-  std::string command;  // that runs it
+  std::string command;  // the command that runs the scenario
   std::string page;     // the address of its page; empty: there is none
 };
 
-// One line for each item below the title of its topic. `items` are in the order
-// of a listing.
+// Prints one line for each item, below the title of its topic. Within a topic,
+// the order of `items` is kept.
 std::string GalleryText(const std::vector<GalleryItem>& items,
                         const Style& style);
 std::string GalleryPage(const std::vector<GalleryItem>& items);

@@ -21,8 +21,9 @@ namespace wringer::reports {
 
 inline constexpr std::size_t kPageBytesMost = 5'000'000;
 
-// At most `bytes_most` long: if necessary, messages and operations far from
-// the failure or the faults are left out, and the page says so at its top.
+// Returns the page, at most `bytes_most` long. If necessary, messages and
+// operations far from the failure or the faults are left out, and the page says
+// so at its top.
 std::string RunPage(const RunReport& report,
                     std::size_t bytes_most = kPageBytesMost);
 

@@ -44,7 +44,7 @@ class Columns {
 
  private:
   std::string bytes_;
-  std::size_t begin_ = 0;  // of the column being written
+  std::size_t begin_ = 0;  // offset of the current column
   std::vector<std::uint64_t> lengths_;
 };
 

@@ -21,24 +21,26 @@
 //   bucket: width     buckets: {reads, writes, failed, unknown, p50, p99}
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [a value a bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many
-//   whole: [[from, to], ..]   operations elsewhere were left out
+//   whole: [[from, to], ..]   operations outside these times were left out
 //   groups, shards: see WriteShards
 //   scene: [from, to]    unsure: as in Scene    sent: messages of the whole run
 //   ops, msgs, logs: {n, len}
 //
-// A table is the text of <script id="ops">, "msgs" or "logs": base64 of a raw
-// deflate stream of its columns, one after the other; `len` has their lengths
-// in bytes. A column is `n` unsigned varints (7 bits a byte, low bits first).
+// A table is the text of <script id="ops">, "msgs" or "logs". Its columns are
+// concatenated, compressed with raw deflate, and encoded as base64. `len` lists
+// their lengths in bytes. A column is `n` unsigned varints (7 bits per byte,
+// low bits first). Below, "|" separates columns, and "delta" is the difference
+// from the previous row.
 //
-//   ops   call (minus the call before) | duration | client
+//   ops   call time (delta) | duration | client
 //         | kind + 4 outcome + 16 retried | key | node + 1, 0: none
-//         | id, zigzag of (id minus the id before) | version seen
-//   msgs  sent (minus the one before) | latency + 1, 0: lost | from | to | kind
-//         | first, zigzag of (it minus that of the last one of this kind)
-//         | count; as in SceneMessage, but `from` and `to` are the index of a
-//         node + 1, or 1000 + the number of a client
-//   logs  time (minus the one before) | node + 1 | kind | a, b: like `first`;
-//         as in SceneEvent
+//         | id (zigzag delta) | version seen
+//   msgs  sent (delta) | latency + 1, 0: lost | from | to | kind
+//         | first (zigzag delta from the last row of the same kind) | count
+//         See SceneMessage. Here `from` and `to` are the index of a node + 1,
+//         or 1000 + the number of a client.
+//   logs  time (delta) | node + 1 | kind | a | b
+//         See SceneEvent. `a` and `b` are encoded like `first`.
 #ifndef WR_REPORTS_RENDER_HTML_DATA_H_
 #define WR_REPORTS_RENDER_HTML_DATA_H_
 
@@ -50,7 +52,7 @@
 
 namespace wringer::reports {
 
-// The four <script> elements, one after the other.
+// Returns the four <script> elements, concatenated.
 std::string PageData(const RunReport& report);
 
 // Writes the groups of a sharded cluster, and their shards, as two fields:

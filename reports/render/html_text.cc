@@ -13,7 +13,7 @@
 namespace wringer::reports {
 namespace {
 
-// <tag class="kind">text</tag>, the text escaped.
+// Returns <tag class="kind">text</tag>, with `text` escaped.
 std::string Element(Slice tag, Slice kind, Slice text) {
   const std::string attribute =
       kind.empty() ? "" : absl::StrCat(" class=\"", kind, "\"");
@@ -162,13 +162,14 @@ class ShardPicture {
 
  private:
   static constexpr std::int64_t kWidth = 1000;
-  static constexpr std::int64_t kLeft = 100;  // beside the names of the keys
+  static constexpr std::int64_t kLeft = 100;  // room for the key labels
   static constexpr std::int64_t kMostHeight = 400;
   static constexpr std::int64_t kTextHeight = 14;
   static constexpr std::int64_t kAxis = 20;
 
   std::int64_t Rows() const { return std::int64_t(cuts_.size()); }
-  // Matches the time line above: the end of the load, plus a small margin.
+  // The end of the time axis: the end of the load plus a small margin, as in
+  // the page's main time line.
   std::int64_t End() const {
     const std::int64_t load = report_.load_to_ns + report_.load_to_ns / 25;
     return load == 0 ? report_.end_ns : std::min(report_.end_ns, load);
@@ -235,7 +236,7 @@ class ShardPicture {
 
   const RunReport& report_;
   std::vector<std::string> cuts_;  // first keys of all shards
-  std::int64_t row_;               // height between two of them
+  std::int64_t row_;               // height of one row
 };
 
 std::string Shards(const RunReport& r) {

@@ -23,7 +23,7 @@ namespace wringer::reports {
 // Escapes `text`, so that it cannot form a tag or entity, or end an attribute.
 std::string HtmlEscaped(Slice text);
 
-// <tag>text</tag>, the text escaped.
+// Returns <tag>text</tag>, with `text` escaped.
 std::string InTag(Slice tag, Slice text);
 
 // <script id="data"> with a JSON document for the scripts of the page.

@@ -16,8 +16,8 @@ struct JUnitCase {
   std::string name;
   std::string group;  // "classname"
   std::int64_t real_ns = 0;
-  // If the case failed: one line about it, the kind of failure, and all
-  // details. Empty if it passed.
+  // If the case failed: a one-line summary, the kind of failure, and the full
+  // details. All are empty if it passed.
   std::string failure;
   std::string failure_type;
   std::string failure_text;
@@ -32,7 +32,7 @@ struct JUnitSuite {
   std::vector<JUnitCase> cases;
 };
 
-// A whole document. Characters XML cannot carry are written as "?".
+// Returns a whole document. Characters that XML forbids are written as "?".
 std::string JUnitXml(const JUnitSuite& suite);
 
 }  // namespace wringer::reports

@@ -13,7 +13,7 @@
 namespace wringer::reports {
 namespace {
 
-// Field numbers of Perfetto's messages, by message.
+// Protobuf field numbers of Perfetto's trace format, one namespace per message.
 namespace trace {
 constexpr protozero::pbf_tag_type kPacket = 1;
 }
@@ -28,7 +28,7 @@ constexpr protozero::pbf_tag_type kUuid = 1;
 constexpr protozero::pbf_tag_type kName = 2;
 constexpr protozero::pbf_tag_type kParent = 5;
 constexpr protozero::pbf_tag_type kCounter = 8;
-constexpr protozero::pbf_tag_type kUnitName = 6;  // of the counter
+constexpr protozero::pbf_tag_type kUnitName = 6;  // CounterDescriptor field
 }  // namespace track
 namespace event {
 constexpr protozero::pbf_tag_type kAnnotation = 4;
@@ -134,7 +134,7 @@ std::string NameOf(const RunReport& report, const ReportOperation& op) {
                         : absl::StrCat("get ", key, ": v", op.seen);
 }
 
-// In the order of SceneMessage::Kind.
+// The names are in the order of SceneMessage::Kind.
 const char* NameOf(SceneMessage::Kind kind) {
   static constexpr const char* kNames[] = {
       "message",        "heartbeat", "entries",      "acknowledgement",

@@ -16,7 +16,7 @@
 
 namespace wringer::reports {
 
-// REQUIRES: both halves of `report` are filled in.
+// REQUIRES: `report` is complete, including the fields that only a page needs.
 std::string PerfettoTrace(const RunReport& report);
 
 }  // namespace wringer::reports

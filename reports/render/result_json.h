@@ -1,5 +1,6 @@
-// Check results as JSON, for --json and for programs that read reports. Keys
-// always in the same order; times in nanoseconds; no floats.
+// Writes check results as JSON, for --json and for programs that read reports.
+// Keys are always in the same order, times are in nanoseconds, and there are no
+// floats.
 #ifndef WR_REPORTS_RENDER_RESULT_JSON_H_
 #define WR_REPORTS_RENDER_RESULT_JSON_H_
 
@@ -11,7 +12,7 @@
 
 namespace wringer::reports {
 
-// An array with one object for each check.
+// Writes an array with one object for each check.
 void WriteResults(const History& history,
                   const std::vector<CheckResult>& results, JsonWriter* json);
 void WriteForeignResults(const ForeignHistory& history,

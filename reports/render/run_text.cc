@@ -142,8 +142,9 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
   return out;
 }
 
-// The finding to explain: the first violation of a promised guarantee. If there
-// is none and the scenario expects a violation, the first finding of any check.
+// Returns the finding to explain: the first violation of a promised guarantee.
+// If there is none and the scenario expects a violation, returns the first
+// finding of any check.
 const Finding* FindingToTell(const CheckedRun& run) {
   const Finding* finding = FirstFinding(run.checks);
   if (finding != nullptr || run.report.expected.empty()) return finding;

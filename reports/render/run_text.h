@@ -1,4 +1,4 @@
-// A run as text for a terminal, and as JSON for a program.
+// Formats a run as text for a terminal, and as JSON for a program.
 #ifndef WR_REPORTS_RENDER_RUN_TEXT_H_
 #define WR_REPORTS_RENDER_RUN_TEXT_H_
 
@@ -24,11 +24,11 @@ struct RunTextOptions {
   bool verbose = false;  // say what the design promises
 };
 
-// The text between the first line and RunEnding: figures, checks, and the story
-// of the first finding.
+// Returns the text between the first line and RunEnding: statistics, check
+// results, and the explanation of the first finding.
 std::string RunText(const CheckedRun& run, const RunTextOptions& options,
                     const Style& style);
-// The last lines: PASS or FAIL, the digest, and the command that repeats it.
+// Returns the last lines: PASS or FAIL, the digest, and the replay line.
 std::string RunEnding(const RunReport& run, const Style& style);
 // One JSON document (format wringer-run-1).
 std::string RunJson(const CheckedRun& run);

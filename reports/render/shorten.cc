@@ -14,7 +14,7 @@ namespace {
 
 using Span = std::pair<std::int64_t, std::int64_t>;
 
-// The parts of the run that matter most.
+// Returns the time spans of the stories or, without stories, of the faults.
 std::vector<Span> SpansThatMatter(const RunReport& report) {
   std::vector<Span> spans;
   for (const ReportStory& story : report.stories) {
@@ -40,7 +40,7 @@ std::int64_t Distance(const std::vector<Span>& spans, std::int64_t from,
   return least;
 }
 
-// The spans, widened by `reach` and joined where they meet.
+// Extends each span by `reach` on both sides, and merges overlapping spans.
 std::vector<Span> Widened(std::vector<Span> spans, std::int64_t reach,
                           std::int64_t end) {
   absl::c_sort(spans);
@@ -112,7 +112,7 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   Move(places, report);
 }
 
-// Keeps the last messages, because the failure shows at the end of the scene.
+// Keeps the last messages, because the failure is at the end of the playback.
 void ShortenMessages(std::size_t most, RunReport* report) {
   std::vector<SceneMessage>& messages = report->scene.messages;
   if (messages.size() <= most) return;

@@ -1,4 +1,4 @@
-// A report with fewer operations and messages, for a file that must stay small.
+// Removes operations and messages from a report, to keep its file small.
 #ifndef WR_REPORTS_RENDER_SHORTEN_H_
 #define WR_REPORTS_RENDER_SHORTEN_H_
 
@@ -8,10 +8,10 @@
 
 namespace wringer::reports {
 
-// Keeps about `operations` of the operations and at most `messages` of the
-// messages: those nearest in time to a story, or, in a run without one, to a
-// fault. Operations that a step of a story refers to always stay. Sets
-// `left_out` and `whole`.
+// Keeps about `operations` operations: those nearest in time to a ReportStory,
+// or to a fault if the run has no story. Operations that a story refers to are
+// always kept. Keeps the last `messages` messages. Sets RunReport::left_out and
+// RunReport::whole.
 RunReport Shorten(const RunReport& report, std::size_t operations,
                   std::size_t messages);
 

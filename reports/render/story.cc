@@ -25,8 +25,8 @@ struct Row {
   std::string then;
 };
 
-// When the outcome of the operation was known; if it never was, when it was
-// called.
+// Returns the time at which the operation returned, or the time of its call if
+// its outcome is unknown.
 std::int64_t RowTime(const Operation& op) {
   return op.outcome == Outcome::kUnknown ? op.call_ns : op.return_ns;
 }
@@ -131,7 +131,7 @@ class Story {
     }
   }
 
-  // Empty for events that do not help to understand the finding.
+  // Returns "" for events that do not help to understand the finding.
   static std::string EventText(const NodeEvent& event) {
     switch (event.kind) {
       case NodeEventKind::kLeader:

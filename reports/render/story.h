@@ -1,6 +1,6 @@
-// "What happened to k17": the operations of a finding, the faults that had an
-// effect while they ran, and what happened to the nodes, in order of time;
-// then why that is wrong.
+// Explains a finding as text ("What happened to k17"). Lists in order of time
+// the operations of the finding, the faults that had an effect while these ran,
+// and the node events. Then explains why the result is wrong.
 #ifndef WR_REPORTS_RENDER_STORY_H_
 #define WR_REPORTS_RENDER_STORY_H_
 
@@ -12,11 +12,12 @@
 
 namespace wringer::reports {
 
-// Ends in a newline.
+// The text ends in a newline.
 std::string StoryText(const History& history, const Finding& finding,
                       const Style& style);
 
-// Like StoryText, for a foreign history: operations by line, no faults.
+// Like StoryText, for a history that another tool recorded. Identifies
+// operations by their line in the file, and shows no faults.
 std::string ForeignStoryText(const ForeignHistory& history,
                              const Finding& finding, const Style& style);
 

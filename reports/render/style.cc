@@ -31,7 +31,7 @@ std::string Blanks(Slice text, std::size_t columns) {
   return std::string(taken < columns ? columns - taken : 0, ' ');
 }
 
-// A number and its unit stay on one line.
+// True if `word` is a unit, which Fold keeps on the same line as its number.
 bool IsUnit(Slice word) {
   while (!word.empty() && word.back() != '%' &&
          absl::ascii_ispunct(static_cast<unsigned char>(word.back()))) {

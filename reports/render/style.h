@@ -18,18 +18,18 @@ struct Style {
   bool ascii = false;  // nothing outside ASCII
   int width = 100;     // columns; at least 60 are used
 
-  // `text` in that colour, or unchanged without colours.
+  // Returns `text` in `color`, or unchanged if colours are off.
   std::string Paint(Color color, Slice text) const;
-  // `unicode`, or `plain` if only ASCII is allowed.
+  // Returns `unicode`, or `plain` if only ASCII is allowed.
   Slice Sign(Slice unicode, Slice plain) const {
     return ascii ? plain : unicode;
   }
 };
 
-// `text` filled up with blanks to `columns`, counted in characters.
+// Pads `text` with spaces to a width of `columns` characters.
 std::string PadRight(Slice text, std::size_t columns);
 std::string PadLeft(Slice text, std::size_t columns);
-// At most `columns` characters; a longer text ends in "..".
+// Truncates `text` to `columns` characters. A truncated text ends in "..".
 std::string Clip(Slice text, std::size_t columns);
 // Breaks `text` between words into lines of at most `columns`. Returns at
 // least one line. A number and its unit stay together; a word longer than a

@@ -17,7 +17,7 @@ constexpr std::size_t kNodesMost = 9;
 constexpr std::size_t kClientsMost = 12;
 constexpr std::size_t kTimelineFaultsMost = 8;
 
-// One line of cells, each a character.
+// One row of the timeline. Each cell holds one character.
 class Lane {
  public:
   explicit Lane(std::size_t columns) : cells_(columns, " ") {}
@@ -68,8 +68,8 @@ class Timeline {
   }
 
  private:
-  // The time from the first call to the last answer, and some space on both
-  // sides.
+  // Sets the time range: from the first call to the last answer, plus a margin
+  // on both sides.
   void Span() {
     start_ = history_.op(finding_.ops[0]).call_ns;
     end_ = start_;
@@ -176,7 +176,8 @@ class Timeline {
     lanes->back().Write(at, text);
   }
 
-  // The nodes that answered, then the nodes that had an event in this time.
+  // Returns the nodes that answered an operation of the finding, and the nodes
+  // that had an event in the time range.
   std::vector<NameId> ShownNodes() const {
     std::vector<NameId> nodes;
     const auto add = [&nodes](NameId node) {

@@ -1,6 +1,6 @@
-// Draws a finding to scale for a terminal, on one time axis: clients and their
-// operations, nodes with their roles and when they were up, down or paused,
-// and faults.
+// Draws a finding as a timeline for a terminal. The rows show the operations of
+// each client, the state of each node (its role, down or paused), and the
+// faults. All rows share one linear time axis.
 //
 //             7.100 s            7.200 s            7.300 s            7.400 s
 //   client 3  |--|
@@ -20,7 +20,7 @@
 
 namespace wringer::reports {
 
-// Ends in a newline; empty if the finding has no operations.
+// The text ends in a newline. Returns "" if the finding has no operations.
 std::string TimelineText(const History& history, const Finding& finding,
                          const Style& style);
 

@@ -8,8 +8,9 @@
 
 namespace wringer::reports {
 
-// "1.8 s", "57 ms", "12 us": one decimal at most. For the figures of a run;
-// reports/history/describe.h has more digits, to tell operations apart.
+// Formats a duration with at most one decimal: "1.8 s", "57 ms", "12 us". Used
+// for the statistics of a run. To tell operations apart, use
+// reports/history/describe.h, which prints more digits.
 std::string ShortDuration(std::int64_t ns);
 // "1,204,338"
 std::string CountText(std::uint64_t n);

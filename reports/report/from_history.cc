@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kBuckets = 240;
 
-// "n2" before "n10", and replicas before the members of a config service.
+// Sorts "n2" before "n10", and replicas before the members of a config service.
 void FillNodes(const History& history, RunReport* report) {
   std::vector<NameId> ids;
   for (const NodeEvent& event : history.node_events()) {
@@ -57,7 +57,8 @@ std::vector<std::int32_t> PlacesOf(const History& history,
   return places;
 }
 
-// When the client got an answer or gave up; `end_ns` if it did neither.
+// Returns the time at which the client got an answer or gave up, or `end_ns` if
+// it did neither.
 template <typename Call>  // Operation or Scan
 std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
   return call.return_ns == kNeverNs ? std::max(end_ns, call.call_ns)
@@ -67,7 +68,7 @@ std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
 ReportOperation Converted(const Operation& op, std::int32_t node,
                           std::int64_t end_ns) {
   ReportOperation out;
-  // The preload happened before the time 0, and the report begins there.
+  // The preload happens before time 0, but the report begins at time 0.
   out.call_ns = std::max<std::int64_t>(0, op.call_ns);
   out.end_ns = std::max<std::int64_t>(0, EndOf(op, end_ns));
   out.id = op.op_id;
@@ -94,7 +95,8 @@ struct RoleEvent {
   std::uint64_t term;
 };
 
-// By time. Nodes with replicas in several groups have a role in each of them.
+// Returns the events sorted by time. A node with replicas in several groups has
+// a separate role in each group.
 std::vector<RoleEvent> RoleEvents(const History& history) {
   std::vector<RoleEvent> events;
   std::set<NameId> grouped;
@@ -191,7 +193,7 @@ class RolesOfNode {
   const std::int32_t node_;
   const char* const up_;
   std::vector<ReportRole>* const out_;
-  std::string state_;  // shown while it has no role
+  std::string state_;  // shown while the node has no role
   bool paused_ = false;
   std::map<std::uint32_t, Role> roles_;  // by group
   ReportRole now_;
@@ -202,7 +204,7 @@ void FillRoles(const History& history, const std::vector<std::int32_t>& places,
   std::vector<RolesOfNode> nodes;
   std::vector<std::vector<ReportRole>> roles(report->nodes.size());
   for (std::size_t i = 0; i < report->nodes.size(); ++i) {
-    // The only member of a config service has no role.
+    // A config service with a single member reports no role, so show "peer".
     const bool replica = report->nodes[i][0] == 'n';
     nodes.emplace_back(static_cast<std::int32_t>(i),
                        replica ? "starting" : "peer", &roles[i]);
@@ -231,14 +233,14 @@ void EndWithSuccessors(std::vector<ReportLeader>* leaders) {
   });
 }
 
-// Adds the leaders of one group, by time.
+// Adds the leaders of one group, sorted by time.
 void AddLeaders(const History& history, const std::vector<RoleEvent>& events,
                 std::uint32_t group, std::int64_t end_ns,
                 std::vector<ReportLeader>* leaders) {
   std::vector<ReportRole> roles;
   std::map<NameId, RolesOfNode> nodes;
   for (const RoleEvent& event : events) {
-    // Members of a config service have leaders of their own.
+    // Skip config service nodes, because they elect a separate leader.
     if (history.name(event.node)[0] != 'n' || event.ns >= end_ns) continue;
     if (IsRole(event.kind) && event.group != group) continue;
     const auto id = static_cast<std::int32_t>(event.node);
@@ -282,7 +284,7 @@ Buckets BucketsOf(const History& history, std::int64_t end_ns,
   // `call` is an operation or a scan.
   const auto add = [&](const auto& call, bool reads) {
     const std::int64_t ended = EndOf(call, end_ns);
-    // The preload ended before the time 0.
+    // Preload operations ended before time 0.
     if (ended < 0 || call.client > last_client) return;
     const auto at = static_cast<std::size_t>(ended / result.length_ns);
     if (at >= count) return;

@@ -1,5 +1,5 @@
 // Fills those parts of a report that come directly from the history:
-// operations, the roles of the nodes, and the curves.
+// operations, the roles of the nodes, and latency and throughput over time.
 #ifndef WR_REPORTS_REPORT_FROM_HISTORY_H_
 #define WR_REPORTS_REPORT_FROM_HISTORY_H_
 
@@ -21,9 +21,10 @@ struct Buckets {
   std::int64_t length_ns = 0;
   std::vector<ReportBucket> list;
 };
-// Divides the time from 0 to `end_ns` into `count` intervals. Counts operations
-// when they are answered, so that an outage is visible. Leaves out clients
-// above `last_client`: the simulator uses them for its final check of the data.
+// Divides the time from 0 to `end_ns` into `count` intervals. An operation
+// counts in the interval in which it is answered, so that an outage is visible.
+// Ignores clients above `last_client`, because the simulator uses these for its
+// final check of the data.
 Buckets BucketsOf(const History& history, std::int64_t end_ns,
                   std::size_t count, std::uint32_t last_client);
 
@@ -34,8 +35,8 @@ struct ReportLeader {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
 };
-// The leaders until `end_ns`, sorted by group and time. A pause ends a
-// leadership.
+// Returns the leaders up to `end_ns`, sorted by group and time. A paused node
+// does not count as leader.
 std::vector<ReportLeader> LeadersOf(const History& history,
                                     std::int64_t end_ns);
 

@@ -1,4 +1,4 @@
-// The curves of the nodes, prepared for a picture: one point for each column,
+// Prepares the time series of the nodes for a chart: one point for each column,
 // and few enough lines to be readable.
 #ifndef WR_REPORTS_REPORT_NODE_LINES_H_
 #define WR_REPORTS_REPORT_NODE_LINES_H_
@@ -20,8 +20,8 @@ struct NodeLine {
 // &ReportNodeCurve::lag or &ReportNodeCurve::disk_queue
 using NodeValues = std::vector<std::int64_t> ReportNodeCurve::*;
 
-// A line for each node: the greatest value in each of `count` intervals of
-// `length_ns`, from the start of the load.
+// Returns a line for each node. Its points are the maximum values in `count`
+// intervals of `length_ns`. The first interval begins when the load starts.
 std::vector<NodeLine> LinesOf(const RunReport& run, NodeValues values,
                               std::int64_t length_ns, std::size_t count);
 // If there are more than seven lines, replaces them by one line with the

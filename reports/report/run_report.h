@@ -1,9 +1,9 @@
 // All data that any output shows about one run, as plain data. The command that
 // ran the scenario fills it in; text, JSON and the HTML page only format it.
 //
-// RunReport has two halves. The first is cheap, and every output needs it: what
-// ran, the verdict and its reasons. Only the HTML page needs the second: the
-// steps that led to a failure, and the data of the pictures.
+// RunReport has two halves. The first is cheap to compute, and every output
+// needs it: the scenario, the verdict and its reasons. Only the HTML page needs
+// the second: the steps that led to a failure, and the data for the charts.
 //
 // This code does not depend on the simulator. "Place" means the index into a
 // vector of the same RunReport; -1 is "none". Times are nanoseconds of
@@ -26,12 +26,13 @@ enum class ReportVerdict : std::uint8_t { kPass, kFail, kInconclusive };
 
 enum class LineSign : std::uint8_t { kHolds, kViolated, kWarning, kNeutral };
 
-// A result that is not from a check of the history: "settles", "latency".
+// A result line that does not come from a checker, such as "settles" or
+// "latency".
 struct VerdictLine {
   LineSign sign = LineSign::kHolds;
   std::string name;
   std::string text;
-  std::string word;  // "LIVENESS"; empty if it holds
+  std::string word;  // "LIVENESS"; empty unless violated
 };
 
 struct Violation {
@@ -42,7 +43,8 @@ struct Violation {
   bool excused = false;
 };
 
-// An operation of a client. 64 bytes: a run has hundreds of thousands.
+// An operation of a client. Kept to 64 bytes, because a run has hundreds of
+// thousands of them.
 struct ReportOperation {
   enum Kind : std::uint8_t { kGet, kPut, kDelete, kCas };
   enum Outcome : std::uint8_t { kOk, kFailed, kUnknown };
@@ -51,17 +53,17 @@ struct ReportOperation {
   // When it was answered, or when the client gave up. The end of the run if
   // neither happened.
   std::int64_t end_ns = 0;
-  std::uint64_t id = 0;    // of the version that it writes
-  std::uint64_t seen = 0;  // the version that came back; 0: nothing
+  std::uint64_t id = 0;    // identifies the version that it writes
+  std::uint64_t seen = 0;  // the version that was read; 0: not found
   std::uint32_t client = 0;
   std::uint32_t key = 0;  // place in RunReport::keys
-  std::int16_t node = 0;  // place in RunReport::nodes + 1; 0: no answer
+  std::int16_t node = 0;  // 1 + index in RunReport::nodes; 0: no answer
   Kind kind = kGet;
   Outcome outcome = kOk;
   bool retried = false;
 };
 
-// The role of a node from one moment to another.
+// The role of a node during a time interval.
 struct ReportRole {
   std::int32_t node = 0;  // place in RunReport::nodes
   std::int64_t from_ns = 0;
@@ -69,18 +71,19 @@ struct ReportRole {
   std::string
       role;  // leader, follower, candidate, peer, paused, down, starting
   std::uint64_t term = 0;  // 0: the role has none
-  // In a cluster with several groups: those that the node leads, "2, 3".
+  // The groups that the node leads, such as "2, 3". Only set in a cluster with
+  // several groups.
   std::string groups{};
 };
 
 // Background work of a node that may have slowed down client requests.
 struct ReportWork {
-  // The numbers are part of the format of a page.
+  // Do not renumber: the HTML page depends on these numbers.
   enum Kind : std::uint8_t {
-    kFlush = 0,       // writes a full memory table to the disk
-    kMerge = 1,       // merges tables
+    kFlush = 0,       // flushes a memtable
+    kMerge = 1,       // runs a compaction
     kCheckpoint = 2,  // copies its data into a checkpoint
-    kStall = 3,       // writes wait, because merges have fallen behind
+    kStall = 3,       // writes wait, because compaction is too slow
     kInstall = 4,     // replaces its data by a snapshot of another node
     kQueue = 5,       // many requests wait for its disk
   };
@@ -91,14 +94,14 @@ struct ReportWork {
   std::string detail{};
 };
 
-// Keys that one group owned from one moment to another.
+// A range of keys that one group owned during a time interval.
 struct ReportShard {
   std::string begin;  // the first key, or a name of the first slot
   std::string end;    // excluded; empty: no upper bound
   std::string keys;   // in words: "k1" .. "k5", or slots 0..5460
   std::uint32_t group = 0;
   std::int64_t from_ns = 0;
-  std::int64_t to_ns = 0;  // the end of the run if it still owns them
+  std::int64_t to_ns = 0;  // the end of the run if the group still owns it
 };
 
 // A change of the members of a group.
@@ -113,7 +116,7 @@ struct ReportFault {
   enum Result : std::uint8_t {
     kPlanned,    // it never fired
     kEffective,  // it changed something
-    kMasked,     // there was nothing to hit
+    kMasked,     // it had no target to act on
     kIdle,       // it fired and changed nothing
   };
   std::string id;      // as the scenario names it
@@ -123,9 +126,9 @@ struct ReportFault {
   std::int64_t from_ns = 0;  // if it fired
   std::int64_t to_ns = 0;
   std::string effect;  // counted by the simulator: "214 messages stopped"
-  std::string masked;  // why there was nothing to hit
+  std::string masked;  // the reason for kMasked
 
-  // Only for a page:
+  // Only for the HTML page:
   std::string title{};  // "n2 loses power"
   std::string past{};   // "n2 lost power", as a cause
   std::vector<std::int32_t> nodes{};
@@ -135,18 +138,20 @@ struct ReportFault {
   bool effective() const { return result == kEffective; }
 };
 
-// How long the disk of one node held the write that a story is about.
+// How long the disk of one node held the write that a ReportStory explains.
 struct ReportCopy {
   std::int32_t node = 0;
-  std::int64_t from_ns = -1;  // -1: it never had the write
+  std::int64_t from_ns = -1;  // -1: the node never had the write
   std::int64_t to_ns = -1;
-  // Empty if the disk held it until the end; else why not: "erased",
-  // "discarded".
+  // How the disk lost the write: "erased" or "discarded". Empty if the disk
+  // held the write until the end.
   std::string end;
 };
 
-// One sentence of a story. At most one of `operation`, `fault` and `role` is
-// set. It names the subject, so that text and picture can show the same number.
+// One sentence of a story (the explanation of a finding, step by step). At most
+// one of `operation`, `fault` and `role` is set. That field identifies the
+// subject of the sentence, so that text and chart can label it with the same
+// number.
 struct ReportStep {
   enum Weight : std::uint8_t {
     kPlain,
@@ -169,7 +174,7 @@ struct ReportStory {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::int32_t subject = kNoPlace;  // the write that the story is about
-  std::string wrong_word;           // beside the wrong answer: "old value"
+  std::string wrong_word;           // label of the wrong answer: "old value"
   std::vector<ReportStep> steps;
   std::vector<ReportCopy> copies;
 };
@@ -178,9 +183,9 @@ struct ReportCheck {
   enum Result : std::uint8_t { kHolds, kViolated, kUndecided };
   std::string name{};
   Result result = kHolds;
-  // False: only measured. The run does not fail because of it.
+  // If false, the check is only informative and cannot fail the run.
   bool promised = true;
-  // True: broken, and the scenario says that it must be.
+  // True if the check is violated and the scenario expects this violation.
   bool expected = false;
   std::string summary{};
   std::uint64_t coverage = 0;        // operations checked; 0: not reported
@@ -191,16 +196,17 @@ struct ReportCheck {
 struct ReportEvidence {
   std::string text{};
   std::string detail{};
-  // The interval of the run that shows it; none if both times are equal.
+  // The interval of the run that shows the evidence. Equal times mean that
+  // there is no such interval.
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::string command{};  // may be empty
 };
 
-// Other settings with which the same faults do no harm.
+// Alternative settings with which the same faults cause no violation.
 struct ReportRemedy {
   std::string text;
-  std::string detail;    // what it costs
+  std::string detail;    // the cost of these settings
   std::string settings;  // "--set wal.sync=group"
 };
 
@@ -218,19 +224,18 @@ struct ReportBucket {
   std::uint32_t unknown = 0;
   std::uint32_t failed_reads = 0;   // counted in `failed`, too
   std::uint32_t unknown_reads = 0;  // counted in `unknown`, too
-  std::int64_t p50_ns = 0;          // of answered operations; 0: none
+  std::int64_t p50_ns = 0;          // latency of ok operations; 0: none
   std::int64_t p99_ns = 0;
 };
 
-// What one node did over time: a value for each RunReport::node_bucket_ns, from
-// the start of the load to the end of the run.
+// Time series of one node: one value per RunReport::node_bucket_ns, from the
+// start of the load to the end of the run.
 struct ReportNodeCurve {
   std::string node;
-  // How far its data was behind the newest of any replica, in
+  // How far the node was behind the most up-to-date replica, in
   // RunReport::lag_unit.
   std::vector<std::int64_t> lag;
-  // Requests that waited for its disk or were served by it: the mean, in
-  // thousandths.
+  // The mean number of queued or running disk requests, in thousandths.
   std::vector<std::int64_t> disk_queue;
 };
 
@@ -241,11 +246,11 @@ struct RunReport {
   std::string version;
   std::string commit;
   std::string compiler;
-  std::string path;      // of the scenario
-  std::string scenario;  // its name; may be empty
-  std::string about;     // its first paragraph
+  std::string path;      // path of the scenario file
+  std::string scenario;  // name of the scenario; may be empty
+  std::string about;     // first paragraph of the scenario
   std::string design;    // "3 nodes, raft, wal synced every record, 8 clients"
-  // What the promises of the design depend on: "raft, lease reads".
+  // The settings that determine the guarantees: "raft, lease reads".
   std::string design_class;
   std::string may_violate;   // guarantees not promised under the actual faults
   std::string seed;          // "0x1f"
@@ -260,7 +265,7 @@ struct RunReport {
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
   std::vector<ReportFault> faults;
-  // By time, then by key. Empty if there is one group.
+  // Sorted by time, then by key. Empty if there is only one group.
   std::vector<ReportShard> shards;
   std::vector<ReportMembersChange> members_changes;  // by time
   std::int64_t node_bucket_ns = 0;
@@ -272,21 +277,23 @@ struct RunReport {
 
   // ---- the verdict ----
   ReportVerdict verdict = ReportVerdict::kPass;
-  // `promising`: the answers that carry a guarantee. `judged`: those among them
-  // that no fault excuses, so a lost write or a wrong read would have failed
-  // the run. Both are 0 if the scenario says what must hold.
+  // `promising` counts the answers that carry a guarantee. `judged` counts the
+  // subset for which no fault excuses a violation, so a lost write or a wrong
+  // read would have failed the run. Both are 0 if the scenario itself lists the
+  // guarantees that must hold.
   std::uint64_t promising = 0;
   std::uint64_t judged = 0;
   // Why the other answers are not judged: "faults excuse the others".
   std::string not_judged;
-  // Something could not be judged. The run may still fail for another reason.
+  // True if a part of the run could not be checked. The run may still fail for
+  // another reason.
   bool partly_judged = false;
   bool stopped = false;  // the run was told to stop early
   // The violation that the scenario says must appear; empty if none must.
   std::string expected;
   bool expected_seen = false;
-  std::string fingerprint;  // of the kind of failure
-  // First those that fail the run, last those that are excused.
+  std::string fingerprint;  // identifies the kind of failure
+  // Violations that fail the run come first, excused violations last.
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
   std::vector<std::string> halts;  // nodes that stopped permanently, and why
@@ -296,7 +303,7 @@ struct RunReport {
   bool stuck_excused = false;
   std::string repro;  // the command that repeats the run
 
-  // ==== Only for a page ====
+  // ==== Only for the HTML page ====
 
   // ---- the first screen ----
   std::string head;  // the finding as a sentence
@@ -310,25 +317,26 @@ struct RunReport {
   std::string limits;  // what the run does not show
   std::vector<ReportCheck> checks;
   std::vector<ReportRole> roles;  // by node, then by time
-  std::vector<ReportWork> works;  // by end
+  std::vector<ReportWork> works;  // sorted by end time
   std::vector<ReportSetting> settings;
   std::string text;  // the report as a terminal shows it
 
-  // ---- what the pictures are drawn from ----
+  // ---- data for the charts ----
   std::int64_t load_to_ns = 0;  // clients were active until here
   std::vector<std::string> nodes;
   std::uint32_t clients = 0;  // workload clients are 1 to `clients`
   std::vector<std::string> keys;
-  std::vector<ReportOperation> operations;  // by call
-  // Both are empty if no operation was left out to keep the file small. Else a
-  // sentence on what was left out, and the intervals that are complete.
+  std::vector<ReportOperation> operations;  // sorted by call time
+  // Both are set only if operations were removed to keep the file small.
+  // `left_out` explains this in a sentence. `whole` lists the intervals from
+  // which no operation was removed.
   std::string left_out;
   std::vector<std::pair<std::int64_t, std::int64_t>> whole;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;
   std::uint64_t messages_sent = 0;
   // The part of the run that the page plays back: its messages, and the logs of
-  // the first group. Times are as everywhere in this report.
+  // the first group. Times count from the start of the run.
   std::int64_t scene_from_ns = 0;
   std::int64_t scene_to_ns = 0;
   Scene scene;

@@ -259,15 +259,16 @@ class Describer {
   std::int64_t subject_ns_ = 0;
 };
 
-// Why the node of `copy` did not have the write, as text to follow its name.
+// Returns why the node of `copy` did not have the write. The caller puts the
+// node's name in front of the text.
 std::string LackOf(const ReportCopy& copy) {
   if (copy.from_ns < 0) return "had never received the write";
   if (copy.end.empty()) return "";
   return absl::StrCat("had lost the write at ", MomentText(copy.to_ns));
 }
 
-// The last fault before `at_ns` that hit the node which had acknowledged the
-// write.
+// Returns the last fault before `at_ns` that affected the node which had
+// acknowledged the write.
 const ReportFault* FaultBehind(const ReportStory& story,
                                const RunReport& report, std::int64_t at_ns) {
   if (story.subject == kNoPlace) return nullptr;

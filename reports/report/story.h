@@ -11,15 +11,15 @@
 
 namespace wringer::reports {
 
-// `report` must hold the operations of `history` in the same order, the roles
-// and the faults. `copies` stays empty, because a history does not contain
-// them.
+// REQUIRES: `report` holds the roles, the faults, and the operations of
+// `history` in the same order. ReportStory::copies stays empty, because a
+// history does not record the contents of disks.
 ReportStory StoryOf(const History& history, const Finding& finding,
                     const RunReport& report);
 
-// What the client saw, in one or two sentences: "Client 1 wrote k2 = v197, and
-// n1 confirmed it. Later client 2 read the older value v182." Clients above
-// `clients` are checks after the run.
+// Describes what the client saw, in one or two sentences: "Client 1 wrote k2 =
+// v197, and n1 confirmed it. Later client 2 read the older value v182." Client
+// numbers above `clients` belong to the checks after the run.
 std::string WhatWasSeen(const History& history, const Finding& finding,
                         std::uint32_t clients);
 

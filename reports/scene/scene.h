@@ -15,7 +15,7 @@ namespace wringer::reports {
 inline constexpr std::int64_t kNoEnd = std::numeric_limits<std::int64_t>::max();
 
 struct SceneMessage {
-  // The numbers are part of the format of a page.
+  // Do not renumber: the HTML page depends on these numbers.
   enum Kind : std::uint8_t {
     kOther = 0,
     kHeartbeat = 1,
@@ -32,7 +32,7 @@ struct SceneMessage {
     kStore = 12,  // leaderless: `first` is the write to store
     kStored = 13,
     kAskValue = 14,
-    kValue = 15,   // `first` is the write that made it; 0: none
+    kValue = 15,   // `first` is the tag of the value; 0: none
     kConfig = 16,  // to or from the config service
     kMove = 17,    // a step of a shard move, sent to a group's log
   };
@@ -41,20 +41,20 @@ struct SceneMessage {
   std::int64_t end_ns = -1;  // when it arrived or was lost, or kNoEnd
   std::uint64_t first = 0;
   std::uint32_t count = 0;
-  std::int32_t from = 0;  // place in Scene::parties
+  std::int32_t from = 0;  // index in Scene::parties
   std::int32_t to = 0;
   Kind kind = kOther;
   bool lost = false;
 };
 
 struct SceneEvent {
-  // The numbers are part of the format of a page.
+  // Do not renumber: the HTML page depends on these numbers.
   enum Kind : std::uint8_t {
     kRole = 0,     // `a` is replication::Role, `b` the term
     kAppend = 1,   // the log has operation `b` at index `a`, and ends there
     kDurable = 2,  // on disk up to index `a`
     kEnd = 3,      // the log ends at `a`
-    kBegin = 4,    // entries up to `a` are in the state, not in the log
+    kBegin = 4,    // entries up to `a` were compacted out of the log
     kDown = 5,     // `a`: 0 the process crashed, 1 power lost, 2 disk lost
     kUp = 6,
     kHold = 7,  // leaderless: the write `b` is stored under key `a`
@@ -63,14 +63,14 @@ struct SceneEvent {
   std::int64_t at_ns = 0;
   std::uint64_t a = 0;
   std::uint64_t b = 0;
-  std::int32_t node = 0;  // place in Scene::parties
+  std::int32_t node = 0;  // index in Scene::parties
   Kind kind = kRole;
 };
 
-// A file of a node changed its size, or more of it is on disk.
+// Records that the size of a file, or of its synced part, has changed.
 struct SceneFile {
   std::int64_t at_ns = 0;
-  std::int32_t node = 0;     // place in Scene::parties
+  std::int32_t node = 0;     // index in Scene::parties
   std::string path;          // "/data/000001.log"
   std::int64_t bytes = 0;    // -1: it was removed
   std::int64_t on_disk = 0;  // the bytes that survive a power loss
@@ -79,7 +79,7 @@ struct SceneFile {
 // The shards that a group holds from `at_ns` on.
 struct SceneShards {
   enum State : std::uint8_t {
-    kArrives = 1,  // its records are copied to the group
+    kArrives = 1,  // the shard is being copied to the group
     kOwned = 2,
     kLeaves = 3,  // the group does not serve it any more
   };
@@ -101,11 +101,11 @@ struct SceneGroup {
 
 struct Scene {
   std::vector<std::string> parties;    // "n1", "c2"
-  std::vector<SceneMessage> messages;  // by departure
+  std::vector<SceneMessage> messages;  // sorted by send time
   std::vector<SceneEvent> events;      // by time
   std::vector<SceneFile> files;        // by time; recorded only on request
   std::vector<SceneGroup> groups;      // empty if there is only one
-  std::vector<SceneShards> shards;     // by time, from the first moment on
+  std::vector<SceneShards> shards;     // by time; includes the initial state
   // True if part of the data was left out.
   bool cut = false;
   // True if nodes do not wait for syncs, so entries shown as on disk may be

@@ -14,7 +14,8 @@ constexpr std::int64_t kMillisecond = 1000000;
 constexpr std::int64_t kPatienceLeast = 50 * kMillisecond;
 constexpr std::int64_t kPatienceMost = 1000 * kMillisecond;
 
-// With fewer answers, an outage could distort the median latency of a client.
+// The median latency of a client is used only if it has this many answers. With
+// fewer, an outage could distort the median.
 constexpr std::size_t kAnswersLeast = 8;
 
 std::int64_t MedianOf(std::vector<std::int64_t>* values) {
@@ -78,8 +79,9 @@ Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
   FindOutages();
 }
 
-// Splits the time in which some client waited at each successful answer. After
-// a failed call, the wait continues if a client calls again within `patience_`.
+// Takes the intervals in which at least one client waited, and splits them at
+// each successful answer. After a failed call, the wait continues if a client
+// calls again within `patience_`.
 void Service::FindOutages() {
   std::vector<std::int64_t> answers;
   for (const ClientCall& call : calls_) {
@@ -219,7 +221,7 @@ std::optional<Service::Window> Service::Worst(
 std::vector<ServedStream> MeasureService(const History& history,
                                          const LoadSpan& load,
                                          const GroupOf& group_of) {
-  // By group; the writes of a group first.
+  // The key is (group, is read), so the writes of a group come first.
   std::map<std::pair<std::uint32_t, bool>, std::vector<ClientCall>> calls;
   for (const Operation& op : history.ops()) {
     if (!load.Holds(op.call_ns)) continue;

@@ -11,11 +11,12 @@
 // cluster is not available if it answers reads but no writes, or if it serves
 // only half of its keys.
 //
-// A client that waits for an answer calls nothing else, so the share of
-// answered operations hides an outage: in ten seconds without writes, perhaps
-// only eight operations fail. So time counts as well. An outage is an interval
-// longer than Service::patience() in which clients waited and none got an
-// answer. An answer between two outages counts only for the time that it took.
+// A client that waits for an answer sends no other request. So the share of
+// answered operations can miss an outage: in ten seconds without writes,
+// perhaps only eight operations fail. For this reason time is measured as well.
+// An outage is an interval longer than Service::patience() in which clients
+// waited and none got an answer. If one answer comes between two outages, only
+// its own latency counts as served time.
 #ifndef WR_REPORTS_STATS_AVAILABILITY_H_
 #define WR_REPORTS_STATS_AVAILABILITY_H_
 
@@ -51,7 +52,7 @@ struct LoadSpan {
 struct Tally {
   std::uint64_t ok = 0;
   std::uint64_t all = 0;
-  // Answered ok, per million, rounded down; 1000000 if nothing was asked.
+  // Returns ok / all in parts per million, rounded down; 1000000 if all is 0.
   std::uint32_t OkPerMillion() const;
 };
 
@@ -63,15 +64,15 @@ struct ClientCall {
   std::uint32_t client = 0;
 };
 
-// How one kind of operation was served. All shares are per million.
+// The availability of one kind of operation. Shares are in parts per million.
 class Service {
  public:
   // `calls` is everything that was called during the load. `load.to` may be
   // kNeverNs: then the load ends with the last call or answer.
   Service(std::vector<ClientCall> calls, const LoadSpan& load);
 
-  // Times in which clients waited or were refused, and none was answered ok;
-  // only those longer than patience(). By time.
+  // The intervals longer than patience() in which clients waited or were
+  // refused, and none was answered ok. Sorted by time.
   const std::vector<Interval>& outages() const { return outages_; }
   // The longest wait, even if it is too short to count as an outage.
   const Interval& longest_wait() const { return longest_wait_; }
@@ -79,21 +80,22 @@ class Service {
   // the slowest client, at least 50 ms and at most 1 s. It depends on latency
   // because a distant client waits long for every answer.
   std::int64_t patience() const { return patience_; }
-  // The load, from its first call on.
+  // The interval from the first call to the end of the load.
   const Interval& asked() const { return asked_; }
 
   // Operations called in the interval.
   Tally Calls(const Interval& interval) const;
-  // Operations that were pending in the interval; `ok`: those that were
-  // answered ok in it.
+  // Counts the operations that were pending in the interval. Tally::ok counts
+  // those that were answered ok in the interval.
   Tally Open(const Interval& interval) const;
   // Share of the time outside outages.
   std::uint32_t TimeServed(const Interval& interval) const;
   // The minimum of the share of operations answered ok and the share of time
   // served. Nullopt if no client called or waited.
   std::optional<std::uint32_t> Available(const Interval& interval) const;
-  // The least available window of this length within the load. It may begin at
-  // any time, but must touch none of `without` (disjoint, sorted).
+  // Worst returns the window of `length` with the lowest availability during
+  // the load. The window may begin at any time, but must not overlap an
+  // interval of `without` (disjoint, sorted).
   struct Window {
     std::int64_t from_ns = 0;
     std::uint32_t available = 0;
@@ -106,7 +108,7 @@ class Service {
   void Keep(const Interval& wait);
   std::int64_t UnservedUntil(std::int64_t ns) const;
 
-  std::vector<ClientCall> calls_;         // by call
+  std::vector<ClientCall> calls_;         // sorted by call time
   std::vector<std::uint32_t> ok_before_;  // successes among the first n calls
   std::vector<Interval> outages_;
   std::vector<std::int64_t> unserved_before_;  // length of the first n outages
@@ -116,12 +118,12 @@ class Service {
 };
 
 struct ServedStream {
-  std::uint32_t group = 0;  // of replicas; 0: of all groups together
+  std::uint32_t group = 0;  // replica group; 0: all groups together
   bool reads = false;       // false: writes
   Service service;
 };
 
-// A deletion that found nothing is recorded as a read, but it asked to write.
+// A delete that found no value is recorded as kGet, but counts as a write here.
 inline bool IsRead(const Operation& op) {
   return op.kind == OpKind::kGet && op.write_asked == WriteLevel::kNone;
 }
@@ -129,14 +131,16 @@ inline bool IsRead(const Operation& op) {
 // The group that owns a key at a time.
 using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 
-// One stream for the reads and one for the writes of each group that had calls.
-// Without `group_of`, the whole cluster is one group. A scan is a read. Scans
-// and transactions may span several groups, so they count in group 0.
+// Returns one stream for the reads and one for the writes of each group that
+// had calls. Without `group_of`, the whole cluster is one group. A scan is a
+// read. Scans and transactions may span several groups, so they count in group
+// 0.
 std::vector<ServedStream> MeasureService(const History& history,
                                          const LoadSpan& load = {},
                                          const GroupOf& group_of = nullptr);
 
-// When effective faults were active: disjoint, by time.
+// Returns the intervals in which an effective fault was active, disjoint and
+// sorted.
 std::vector<Interval> FaultTimes(const History& history);
 
 // The latencies of all calls that were answered ok. `outside_faults` leaves out

@@ -36,7 +36,8 @@ void Histogram::Add(std::int64_t value, std::uint64_t times) {
 
 std::int64_t Histogram::Quantile(std::uint32_t per_million) const {
   if (count_ == 0) return 0;
-  // The rank-th smallest value, counted from 1, without overflow.
+  // Compute rank = ceil(count_ * part / 1000000) without overflow. The smallest
+  // value has rank 1.
   const std::uint64_t part = std::min<std::uint64_t>(per_million, 1000000);
   const std::uint64_t whole = count_ / 1000000 * part;
   const std::uint64_t rest = (count_ % 1000000 * part + 999999) / 1000000;

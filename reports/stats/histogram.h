@@ -1,6 +1,7 @@
-// A histogram of durations: exact up to 64 ns, within 1.6 % beyond, in a few
-// kilobytes. Log-linear buckets as in HdrHistogram: each power of two is cut
-// into 64 equal parts. Integers only.
+// A histogram of durations that needs a few kilobytes. It is exact up to 64 ns;
+// above that, the error is at most 1.6 %. The buckets are log-linear as in
+// HdrHistogram: each power of two is cut into 64 equal parts. Uses only
+// integers.
 #ifndef WR_REPORTS_STATS_HISTOGRAM_H_
 #define WR_REPORTS_STATS_HISTOGRAM_H_
 

@@ -12,14 +12,14 @@
 namespace wringer::reports {
 
 struct Throughput {
-  std::int64_t from_ns = 0;  // of the window
+  std::int64_t from_ns = 0;  // start of the window
   std::uint64_t per_second = 0;
 };
 
-// The window of this length in which the fewest operations were answered ok. It
-// lies between the first call and the end of the load, and touches none of
-// `without` (disjoint, sorted). Nullopt if there is no such window. REQUIRES:
-// load.to is set, and length_ns > 0.
+// Returns the window of `length_ns` in which the fewest operations were
+// answered ok. The window lies between the first call and the end of the load,
+// and overlaps no interval of `without` (disjoint, sorted). Returns nullopt if
+// there is no such window. REQUIRES: load.to is set, and length_ns > 0.
 std::optional<Throughput> WorstThroughput(const History& history,
                                           std::int64_t length_ns,
                                           const LoadSpan& load,

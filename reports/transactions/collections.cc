@@ -166,8 +166,8 @@ class CollectionChecker {
 
   // ---- counter ----
 
-  // A read must count each :add that returned before its call. It may count
-  // any other :add that was called before its return.
+  // A read must include each :add that returned before the read was called. It
+  // may include any other :add that was called before the read returned.
   absl::Status Counter() {
     struct Event {
       std::uint64_t at;
@@ -189,8 +189,8 @@ class CollectionChecker {
     absl::c_stable_sort(
         events, [](const Event& a, const Event& b) { return a.at < b.at; });
     struct Sums {
-      std::int64_t up = 0;    // of the positive numbers
-      std::int64_t down = 0;  // of the negative numbers
+      std::int64_t up = 0;    // sum of the positive numbers
+      std::int64_t down = 0;  // sum of the negative numbers
     };
     Sums called;
     Sums returned;

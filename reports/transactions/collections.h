@@ -1,4 +1,4 @@
-// Jepsen's simple models, whose rules need no order of versions:
+// Checks Jepsen's simple models, which do not need the order of versions:
 //
 //   bank     :read returns all balances: their sum never changes, and none is
 //            below 0
@@ -22,11 +22,12 @@
 namespace wringer::reports {
 
 enum class Collection : std::uint8_t { kBank, kSet, kCounter, kQueue };
-// "bank", "set", "counter", "queue". False, and `*out` untouched, if no such
-// name.
+// Parses "bank", "set", "counter" or "queue". For any other name, returns false
+// and leaves `*out` unchanged.
 bool ParseCollection(Slice name, Collection* out);
 
-// InvalidArgument "line N: ..." if an operation does not belong to the model.
+// Returns InvalidArgument "line N: ..." if an operation does not belong to the
+// model.
 absl::StatusOr<CheckResult> CheckCollection(
     const std::vector<ForeignCall>& calls, Collection collection);
 

@@ -53,7 +53,7 @@ void DependencyGraph::AddTimes() {
         count + static_cast<std::size_t>(before) - 1);
     edges_.push_back({moment, txn, 0, EdgeKind::kRealtime});
   }
-  // The order of each client: from one transaction to the next one.
+  // Add an edge from each transaction to the next one of the same client.
   absl::c_sort(order, [this](std::uint32_t a, std::uint32_t b) {
     return std::tuple(txns_[a].process, txns_[a].call, a) <
            std::tuple(txns_[b].process, txns_[b].call, b);
@@ -206,7 +206,8 @@ bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
   return false;
 }
 
-// `last` is the state from which the edge `closing` leads back to the start.
+// Builds `steps` by following the search backwards from the state `last`. The
+// edge `closing` leads from `last` back to the start of the cycle.
 void DependencyGraph::Collect(std::uint32_t closing, std::uint64_t last,
                               std::vector<CycleStep>* steps) const {
   std::vector<std::uint32_t> edges = {closing};
@@ -219,7 +220,7 @@ void DependencyGraph::Collect(std::uint32_t closing, std::uint64_t last,
   absl::c_reverse(edges);
   for (const std::uint32_t i : edges) {
     const Edge& edge = edges_[i];
-    if (IsTime(edge.from)) continue;  // belongs to the step before
+    if (IsTime(edge.from)) continue;  // a time node is not a step
     steps->push_back({.txn = edge.from,
                       .kind = edge.kind,
                       .key = edge.key,
@@ -320,9 +321,9 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
       break;
     }
   }
-  // Cycles that need no order in time come first, because they break weaker
-  // levels. Cycles with a ww edge inferred from real time come last, because a
-  // stale read is easier to understand than two swapped writes.
+  // Cycles without process or real-time edges come first, because they violate
+  // even weaker levels. Cycles with a ww edge inferred from real time come
+  // last, because a stale read is easier to understand than two swapped writes.
   const auto place = [](const Cycle& cycle) {
     const bool writes = std::any_of(
         cycle.steps.begin(), cycle.steps.end(), [](const CycleStep& step) {

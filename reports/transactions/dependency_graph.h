@@ -1,10 +1,10 @@
 // A graph of which transaction must come before which, and why. A cycle shows
 // that no valid order exists (levels.h).
 //
-// The real-time order would need n^2 edges. Instead, each return gets an extra
-// node, these time nodes are linked in order, and a transaction follows the
-// last return before its call. That makes 3 n edges. A cycle may pass through
-// time nodes.
+// The real-time order would need n^2 edges. Instead, each return of a
+// transaction gets an extra "time node". The time nodes are linked in order,
+// and each transaction gets an edge from the last time node before its call.
+// This needs only 3 * n edges. A cycle may pass through time nodes.
 #ifndef WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 #define WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 
@@ -48,15 +48,15 @@ class DependencyGraph {
   explicit DependencyGraph(std::vector<TxnTimes> transactions);
 
   // `from` comes before `to`. Edges from a transaction to itself are ignored.
-  // `by_time`: only the order in real time tells which version is the newer
-  // one.
+  // `by_time` is true if the order of the two versions is known only from real
+  // time.
   void Add(std::uint32_t from, std::uint32_t to, EdgeKind kind,
            std::uint32_t key, bool by_time = false);
 
-  // The shortest cycle found for each kind of anomaly. Returns only the
-  // strongest variant of a kind: G0, else G0-process, else G0-realtime. Call
-  // once. Each search visits at most `most_steps` edges; `*all_tried` is false
-  // if that was not enough to rule out the missing kinds.
+  // Returns the shortest cycle found for each kind of anomaly, and only its
+  // strongest variant: G0, else G0-process, else G0-realtime. Call only once.
+  // Each search visits at most `most_steps` edges. Sets `*all_tried` to false
+  // if a search reached this limit without finding a cycle.
   std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
 
   std::size_t edges() const { return edges_.size(); }
@@ -80,18 +80,20 @@ class DependencyGraph {
 
   void AddTimes();
   void Sort();
-  // Which edges of time a cycle may have.
+  // Whether a cycle may also have kProcess edges, or kProcess and kRealtime
+  // edges.
   enum class Variant : std::uint8_t { kPlain, kProcess, kRealtime };
 
   // Numbers the strongly connected components, using only the edges that
-  // `shape` allows. Single-node components get 0. False if all are single
-  // nodes.
+  // `shape` allows. Single-node components get 0. Returns false if all
+  // components are single nodes.
   bool FindComponents(const Shape& shape);
   static Anomaly Classify(const Cycle& cycle, Variant variant);
   static bool Allows(const Shape& shape, const Edge& edge);
   // True if `edge` can be the required edge (Shape::must) of the cycle.
   static bool Begins(const Shape& shape, const Edge& edge);
-  // The shortest cycle of this shape through edge `first`.
+  // Finds the shortest cycle of `shape` through edge `first`, if it has fewer
+  // than `below` steps.
   bool FindThrough(const Shape& shape, std::uint32_t first, std::size_t below,
                    std::vector<CycleStep>* steps);
   bool FindShape(const Shape& shape, Cycle* cycle);
@@ -105,8 +107,8 @@ class DependencyGraph {
   std::vector<std::uint32_t> first_;  // index of each node's first edge
   std::vector<std::uint32_t> component_;
   std::uint64_t steps_left_ = 0;
-  // For the current search, indexed by state: node * 2 + "came over an rw
-  // edge".
+  // The next three vectors are indexed by search state. The state is node * 2,
+  // plus 1 if the node was reached over an rw edge.
   std::vector<std::uint32_t> seen_;  // the last search that reached the state
   std::vector<std::uint32_t> came_by_;
   std::vector<std::uint64_t> came_from_;

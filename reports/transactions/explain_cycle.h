@@ -1,4 +1,4 @@
-// A cycle of dependencies, in words.
+// Explains a cycle of dependencies as text.
 #ifndef WR_REPORTS_TRANSACTIONS_EXPLAIN_CYCLE_H_
 #define WR_REPORTS_TRANSACTIONS_EXPLAIN_CYCLE_H_
 

@@ -1,5 +1,5 @@
-// The operations of a Jepsen history with their raw values, for models that
-// need no conversion: bank, set, counter, queue.
+// Imports the operations of a Jepsen history with their raw values, for models
+// that need no conversion: bank, set, counter, queue.
 #ifndef WR_REPORTS_TRANSACTIONS_IMPORT_CALLS_H_
 #define WR_REPORTS_TRANSACTIONS_IMPORT_CALLS_H_
 
@@ -23,12 +23,13 @@ struct ForeignCall {
   Outcome outcome = Outcome::kUnknown;
   std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
-  std::uint32_t line = 0;  // of the answer, or of the call
-  Edn value{};             // of the answer if it is ok, else of the call
+  std::uint32_t line = 0;  // line of the answer, else of the call
+  Edn value{};             // from the answer if it is ok, else from the call
 };
 
-// In order of their calls. An answer without a call counts as an operation that
-// took no time. InvalidArgument "line N: ..." if malformed.
+// Returns the operations in order of their calls. An answer without a call
+// counts as an operation that took no time. Returns InvalidArgument "line N:
+// ..." if `text` is malformed.
 absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
                                                      EdnDialect dialect);
 

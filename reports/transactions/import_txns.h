@@ -1,12 +1,12 @@
-// Transactions that another tool recorded: Jepsen's list-append and
-// rw-register.
+// Imports transactions that another tool recorded: Jepsen's list-append and
+// rw-register workloads.
 //
 //   {:process 0, :type :ok, :f :txn, :value [[:append 3 1] [:r 4 [2 7]]]}
 //   {:process 0, :type :ok, :f :txn, :value [[:w :x 1] [:r :y nil]]}
 //
 // Some files contain only reads, such as those of Jepsen's long-fork test. For
-// each value of a register in such a file, the import adds a
-// transaction that wrote it. Its outcome is unknown, and it has no line.
+// each register value in such a file, the import adds a transaction that wrote
+// the value. This transaction has an unknown outcome and no line number.
 //
 // Reads EDN or JSON. A completion without a call is accepted, as in Elle's
 // examples: then the transaction took no time. Keys and values are interned,
@@ -29,10 +29,10 @@ namespace wringer::reports {
 struct TxnStep {
   enum class Kind : std::uint8_t { kRead, kWrite, kAppend };
   Kind kind = Kind::kRead;
-  bool known = true;        // a read whose answer is known
-  std::uint32_t key = 0;    // in ForeignTxns::keys
-  std::uint32_t value = 0;  // in ForeignTxns::values; 0: nil
-  std::uint32_t first = 0;  // a read of a list: its start in `elements`
+  bool known = true;        // false for a read without an answer
+  std::uint32_t key = 0;    // index in ForeignTxns::keys
+  std::uint32_t value = 0;  // index in ForeignTxns::values; 0: nil
+  std::uint32_t first = 0;  // for a list read: index in `elements`
   std::uint32_t count = 0;
 };
 
@@ -43,8 +43,8 @@ struct ForeignTxn {
   Outcome outcome = Outcome::kUnknown;
   std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
-  std::uint32_t line = 0;   // of the completion, else of the call; 0: none
-  std::uint32_t first = 0;  // in ForeignTxns::steps
+  std::uint32_t line = 0;   // line of completion, else of call; 0: none
+  std::uint32_t first = 0;  // index in ForeignTxns::steps
   std::uint32_t count = 0;
 };
 
@@ -55,10 +55,10 @@ struct ForeignTxns {
   std::vector<std::uint32_t> elements{};
   Interner keys;
   Interner values;     // nil is number 0
-  Interner processes;  // "": the file does not say which
+  Interner processes;  // "": the file names no process
 };
 
-// InvalidArgument "line N: ..." if malformed.
+// Returns InvalidArgument "line N: ..." if `text` is malformed.
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
                                        bool lists);
 

@@ -31,8 +31,8 @@ constexpr std::size_t kFewEdges = 16;
 // The transaction that wrote a value of a key.
 struct Writer {
   std::uint32_t txn = kNobody;
-  std::uint32_t step = 0;            // in ForeignTxns::steps
-  std::uint32_t previous = kNobody;  // its step that wrote the key before
+  std::uint32_t step = 0;            // index in ForeignTxns::steps
+  std::uint32_t previous = kNobody;  // its previous step that wrote the key
   bool last = true;  // the transaction wrote no other value to the key later
 };
 
@@ -42,15 +42,15 @@ std::uint64_t PairOf(std::uint32_t key, std::uint32_t value) {
 
 using Txns = absl::Span<const std::uint32_t>;
 
-// The writes of a register, by the time of their transactions. A write is done
-// when its transaction has returned, or when a read that saw it has.
+// The writes of a register, sorted by time. A write is "done" when its
+// transaction has returned, or when a read that saw the write has returned.
 class WritesInTime {
  public:
   void Add(std::uint32_t txn, std::uint64_t call, std::uint64_t done) {
     by_call_.push_back({txn, call, done});
   }
 
-  // After the last Add.
+  // Call this after the last Add.
   void Sort() {
     by_done_ = by_call_;
     absl::c_stable_sort(by_call_, [](const Write& a, const Write& b) {
@@ -69,16 +69,16 @@ class WritesInTime {
     }
   }
 
-  // The writes called after `time`. Leaves out those that were called after one
-  // of them was done, because the graph already has a path to them.
+  // Returns the writes called after `time`. Omits a write if another such write
+  // was done before its call, because the graph already has a path to it.
   Txns FirstAfter(std::uint64_t time) const {
     const std::size_t begin = CalledUntil(time);
     if (begin == by_call_.size()) return {};
     const std::size_t end = std::max(begin, CalledUntil(by_call_[begin].done));
     return Txns(txns_by_call_).subspan(begin, end - begin);
   }
-  // The writes done before `time`. Leaves out those that were done before one
-  // of them was called, because the graph already has a path from them.
+  // Returns the writes done before `time`. Omits a write if another such write
+  // was called after it was done, because the graph already has a path from it.
   Txns LastBefore(std::uint64_t time) const {
     const std::size_t end = DoneBefore(time);
     if (end == 0) return {};
@@ -145,26 +145,26 @@ class ForeignTxnChecker {
   }
 
  private:
-  // A read of a key in a transaction, without what it wrote itself.
+  // A read of a key in a transaction, excluding the transaction's own writes.
   struct Read {
     std::uint32_t txn = 0;
     std::uint32_t key = 0;
-    std::uint32_t value = 0;  // register; list: the last element; 0: nothing
-    std::uint32_t first = 0;  // list
+    std::uint32_t value = 0;  // the value or last list element; 0: none
+    std::uint32_t first = 0;  // for lists: index in ForeignTxns::elements
     std::uint32_t count = 0;
-    // It contradicts an earlier step of its transaction. That breaks every
-    // level above read committed, so the read needs no rw edges.
+    // True if the read contradicts an earlier step of its transaction. That
+    // violates every level above read committed, so the read needs no rw edges.
     bool internal = false;
   };
   // What a transaction has read and written of one key, up to the current step.
   struct Known {
     std::uint32_t key = 0;
-    std::optional<Read> read{};        // the first one
-    std::uint32_t value = 0;           // register
+    std::optional<Read> read{};        // the first read
+    std::uint32_t value = 0;           // for registers: the current value
     std::vector<std::uint32_t> own{};  // appended by the transaction
     bool wrote = false;
   };
-  // Why the check cannot say that `from` and the levels above it hold.
+  // The reason why the check cannot decide level `from` and all higher levels.
   struct Doubt {
     TxnLevel from = TxnLevel::kReadUncommitted;
     Slice why;
@@ -212,7 +212,8 @@ class ForeignTxnChecker {
   }
 
   // A register starts as nil. But if no read returns nil, the first value that
-  // nobody wrote may be its initial value, as in Elle's examples.
+  // was read but never written is taken as the initial value, as in Elle's
+  // examples.
   void FindInitialValues() {
     initial_.assign(history_.keys.size(), kNobody);
     for (const TxnStep& step : history_.steps) {
@@ -256,8 +257,9 @@ class ForeignTxnChecker {
     }
   }
 
-  // Looks for two transactions that read the same version and then wrote the
-  // key. The graph may show a write skew instead, which breaks fewer levels.
+  // Detects a lost update: two transactions read the same version and then
+  // wrote the key. The graph alone may show this as a write skew, which
+  // violates fewer levels.
   void NoteUpdate(const Read& read) {
     if (lost_update_) return;
     const auto [other, is_first] =
@@ -318,8 +320,9 @@ class ForeignTxnChecker {
   }
 
   // Keeps the longest list of each key, and reports duplicate elements. Returns
-  // the length of the prefix that an earlier list already had, so that it is
-  // not checked again. Most lists add only a few elements to the previous one.
+  // the length of the prefix that an earlier list already had, so that the
+  // caller does not check this prefix again. Most lists add only a few elements
+  // to the previous one.
   std::uint32_t NoteList(std::uint32_t txn, const TxnStep& step) {
     Read& longest = longest_[step.key];
     const auto list = history_.elements.begin();
@@ -357,7 +360,7 @@ class ForeignTxnChecker {
     return known;
   }
 
-  // Reports the read `step` if it must not have seen `value`.
+  // Reports an anomaly if the read `step` was not allowed to see `value`.
   void CheckSource(std::uint32_t txn, const TxnStep& step, std::uint32_t value,
                    bool newest) {
     const Writer writer = WriterOf(step.key, value);
@@ -421,8 +424,8 @@ class ForeignTxnChecker {
     return sorted;
   }
 
-  // The part of `txns` for which the budget has edges. Without the others, the
-  // check cannot decide the level `needed` or one above it.
+  // Returns the prefix of `txns` that fits into the edge budget. If this omits
+  // transactions, the check cannot decide the level `needed` or a higher one.
   Txns Afford(Txns txns, TxnLevel needed) {
     // A lost update already breaks all levels that need these edges.
     if (!lost_update_ && txns.size() <= spare_edges_) {
@@ -437,7 +440,8 @@ class ForeignTxnChecker {
     return txns.subspan(0, kFewEdges);
   }
 
-  // `writers` wrote newer versions than the one that `read` saw.
+  // Adds rw edges from `read` to `writers`, which wrote newer versions than the
+  // one that `read` saw.
   void LinkMissed(const Read& read, Txns writers, bool by_time,
                   DependencyGraph* graph) {
     const TxnLevel needed =
@@ -449,7 +453,8 @@ class ForeignTxnChecker {
 
   // ---- lists ----
 
-  // Committed writes to each key that no read shows.
+  // Returns, for each key, the committed transactions with an append that no
+  // read has seen.
   std::vector<std::vector<std::uint32_t>> Unread() const {
     std::vector<std::vector<std::uint32_t>> unread(history_.keys.size());
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
@@ -496,9 +501,9 @@ class ForeignTxnChecker {
     for (const Read& read : reads_) LinkRead(read, unread[read.key], graph);
   }
 
-  // A list has the appends of one transaction in the order of its steps.
-  // REQUIRES: `place_` has the elements up to that of `writer`, and no later
-  // one.
+  // Checks that the list has the appends of one transaction in the order of its
+  // steps. REQUIRES: `place_` holds the list's elements up to the element of
+  // `writer`, and no later ones.
   void CheckOrder(const Read& read, const Writer& writer) {
     if (writer.previous == kNobody) return;
     const std::uint32_t previous = history_.steps[writer.previous].value;
@@ -535,7 +540,7 @@ class ForeignTxnChecker {
     if (read.count < longest.count) {
       const std::uint32_t next =
           WriterOf(read.key, history_.elements[longest.first + read.count]).txn;
-      // If `next` is `writer`, the read saw only part of it, which is G1b.
+      // If `next` is `writer`, the read saw only some of its appends: G1b.
       if (next != kNobody && next != writer) {
         graph->Add(read.txn, next, EdgeKind::kRw, read.key);
       }
@@ -547,7 +552,7 @@ class ForeignTxnChecker {
   // ---- registers ----
 
   void LinkRegisters(DependencyGraph* graph) {
-    // Which transactions have replaced a version: by key and value.
+    // Maps (key, value) to the transactions that replaced this version.
     absl::flat_hash_map<std::uint64_t, std::vector<std::uint32_t>> after;
     std::vector<WritesInTime> in_time(history_.keys.size());
     const std::vector<std::uint64_t> done = DoneTimes();
@@ -565,7 +570,8 @@ class ForeignTxnChecker {
           continue;
         }
         in_time[step.key].Add(i, txn.call, done[i]);
-        // Without a read, it is only known that nil comes before it.
+        // If the transaction did not read the key, only nil is known to be
+        // older.
         const auto read = read_by.find(PairOf(i, step.key));
         const std::uint32_t old = read == read_by.end() ? 0 : read->second;
         after[PairOf(step.key, old)].push_back(i);
@@ -586,7 +592,8 @@ class ForeignTxnChecker {
     LinkByTime(in_time, done, graph);
   }
 
-  // For each transaction: when it or the first reader of its writes returned.
+  // Returns for each transaction the earliest time at which it, or a reader of
+  // its writes, returned.
   std::vector<std::uint64_t> DoneTimes() const {
     std::vector<std::uint64_t> done;
     for (const ForeignTxn& txn : history_.txns) done.push_back(txn.ret);
@@ -598,16 +605,17 @@ class ForeignTxnChecker {
     return done;
   }
 
-  // A write that began when a version was known replaced it, or something
-  // newer. One that had ended when a version was read came before it.
+  // Adds the edges that follow from real time. A write that was called after
+  // version V was done is newer than V. A write that was done before a read of
+  // V was called is older than V.
   void LinkByTime(const std::vector<WritesInTime>& writes,
                   const std::vector<std::uint64_t>& done,
                   DependencyGraph* graph) {
-    // Both are by writer and key.
+    // The key of both tables is (writer, key).
     absl::flat_hash_set<std::uint64_t> linked;
     absl::flat_hash_map<std::uint64_t, std::vector<std::uint32_t>> newer;
-    // `reads_` is in the order of calls. The last read of a version shows all
-    // that its earlier reads show.
+    // `reads_` is sorted by call time. Use only the last read of each version,
+    // because it implies all edges that the earlier reads would add.
     for (auto read = reads_.rbegin(); read != reads_.rend(); ++read) {
       const std::uint32_t writer = WriterOf(read->key, read->value).txn;
       if (read->internal || writer == kNobody ||
@@ -742,19 +750,20 @@ class ForeignTxnChecker {
     if (!dependent) {
       SetUntested("no transaction saw what another did", &result_);
     }
-    // The plainest cycle stays first, not the earliest.
+    // Do not sort by time, so that the simplest cycle stays first.
     std::vector<Finding>& findings = result_.findings;
     findings.resize(std::min(findings.size(), CheckResult::kFindingsMost));
   }
 
   const ForeignTxns& history_;
   const TxnLevel level_;
-  // Hash tables are only looked up, or sorted before they are used.
+  // Hash tables are never iterated without sorting, so the output is
+  // deterministic.
   absl::flat_hash_map<std::uint64_t, Writer> writers_;
-  absl::flat_hash_map<std::uint64_t, std::uint32_t> place_;  // in longest lists
+  absl::flat_hash_map<std::uint64_t, std::uint32_t> place_;  // index in list
   absl::flat_hash_map<std::uint32_t, Read> longest_;         // by key
   absl::flat_hash_map<std::uint64_t, Read> updates_;  // by key and value read
-  std::vector<std::uint32_t> initial_;  // registers: the value, by key
+  std::vector<std::uint32_t> initial_;  // initial value of each register
   std::vector<Read> reads_;
   std::optional<Cycle> lost_update_;
   std::optional<Doubt> doubt_;

@@ -7,8 +7,9 @@
 // which counts only for strict serializability. So fewer anomalies can be
 // found.
 //
-// Names, and which levels they break, are those of Elle (Kingsbury and Alvaro,
-// "Elle: inferring isolation anomalies from experimental observations", 2020).
+// The names of the anomalies, and the levels that they violate, follow Elle
+// (Kingsbury and Alvaro, "Elle: inferring isolation anomalies from experimental
+// observations", 2020).
 #ifndef WR_REPORTS_TRANSACTIONS_JUDGE_IMPORTED_H_
 #define WR_REPORTS_TRANSACTIONS_JUDGE_IMPORTED_H_
 
@@ -19,8 +20,9 @@
 
 namespace wringer::reports {
 
-// InvalidArgument if a value was written twice to one key: then nobody can tell
-// which of the two was read. The same holds for nil written to a register.
+// Returns InvalidArgument if a value was written twice to one key, because a
+// read of that value could have seen either write. Also returns it if nil was
+// written to a register, because nil is the initial value.
 absl::StatusOr<CheckResult> CheckForeignTxns(const ForeignTxns& history,
                                              TxnLevel level);
 

@@ -1,14 +1,15 @@
 // Isolation levels, and which anomalies each of them forbids.
 //
-// The names are those of Adya ("Weak Consistency", 1999) and of Elle. A
-// transaction depends on another if it overwrote one of its versions (ww), read
-// one (wr), or overwrote a version that the other had read (rw). An anomaly is
-// a cycle of such edges, or a read that no order allows.
+// The names follow Adya ("Weak Consistency", 1999) and Elle. Transaction B
+// depends on A if B overwrote a version that A wrote (ww), B read a version
+// that A wrote (wr), or B overwrote a version that A read (rw). An anomaly is a
+// cycle of such edges, or a read that no order of transactions allows.
 //
-//   G0             only ww: writes of two transactions are interleaved
-//   G1a, G1b, G1c  a read of an aborted transaction; of a version that its
-//                  transaction replaced itself; a cycle of ww and wr
-//   G-single       a cycle with one rw: a read from two moments (read skew)
+//   G0             a cycle of only ww: writes of transactions are interleaved
+//   G1a            a read of a write of an aborted transaction
+//   G1b            a read of a write that the same writer later overwrote
+//   G1c            a cycle of ww and wr
+//   G-single       a cycle with one rw: reads from two moments (read skew)
 //   lost update    two transactions read and replaced the same version
 //   G-nonadjacent  a cycle with several rw, never two in a row (long fork)
 //   G2             any other cycle (write skew)
@@ -34,8 +35,8 @@ enum class Anomaly : std::uint8_t {
   kG1c,
   kInternal,           // a transaction does not see its own writes
   kDuplicate,          // a list has an element twice
-  kIncompatibleOrder,  // reads of a list, none of which continues the other
-  kGarbage,            // a read of a value that nobody wrote
+  kIncompatibleOrder,  // two list reads; neither is a prefix of the other
+  kGarbage,            // a read of a value that was never written
   kFutureRead,         // a read of the transaction's own later write
   kLostUpdate,
   kGSingle,
@@ -54,8 +55,8 @@ enum class Anomaly : std::uint8_t {
 };
 inline constexpr std::size_t kAnomalyCount = 23;
 
-// From weak to strong, except that snapshot isolation and repeatable read do
-// not imply each other.
+// Ordered from weak to strong, except that snapshot isolation and repeatable
+// read do not imply each other.
 enum class TxnLevel : std::uint8_t {
   kReadUncommitted,
   kReadCommitted,

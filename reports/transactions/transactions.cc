@@ -113,7 +113,7 @@ class TransactionChecker {
     writers_.reserve(txns_.size());
     for (std::uint32_t i = 0; i < txns_.size(); ++i) {
       const Transaction& txn = txns_[i];
-      // The history has no keys of a transaction that was still running.
+      // For a transaction that was still running, the history lists no keys.
       if (txn.outcome != Outcome::kUnknown || !txn.accesses.empty()) {
         recorded_.insert(txn.op_id);
       }
@@ -199,8 +199,9 @@ class TransactionChecker {
         Link(graph, access.key, access.replaced, number_of_[i]);
       }
     }
-    // If only one write of a key has an unknown place in the order of versions,
-    // it must fill the one gap there.
+    // A write with an unknown outcome does not record which version it
+    // replaced. If a key has only one such write, it must fill the only gap in
+    // the order of versions.
     for (const std::uint32_t i : numbers_) {
       if (txns_[i].outcome == Outcome::kOk) continue;
       for (const TxnAccess& access : txns_[i].accesses) {
@@ -229,7 +230,8 @@ class TransactionChecker {
     graph->Add(by, next->second, EdgeKind::kWw, key);
   }
 
-  // Only tags of transactions are judged. Other tags may be those of plain
+  // Reports a write that replaced a version of an uncommitted transaction.
+  // Checks only tags of transactions, because other tags may belong to plain
   // writes.
   void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
     if (access.reads && access.seen == access.replaced) return;  // as a read
@@ -300,12 +302,12 @@ class TransactionChecker {
   const std::vector<Transaction>& txns_;
   const TxnLevel level_;
   // Hash tables are only looked up, never iterated.
-  absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // places in txns_
+  absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // index in txns_
   absl::flat_hash_set<Tag> recorded_;     // transactions whose writes are known
-  std::vector<std::uint32_t> number_of_;  // by place in txns_
-  std::vector<std::uint32_t> numbers_;    // places in txns_
+  std::vector<std::uint32_t> number_of_;  // graph node, by index in txns_
+  std::vector<std::uint32_t> numbers_;    // index in txns_, by graph node
   std::vector<TxnTimes> times_;
-  absl::flat_hash_map<KeyTag, std::uint32_t> next_;  // who replaced a version
+  absl::flat_hash_map<KeyTag, std::uint32_t> next_;  // replacer of each version
   std::vector<Anomaly> found_;
   bool dependent_ = false;
   CheckResult result_;

@@ -1,12 +1,12 @@
-// Checks of the transactions in our own histories.
+// Checks the transactions in histories that Wringer itself recorded.
 //
-// Every write says which version it replaced, so the order of all versions of a
-// key is known, and nothing has to be guessed: time and memory grow with the
+// Every write records which version it replaced. So the order of all versions
+// of a key is known and need not be inferred. Time and memory grow with the
 // number of reads and writes.
 //
-// A transaction with an unknown outcome counts as committed if another one saw
-// one of its versions. The version that it replaced can be inferred if all
-// other writes of that key are known.
+// A transaction with an unknown outcome counts as committed if another
+// transaction read one of its writes. The version that such a write replaced
+// can be inferred if all other writes of the key are known.
 #ifndef WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 
@@ -19,12 +19,12 @@
 
 namespace wringer::reports {
 
-// Violated if the history has an anomaly that `level` forbids. The summary says
-// which levels hold. REQUIRES: history is sealed.
+// The check fails if the history has an anomaly that `level` forbids. The
+// summary says which levels hold. REQUIRES: history is sealed.
 CheckResult CheckTransactions(const History& history, TxnLevel level);
 
-// Transactions that read a whole set of numbers whose sum never changes must
-// find that sum (Transaction::expected_sum).
+// Some workloads keep the sum of a set of numbers constant. Checks that each
+// transaction that reads all these numbers finds Transaction::expected_sum.
 CheckResult CheckSums(const History& history);
 
 // Adds the results of the checks above and of CheckFencing, if the history has

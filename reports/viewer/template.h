@@ -1,9 +1,9 @@
-// The HTML page that shows a run, before the data of a run is put in: HTML,
-// style and script in one text. Vite builds it from src/. The result,
-// template.html, is in the repository, so that a C++ build needs no Node.
-// `.ci/run` checks that it is up to date.
+// The template of the HTML page that shows a run: HTML, style and script in one
+// text, without the data of the run. Vite builds it from src/. The result,
+// template.html, is in the repository, so that a C++ build needs no Node.js.
+// `.ci/run` checks that template.html is up to date.
 //
-// It holds two placeholders, each once, that reports/render/html.cc replaces:
+// reports/render/html.cc replaces two placeholders, which occur once each:
 //   <!--wringer:title-->    the title
 //   <!--wringer:report-->   the report as text, then its data
 #ifndef WR_REPORTS_VIEWER_TEMPLATE_H_

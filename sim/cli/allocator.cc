@@ -8,16 +8,18 @@
 
 namespace {
 
-// Only touched pages take memory. Allocations beyond this heap use 4 KiB pages.
+// Pages take memory only when first used. Allocations that do not fit into this
+// heap use 4 KiB pages.
 constexpr std::size_t kHeapBytes = std::size_t{1} << 30;
 constexpr std::size_t kSegmentBytes = std::size_t{64} << 20;  // of mimalloc
 
 // Gives mimalloc a heap of transparent huge pages. With 4 KiB pages, a run
-// spends a seventh of its CPU time on first touching tens of megabytes.
+// spends a seventh of its CPU time on page faults for tens of megabytes.
 // mimalloc's own large-page option is unsafe: the pages may come from a fixed
 // pool, and a forked worker is killed when the pool is empty.
 void ReserveHeap(int, char**, char**) {
-  // The next run of a sweep needs the same memory again.
+  // Do not return freed memory to the OS: the next run of a sweep needs it
+  // again.
   mi_option_set_default(mi_option_allow_decommit, 0);
   std::size_t bytes = kHeapBytes + kSegmentBytes;
   void* heap = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
@@ -29,8 +31,8 @@ void ReserveHeap(int, char**, char**) {
                       /*is_large=*/false, /*is_zero=*/true, /*numa_node=*/-1);
 }
 
-// Run before any library allocates, which happens before main. The first
-// allocation decides where all later ones are placed.
+// Calls ReserveHeap before main and before any library allocates, because the
+// first allocation decides where all later ones are placed.
 [[gnu::section(".preinit_array"), gnu::used]] constexpr auto kAtStart =
     &ReserveHeap;
 

@@ -59,7 +59,8 @@ void AddCampaignCommands(CLI::App* top,
 // and sets `*complaint`.
 bool SettleCampaign(CampaignFlags* flags, std::string* complaint);
 
-// Runs the command `name`; returns nothing if it is not one of these commands.
+// Runs the command `name`. Returns nullopt if AddCampaignCommands did not add
+// this command.
 std::optional<int> RunCampaignCommand(const std::string& name,
                                       const CommonOptions& common,
                                       const CampaignFlags& flags);

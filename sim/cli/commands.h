@@ -13,7 +13,7 @@ namespace wringer::cli {
 
 enum ExitCode : int {
   kHeld = 0,     // the command succeeded, and every check held
-  kFinding = 1,  // safety, liveness, expectation or engine crash
+  kFinding = 1,  // a run failed a check, or the engine crashed
   kUsage = 2,    // wrong usage or a wrong scenario; nothing ran
   kNotDeterministic = 3,
   kInconclusive = 4,  // a budget ran out before there was a verdict
@@ -43,7 +43,7 @@ struct SwarmFlags {
   bool operator==(const SwarmFlags&) const = default;
 };
 
-// Files about a run; an empty name means no such file.
+// Output files for a run. A file is not written if its name is empty.
 struct RunFiles {
   std::string html;      // --html: the page
   std::string perfetto;  // --perfetto: the trace
@@ -77,7 +77,8 @@ struct VerifyOptions {
   std::vector<std::string> settings;
 };
 
-// How a campaign is spread over processes and machines.
+// How a campaign (the runs of a sweep or a comparison) is spread over processes
+// and machines.
 struct ShardFlags {
   std::string runner;        // --runner: local, slurm or parallel
   std::uint64_t shards = 0;  // --shards; 0: this process makes all runs
@@ -101,7 +102,7 @@ struct SweepOptions {
   bool guided = false;  // choose seeds by the coverage of earlier runs
   ShardFlags shards;
   std::string resume;    // continue the campaign of this results directory
-  bool force = false;    // --resume although another build began it
+  bool force = false;    // --resume even if the build is different
   std::string baseline;  // findings to compare with: a directory or a file
   std::string junit;     // write JUnit XML here
   std::string html;      // write an HTML page here
@@ -143,7 +144,7 @@ struct BisectOptions {
   std::string bad = "HEAD";
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
-  std::string violation;  // to look for; empty: the one of the bad revision
+  std::string violation;  // to look for; empty: as in the bad revision
   std::string build;      // command that builds a revision, in its top folder
   std::string tool;       // path of the built tool, from the top folder
   bool step = false;      // judge the revision that is checked out here
@@ -157,7 +158,7 @@ struct ShrinkOptionsCli {
   std::optional<std::int64_t> real_ns;  // --for
   int workers = 0;                      // 0: one for each core
   std::string output;                   // -o; empty: a name is chosen
-  bool probe = true;  // test how exact times and values must be
+  bool probe = true;                    // test which times and values matter
 };
 
 struct CheckOptionsCli {
@@ -182,7 +183,7 @@ struct ScenarioOptions {
 };
 
 struct PlaygroundOptions {
-  std::string folder;  // empty: the one that scripts/playground built
+  std::string folder;  // empty: the output of scripts/playground
   int port = 8931;
   bool open = true;  // in the browser
 };
@@ -194,21 +195,21 @@ struct QueryOptionsCli {
   std::vector<std::string> settings;
 };
 
-// The nodes of a scenario as real processes.
+// Options for running the nodes of a scenario as real processes.
 struct DeployOptions {
   std::string verb;                   // plan | up | status | restart | down
   std::string scenario;               // with a [deployment] table
   std::vector<std::string> nodes;     // only these
   std::vector<std::string> settings;  // --set KEY=VALUE
-  std::string binary;                 // wringerd; empty: the one of this build
+  std::string binary;  // path of wringerd; empty: from this build
 };
 
 // Tests a storage engine, or a whole scenario, against the crashes that its
 // file system allows.
 struct CrashcheckOptions {
   std::string scenario;               // empty: the engine alone
-  std::vector<std::string> settings;  // of the scenario
-  std::uint64_t runs = 500;           // of the scenario, at most
+  std::vector<std::string> settings;  // --set, for the scenario
+  std::uint64_t runs = 500;           // maximum number of scenario runs
   std::string engine = "lsm";
   std::string journal = "on";  // or "off"
   std::string file_system = "posix-strict";

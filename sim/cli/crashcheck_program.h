@@ -35,14 +35,14 @@ int CrashcheckProgram(const CommonOptions& common,
                       const ProgramOptionsCli& options,
                       const CrashcheckOptions& crashcheck);
 
-// A finding of CrashcheckProgram is a folder; ReplayProgram runs its check
-// again.
+// CrashcheckProgram saves each finding as a folder. ReplayProgram repeats the
+// check of such a finding.
 bool IsProgramFinding(const std::string& folder);
 int ReplayProgram(const CommonOptions& common, const std::string& folder);
 
-// Makes the paths of the user's scripts in `command` absolute, because it runs
-// in another folder. "python3 save.py" becomes "python3 /home/me/save.py" if
-// there is such a file in `from`.
+// Makes the paths of the user's scripts in `command` absolute, because the
+// command runs in another folder. "python3 save.py" becomes "python3
+// /home/me/save.py" if the folder `from` has such a file.
 std::string WithScriptsFrom(const std::string& from,
                             const std::string& command);
 

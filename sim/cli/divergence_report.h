@@ -14,15 +14,15 @@ namespace wringer::cli {
 
 sim::DigestTrail TrailOf(const sim::RunResult& result);
 
-// For two runs of this build that differ within `window`. Runs both again to
-// find the event.
+// Reports on two runs of this build that differ within `window`. Repeats both
+// runs to find the first event that differs.
 std::string DivergenceReport(const sim::Scenario& scenario, std::uint64_t seed,
                              sim::EventWindow window);
 
-// For a run of this build that differs within `window` from the run that a
-// capsule describes. A capsule has digests of some moments and no events, so
-// the report shows the last moment at which both agree, and the events of this
-// build after it.
+// Reports on a run of this build that differs within `window` from the run in a
+// capsule. A capsule stores no events, only digests at some points. So the
+// report shows the last point at which both runs agree, and the next events of
+// this build.
 std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
                                     std::uint64_t seed,
                                     sim::EventWindow window);

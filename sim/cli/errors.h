@@ -19,11 +19,12 @@ void RememberError(settings::Diagnostic error);
 // Remembers that stdout has a result.
 void RememberOutput();
 
-// The document for stdout, with a line break; "" if stdout has a result already
-// or if there was no error. `code`: the exit code of the command.
+// Returns the JSON document for stdout, with a line break. Returns "" if stdout
+// already has a result or if there was no error. `code` is the exit code of the
+// command.
 std::string ErrorsJson(int code);
 
-// An array of objects, with the place in a file where there is one.
+// Writes an array of objects, each with its file, line and column if known.
 void WriteDiagnostics(const std::vector<settings::Diagnostic>& diagnostics,
                       reports::JsonWriter* json);
 

@@ -8,7 +8,7 @@
 
 namespace wringer::cli {
 
-// "Examples:\n  wringer run ..."; "" if `command` has none.
+// Returns "Examples:\n  wringer run ...", or "" if `command` has no examples.
 std::string ExamplesOf(Slice command);
 
 }  // namespace wringer::cli

@@ -9,7 +9,7 @@
 namespace wringer::cli {
 
 struct HelpOptions {
-  std::string command;     // empty: of the whole program
+  std::string command;     // empty: help for the whole program
   bool man = false;        // --man
   std::string completion;  // --completion bash, zsh or fish
 };

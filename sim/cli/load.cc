@@ -37,7 +37,7 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
     if (const auto seed = ParseSeed(given)) return *seed;
   }
   if (scenario.seed) return *scenario.seed;
-  // The only use of real randomness. The seed is printed before the run
+  // This is the only use of real randomness. The seed is printed before the run
   // starts.
   std::random_device device;
   const std::uint64_t high = device();

@@ -13,7 +13,7 @@
 
 namespace wringer::cli {
 
-// Reads a scenario. If it has errors, prints them and returns nothing.
+// Reads a scenario. If it has errors, prints them and returns nullopt.
 std::optional<sim::Scenario> LoadOrComplain(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);
@@ -22,8 +22,8 @@ std::optional<sim::Scenario> LoadOrComplain(
 sim::ParseResult Load(const std::string& path,
                       const std::vector<std::string>& settings);
 
-// The first of these that is given: `--seed`, WRINGER_SEED, the seed in the
-// file. Otherwise a new random seed.
+// Returns the first seed that is given: `--seed`, WRINGER_SEED, or the seed in
+// the file. Otherwise returns a new random seed.
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario);
 

@@ -423,7 +423,7 @@ int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
                                              app->get_name(), " --help"));
 }
 
-// Environment variables apply where no option is given.
+// Reads the environment variables. Command-line options take precedence.
 bool SettleEnvironment(AllOptions* all, std::string* complaint) {
   const auto value = [](const char* name) {
     const char* text = std::getenv(name);

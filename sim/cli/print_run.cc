@@ -160,7 +160,7 @@ std::string NamesOf(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-// What differs between two lists of members of a group.
+// Describes the difference between two member lists of a group.
 std::string ChangeText(const std::vector<NodeId>& before,
                        const std::vector<NodeId>& now, GroupId group) {
   std::vector<NodeId> joined;

@@ -1,5 +1,5 @@
-// A judged run as text and as JSON. Both are drawn by reports/render from a
-// RunReport, which this file fills in.
+// Prints a checked run as text and as JSON. This file fills in a RunReport, and
+// reports/render formats it.
 #ifndef WR_SIM_CLI_PRINT_RUN_H_
 #define WR_SIM_CLI_PRINT_RUN_H_
 
@@ -21,8 +21,8 @@ struct PrintedRun {
   const sim::Scenario& scenario;
   const sim::RunResult& result;
   const sim::Verdict& verdict;
-  std::string path;    // of the scenario
-  std::string replay;  // one line to paste
+  std::string path;    // path of the scenario
+  std::string replay;  // the replay line
   std::int64_t real_ns = 0;
   bool ledger = false;
   bool verbose = false;

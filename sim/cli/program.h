@@ -1,5 +1,5 @@
 // The name and version of `wringer`, and helpers that format numbers and
-// command-line arguments. Needs no terminal and no process.
+// command-line arguments. Does not depend on a terminal or on child processes.
 #ifndef WR_SIM_CLI_PROGRAM_H_
 #define WR_SIM_CLI_PROGRAM_H_
 
@@ -28,7 +28,8 @@ std::string BuildLine();
 
 // "0x2f9c41d7".
 std::string SeedText(std::uint64_t seed);
-// Reads a decimal or 0x... number; nothing if `text` is no 64-bit number.
+// Parses a decimal or 0x... number. Returns nullopt if `text` is not a 64-bit
+// number.
 std::optional<std::uint64_t> ParseSeed(Slice text);
 // "1.8 s", "57 ms", "12 us".
 std::string DurationText(std::int64_t ns);

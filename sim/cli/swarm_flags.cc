@@ -15,8 +15,8 @@
 namespace wringer::cli {
 namespace {
 
-// A design survives a kind of fault if it still promises convergence after it.
-// Without convergence, the design promises nothing.
+// A design survives a kind of fault if it still guarantees that the replicas
+// converge after the fault. Without convergence, the design guarantees nothing.
 bool Survives(const sim::Scenario& scenario, sim::FaultKind kind) {
   return (MayViolate(scenario, {kind}) & sim::kConv) == 0;
 }

@@ -20,9 +20,9 @@ namespace wringer::cli {
 // Stands for the path of the scenario if --swarm is used without a file.
 inline constexpr char kSwarmPath[] = "swarm";
 
-// The base of the draws: the file at `path`, or the defaults if `path` is "" or
-// kSwarmPath. If the file or the settings have errors, prints
-// them and returns nothing.
+// Returns the base scenario of the swarm: the file at `path`, or the defaults
+// if `path` is "" or kSwarmPath. If the file or the settings have errors,
+// prints them and returns nullopt.
 std::optional<sim::Scenario> LoadSwarmBase(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);
@@ -38,14 +38,14 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,
                              std::uint64_t seed);
 
-// The run that a command was asked for.
+// The scenario and seed that the command line selects.
 struct ChosenRun {
   sim::Scenario scenario;
   std::uint64_t seed = 0;
   std::string subject;  // the path of the scenario, or kSwarmPath
 };
 // Reads the scenario at `path`, or draws it if --swarm is given, and chooses
-// the seed. On an error, prints it and returns nothing. `command` is used in
+// the seed. On an error, prints it and returns nullopt. `command` is used in
 // the error message for a missing scenario.
 std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::string& path,

@@ -95,7 +95,7 @@ void Out(Slice text) {
 
 void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
              Slice design) {
-  // Programs that read the output get one line.
+  // If stdout is not a terminal, do not wrap: a program may parse the line.
   const auto width = ::isatty(1) == 0
                          ? std::numeric_limits<std::size_t>::max()
                          : static_cast<std::size_t>(StyleFor(common, 1).width);
@@ -110,8 +110,8 @@ void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
 }
 
 int CodeAfterOutput(int code) {
-  // If the reader closed the pipe, as `| head` does, it has read all it
-  // wanted.
+  // EPIPE is not an error: the reader closed the pipe on purpose, as `| head`
+  // does.
   if (OutError() == 0 || OutError() == EPIPE) return code;
   Complain(
       absl::StrCat("cannot write to stdout: ", std::strerror(OutError())),

@@ -63,8 +63,8 @@ bool Contains(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-// Clients beyond those of the workload: one for preloading and final reads,
-// one for orders about shards.
+// Returns the number of clients besides those of the workload: one for
+// preloading and final reads, and one for the ShardOperator.
 std::uint32_t ExtraClients(const Scenario& scenario,
                            const ClusterOptions& options) {
   const std::uint32_t scripted = options.extra_client ? 1 : 0;
@@ -450,7 +450,8 @@ bool Cluster::ShardsRest() const {
 SimClientOptions Cluster::ScriptOptions() const {
   WR_CHECK(options_.extra_client);
   SimClientOptions options = ClientOptions(scenario_.workload.clients + 1);
-  // Use the directory's current members; the initial ones may be replaced.
+  // Use the directory's current members, because the initial ones may have been
+  // replaced.
   for (const shard::GroupMembers& row : directory_.directory().groups()) {
     if (row.group == kClusterGroup) options.directory = row.Places();
   }
@@ -467,8 +468,8 @@ SimClientOptions Cluster::ScriptOptions() const {
 
 SimClient& Cluster::ReplaceScriptClient(SimClientOptions options) {
   script_client_.reset();
-  // A new incarnation: late answers to the previous script client must not be
-  // taken for answers to this one.
+  // Use a new incarnation, so that late answers to the previous script client
+  // are not mistaken for answers to the new client.
   options.client.incarnation = Incarnation(++script_clients_);
   script_client_ = std::make_unique<ClientHost>(
       world_, &network_,
@@ -615,7 +616,7 @@ void Cluster::Note(NodeId node, reports::NodeEventKind kind,
 
 void Cluster::OnServing(GroupId group, NodeId node) {
   // A node counts as up when the replica of its first group serves. The first
-  // start is not reported to the driver.
+  // boot of a node is not reported to the driver.
   if (FindProcess(node)->process().group() != group) return;
   const bool again = fallen_.contains(node);
   if (again && driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeUp, node);

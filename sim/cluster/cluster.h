@@ -1,6 +1,5 @@
-// All participants of one run: replicas, config service, clients and network,
-// with the operations on them. Implements FaultTarget, through which the
-// nemesis injects faults.
+// Holds all participants of one run: replicas, config service, clients and
+// network. Implements FaultTarget, through which the nemesis injects faults.
 //
 // The cluster records which nodes were up and which were leaders, and forwards
 // the reports of nodes to the oracles. run.cc controls the phases of a run.
@@ -48,15 +47,15 @@ struct ClusterOptions {
   bool links_duplicate = false;
 };
 
-// How long a probe waits for one replica.
+// How long a probe client (see NewProbeClient) waits for one replica.
 inline constexpr Nanos kProbeAttempt = 1 * kSecond;
 
 class Cluster final : public FaultTarget,
                       private GroupListener,
                       private WorkloadListener {
  public:
-  // kInvalidArgument if the scenario cannot be built. Pointers must outlive
-  // the cluster.
+  // Returns kInvalidArgument if the scenario is invalid. The objects behind the
+  // pointers must outlive the cluster.
   static absl::StatusOr<std::unique_ptr<Cluster>> Create(
       const Scenario& scenario, const ClusterOptions& options, World* world,
       TraceHub* trace, reports::History* history);
@@ -70,9 +69,11 @@ class Cluster final : public FaultTarget,
   // boots, deaths and disk faults of nodes. Observers are called in the order
   // in which they were added.
   void AddObserver(Oracle* observer, GroupId group = kFirstDataGroup);
-  // Tells all observers that the node lost synced data and cannot notice it.
+  // Tells all observers that the node lost synced data and cannot detect the
+  // loss.
   void TellSilentLoss(NodeId node) const;
-  // Like AddObserver, for the config service. Does nothing without one.
+  // Like AddObserver, for the config service. Does nothing if there is no
+  // config service.
   void AddConfigObserver(Oracle* observer) {
     if (config_watch_ != nullptr) config_watch_->AddObserver(observer);
   }
@@ -80,7 +81,8 @@ class Cluster final : public FaultTarget,
   void AddViewObserver(Oracle* observer) {
     if (config_watch_ != nullptr) config_watch_->AddViewObserver(observer);
   }
-  // The driver gets every event for which a fault may wait. May be null.
+  // Sets the driver that receives every event which can trigger a fault.
+  // `driver` may be null.
   void set_driver(FaultDriver* driver) { driver_ = driver; }
 
   // ---- clients ----
@@ -88,24 +90,25 @@ class Cluster final : public FaultTarget,
   void StartClients(Nanos elapsed);
   void StopClients();
   bool ClientsIdle() const;
-  // A new client for requests of the run itself, such as preloading and final
-  // reads. It replaces the previous one and has its own operation ids.
-  // REQUIRES: extra_client.
+  // Creates a client for the simulator's own requests, such as preloading and
+  // final reads. It replaces the previous script client and has its own
+  // operation ids. REQUIRES: ClusterOptions::extra_client.
   SimClient& NewScriptClient();
-  // Like NewScriptClient, for one request when only some replicas may be left.
-  // The client gives up after it has tried each of them once. Each `attempt`
-  // (0, 1, ...) starts at another replica and has its own session.
+  // Like NewScriptClient, for a single request while some replicas may be down.
+  // The client gives up after it has tried each replica once. Each `attempt`
+  // (0, 1, ...) starts at a different replica and has its own session.
   SimClient& NewProbeClient(std::uint32_t attempt);
   OpSource& source() { return source_; }
   const Recorder& recorder() const { return recorder_; }
 
   // ---- state ----
   bool AllServing() const;
-  // Every replica serves and, if the model has leaders, each group has one.
+  // True if every replica serves and, in a model with leaders, each group has a
+  // leader.
   bool Ready() const;
-  // Every replica serves, has applied the same log index as the others, and
-  // holds the same data. Leaderless models: all owners of a key hold the same
-  // version.
+  // True if every replica serves, has applied the same log index as the others,
+  // and holds the same data. In leaderless models, all owners of a key must
+  // hold the same version.
   bool Converged() const;
   // See Design::WitnessOf.
   NodeId Witness() const;
@@ -113,18 +116,19 @@ class Cluster final : public FaultTarget,
   // and hold the same data. For models with a log.
   bool Agree(const std::vector<const SimNode*>& nodes,
              GroupId group = kFirstDataGroup) const;
-  // The current view of the config service; null without one.
+  // The current view (configuration) of the config service; null if there is
+  // none.
   const replication::ClusterView* ConfigView() const;
   const replication::Capabilities& capabilities() const {
     return capabilities_;
   }
   // The groups that store user data. Never empty.
   const std::vector<client::GroupNodes>& groups() const { return groups_; }
-  // groups(), followed by group 1 if it holds the directory of shards. Each
-  // group lists all nodes that may ever have a replica of it. If dead members
-  // are replaced, that is every node.
+  // Returns groups(), followed by group 1 if it holds the directory of shards.
+  // Each group lists all nodes that may ever have one of its replicas. If the
+  // balancer replaces dead members, each group lists every node.
   const std::vector<client::GroupNodes>& all_groups() const { return places_; }
-  // The members with which the cluster begins.
+  // The initial members of `group`.
   const std::vector<NodeId>& FirstMembers(GroupId group) const;
   // Whether `node` has a replica of `group` or, if it is down, had one.
   bool KeepsReplica(NodeId node, GroupId group) const;
@@ -133,9 +137,9 @@ class Cluster final : public FaultTarget,
   const shard::Table& table() const { return directory_.directory().table(); }
   // The current table and all earlier ones.
   std::vector<DatedTable> Tables() const { return directory_.Tables(); }
-  // The members of every group as the run began, and all changes.
+  // Returns the initial members of every group, and all later changes.
   std::vector<DatedMembers> MembersOverTime() const;
-  // No split, move or merge of a shard is left to do.
+  // True if no split, move or merge of a shard is pending.
   bool ShardsRest() const;
   // Called after each change of the directory of shards.
   void set_on_directory(DirectoryMirror::Hook hook) {
@@ -145,23 +149,24 @@ class Cluster final : public FaultTarget,
   const std::vector<NodeId>& Holders(Slice key) const;
   std::vector<std::unique_ptr<SimNode>>& nodes() { return nodes_; }
   const std::vector<std::unique_ptr<SimNode>>& nodes() const { return nodes_; }
-  // Null if `id` is not a replica.
+  // Returns null if `id` is not a replica.
   SimNode* FindNode(NodeId id) const {
     return IsReplica(id) ? FindProcess(id) : nullptr;
   }
-  // Null if `id` is neither a replica nor a member of a raft config service.
+  // Returns null if `id` is neither a replica nor a member of a Raft config
+  // service.
   SimNode* FindProcess(NodeId id) const {
     return id.value() < processes_.size() ? processes_[id.value()] : nullptr;
   }
   // The contents of leaderless stores; null for other models.
   StoreMirror* stores() { return stores_.get(); }
   const StoreMirror* stores() const { return stores_.get(); }
-  // The members of a raft config service. Empty without one.
+  // The members of the Raft config service; empty if there is no such service.
   const std::vector<std::unique_ptr<SimNode>>& config_members() const {
     return config_members_;
   }
-  // Defects() describes what dead nodes still did; halts() lists why replicas
-  // halted. Both are empty if nothing of that kind happened.
+  // Defects() lists calls that a node made after it was killed. halts() lists
+  // why replicas halted. Each is empty if nothing of that kind happened.
   std::vector<std::string> Defects() const;
   const std::vector<std::string>& halts() const { return halts_; }
 
@@ -216,8 +221,8 @@ class Cluster final : public FaultTarget,
   bool replaces() const {
     return sharded() && shard::Replaces(scenario_.cluster.balancer);
   }
-  // REQUIRES: there is such a group. kClusterGroup is the config service, or
-  // the directory of shards.
+  // REQUIRES: `group` exists. kClusterGroup means the config service, or the
+  // directory of shards.
   GroupWatch& WatchOf(GroupId group) const;
   // Calls `tell` for every group of which `node` may have a replica.
   void TellGroups(NodeId node, absl::FunctionRef<void(GroupWatch*)> tell) const;
@@ -225,8 +230,8 @@ class Cluster final : public FaultTarget,
   void TellOracles(NodeId node, absl::FunctionRef<void(Oracle*)> tell) const;
   // Tells the oracles that a fault damaged stored bytes of the node.
   void TellDamage(NodeId node);
-  // The node has read damaged bytes of `path`. Tells the oracles if the reader
-  // was a scrub.
+  // Called when the node has read damaged bytes of `path`. Tells the oracles if
+  // a scrub did the read.
   void OnDamagedRead(const SimNode& process, Slice path) const;
   // Tells the oracles which lost writes the next boot of the node may notice.
   void TellLosses(NodeId node, const DiskLosses& losses);
@@ -235,14 +240,14 @@ class Cluster final : public FaultTarget,
   void SetClocks(NodeRuntime* runtime) const;
   void BuildClients();
   void BuildShardOperator();
-  // Options for a client of the groups with many retries and a long deadline.
+  // Returns options for a sharded client with many retries and a long deadline.
   client::ShardedOptions PatientClient() const;
   SimClientOptions ClientOptions(std::uint32_t number) const;
   SimClientOptions ScriptOptions() const;
   SimClient& ReplaceScriptClient(SimClientOptions options);
-  // The config service appoints `node`.
+  // Makes the config service appoint `node` as the primary.
   OrderResult Grant(NodeId node, const std::vector<NodeId>& in_sync);
-  // Tells the replica itself to lead, without the config service.
+  // Tells the replica directly to become leader, without the config service.
   OrderResult Promote(NodeId node);
   // Asks the leader of the raft config service to appoint `node`.
   OrderResult Appoint(NodeId node, const std::vector<NodeId>& in_sync);
@@ -280,7 +285,8 @@ class Cluster final : public FaultTarget,
   // Parallel to all_groups_. Never empty.
   std::vector<std::unique_ptr<GroupWatch>> watches_;
   std::unique_ptr<GroupWatch> config_watch_;  // null without a config service
-  // For the config service, and for each group if there are several.
+  // One recorder for the config service, and one for each group if there are
+  // several groups.
   std::vector<std::unique_ptr<RoleRecorder>> roles_;
 
   const std::vector<client::GroupNodes> groups_;

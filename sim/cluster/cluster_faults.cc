@@ -1,4 +1,4 @@
-// The part of Cluster that carries out faults.
+// The part of Cluster that injects faults.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -16,7 +16,7 @@ OrderResult Refused(absl::string_view why) { return {false, std::string(why)}; }
 
 // The members of a Raft group, as an operator would list them.
 struct Group {
-  std::vector<NodeId> voters;  // including those that still catch up
+  std::vector<NodeId> voters;  // including those that are still catching up
   std::vector<NodeId> learners;
 
   std::string Text() const {
@@ -151,9 +151,9 @@ void Cluster::TellDamage(NodeId node) {
 }
 
 void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
-  // Report only LSM tables without direct I/O, where every byte matters. Other
-  // files have bytes whose damage is harmless: the zero padding of direct I/O,
-  // or the second header of a B-tree.
+  // Report only damage in LSM tables without direct I/O, because there every
+  // byte matters. In other files, some damage is harmless: in the zero padding
+  // of direct I/O, or in the second header of a B-tree.
   const bool matters =
       absl::StrContains(path, "/table-") && !scenario_.storage.lsm.direct_io;
   if (!matters) return;
@@ -175,8 +175,8 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
 
 void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
   if (losses.places > 0) TellDamage(node);
-  // Report two lost places as double damage: one may have held the record that
-  // would have revealed the loss of the other.
+  // Report losses at two or more disk locations as two damages. One location
+  // may have held the record that would have revealed the loss at the other.
   if (losses.places > 1) TellDamage(node);
   if (losses.silent > 0) TellSilentLoss(node);
 }
@@ -253,9 +253,9 @@ std::vector<NodeId> Cluster::Leaders() const {
   return leaders;
 }
 
-// Normally a node can be a member only of the groups in which it began. If dead
-// members are replaced, every node may be a member of every group, but an order
-// gives a group new nodes only if it names that group (`only`).
+// Normally a node can be a member only of its initial groups. If the balancer
+// replaces dead members, every node may join every group. Even then, a group
+// gets new nodes only if `only` names that group.
 OrderResult Cluster::ChangeMembership(MembershipAction action,
                                       const std::vector<NodeId>& nodes,
                                       GroupId only) {
@@ -325,8 +325,8 @@ OrderResult Cluster::ChangeShards(const FaultSpec& order) {
   const Kind kind = order.kind == FaultKind::kSplitShard  ? Kind::kSplit
                     : order.kind == FaultKind::kMoveShard ? Kind::kMove
                                                           : Kind::kMerge;
-  // A hash slot is never split, so with hash placement the order applies to the
-  // key's whole slot.
+  // A hash slot is never split, so with hash placement the command applies to
+  // the key's whole slot.
   const std::string key = table().placement() == shard::Placement::kHash
                               ? shard::FirstOfSlot(shard::SlotOf(order.key))
                               : order.key;

@@ -45,7 +45,8 @@ void ConfigHost::Kill() {
 void ConfigHost::OnTimer(std::uint64_t cookie) {
   config_service::ConfigService::Output output;
   const Epoch before = service_.view().epoch;
-  // The service uses true time, because its state survives crashes of m1.
+  // Use world time, not the clock of m1, because the state of the service
+  // survives crashes of m1.
   service_.OnTick(runtime_.world()->now(), &output);
   NoticeView();
   if (service_.view().epoch != before &&

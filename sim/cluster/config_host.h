@@ -1,4 +1,4 @@
-// The host m1 of the scripted config service.
+// The host m1 of the scripted (not replicated) config service.
 //
 // The state of this service is never lost. While m1 is down, the service just
 // does not answer.
@@ -38,8 +38,8 @@ class ConfigHost final : private env::MessageReceiver,
     on_view_ = std::move(hook);
   }
 
-  // Appoints `primary` in the next epoch, once no other lease is valid. False
-  // if `primary` is not in sync. REQUIRES: up().
+  // Appoints `primary` in the next epoch, as soon as no other lease is valid.
+  // Returns false if `primary` is not in sync. REQUIRES: up().
   bool Grant(NodeId primary, const std::vector<NodeId>& in_sync);
 
  private:

@@ -1,6 +1,6 @@
 // A copy of the directory of shards, built from the log entries that group 1
-// executes. It equals what a client would read now. The simulator uses it,
-// because a request to the cluster would change the run.
+// applies. It has the contents that a client would read now. The simulator
+// reads this copy, because a request to the cluster would change the run.
 #ifndef WR_SIM_CLUSTER_DIRECTORY_MIRROR_H_
 #define WR_SIM_CLUSTER_DIRECTORY_MIRROR_H_
 
@@ -32,17 +32,19 @@ class DirectoryMirror final : public Oracle {
   // Every table since the load began, starting with the table valid at that
   // time.
   std::vector<DatedTable> Tables() const;
-  // Every change of a group's members, with its time (0 if before the load).
-  // The times are those of the directory; the group itself changed a little
-  // earlier.
+  // Returns every change of a group's members, with its time (0 if before the
+  // load). The time is when the directory recorded the change; the group itself
+  // changed a little earlier.
   std::vector<DatedMembers> Members() const;
 
-  // Replicas execute the same entry at different times; the first one counts.
+  // Replicas apply the same entry at different times. Only the first report of
+  // each entry is used.
   void OnApplied(const replica::EntryApplied& applied) override;
 
  private:
   void NoteMembers();
-  // `at` by the clock of the scenario; 0 if that is before its start.
+  // Converts world time `at` to scenario time. Returns 0 if `at` is before the
+  // start of the scenario.
   Nanos InScenario(Nanos at) const {
     return std::max<Nanos>(0, at - world_->scenario_start());
   }

@@ -1,7 +1,7 @@
-// Passes the reports of one group's replicas on to the oracles of that group,
-// and the important ones to the cluster. Each group has its own log, leader and
-// state, so each needs its own oracles. The config service is such a group,
-// too.
+// Forwards the reports of one group's replicas to the oracles of that group,
+// and the important reports also to the cluster. Each group has its own log,
+// leader and state, so each needs its own oracles. The config service is also
+// such a group.
 #ifndef WR_SIM_CLUSTER_GROUP_WATCH_H_
 #define WR_SIM_CLUSTER_GROUP_WATCH_H_
 
@@ -19,7 +19,7 @@ namespace wringer::sim {
 class GroupListener {
  public:
   virtual ~GroupListener() = default;
-  // The replica of `group` on `node` serves after a boot.
+  // Called when the replica of `group` on `node` starts to serve after a boot.
   virtual void OnServing(GroupId group, NodeId node) = 0;
   virtual void OnRole(GroupId group, const replica::RoleChanged& role) = 0;
   virtual void OnOwnership(const replica::OwnershipChanged& change) = 0;
@@ -47,8 +47,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   const std::vector<Oracle*>& observers() const { return observers_; }
 
   GroupId group() const { return options_.group; }
-  // The node that led in the greatest term, even if it is down; kNoNode before
-  // the first leader.
+  // The leader of the highest term, even if it is down; kNoNode before the
+  // first leader.
   NodeId leader() const { return leader_; }
   Term leader_term() const { return leader_term_; }
   // The leader before leader(); kNoNode if there was none.
@@ -86,12 +86,12 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::vector<Oracle*> observers_;
   struct Interested {
     std::vector<Oracle*> observers;
-    bool untried = false;  // an observer has not got this report yet
+    bool untried = false;  // some observer has not had this report yet
   };
   std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
-  std::set<NodeId> reset_;   // discarded log and data since the last boot
-  std::set<NodeId> failed_;  // had a disk failure since the last boot
+  std::set<NodeId> reset_;   // nodes that discarded log and data since boot
+  std::set<NodeId> failed_;  // nodes with a disk failure since their boot
   NodeId leader_;
   NodeId former_leader_;
   Term leader_term_;

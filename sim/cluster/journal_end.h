@@ -8,9 +8,10 @@
 
 namespace wringer::sim {
 
-// True if the changed bits at `place` are in a storage engine's journal, and no
-// record says that these bytes had been durable (engine/wal/recovery.h).
-// Ignores the logs of replicas; SilentLosses handles those.
+// Returns true if the damaged bits at `place` are in a storage engine's
+// journal, and no journal record proves that they had been synced
+// (engine/wal/recovery.h). Ignores the logs of replicas, which SilentLosses
+// handles.
 bool EndsJournal(const DurableImage& image, const SeenLoss& place);
 
 }  // namespace wringer::sim

@@ -1,4 +1,4 @@
-// Records which nodes lead and follow in one group, for the pages and pictures.
+// Records the roles of the nodes in one group, for the HTML report.
 #ifndef WR_SIM_CLUSTER_ROLE_RECORDER_H_
 #define WR_SIM_CLUSTER_ROLE_RECORDER_H_
 

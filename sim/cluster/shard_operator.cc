@@ -8,7 +8,8 @@
 namespace wringer::sim {
 namespace {
 
-// Greater than all ids used by clients, preloading and final reads.
+// The first operation id of the operator. It is greater than all ids used by
+// clients, preloading and final reads.
 constexpr std::uint64_t kFirstOp = std::uint64_t{1} << 50;
 // The delay before an order is retried, if group 1 did not answer.
 constexpr Nanos kPause = 100 * kMillisecond;
@@ -25,7 +26,7 @@ ShardOperator::ShardOperator(World* world, SimNetwork* network,
   env_ = env::Env{.self = id,
                   .clock = &runtime_,
                   .fibers = &runtime_,
-                  .files = nullptr,  // its orders are in the directory
+                  .files = nullptr,  // the operator has no disk
                   .bus = bus_.get(),
                   .cpu = &runtime_,
                   .trace = trace,

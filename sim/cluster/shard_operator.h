@@ -1,7 +1,7 @@
-// The operator of the shards: splits, moves and merges them when the scenario
-// says so. Gives the orders to the directory in group 1, one after the other,
-// through an ordinary client on a host that never dies. The cluster itself
-// carries them out (engine/node/shard_manager.h).
+// Acts as the human operator who splits, moves and merges shards when the
+// scenario says so. Sends these commands (shard::Order) one at a time to the
+// directory in group 1. Uses an ordinary client on a host that never crashes.
+// The cluster itself executes the commands (engine/node/shard_manager.h).
 #ifndef WR_SIM_CLUSTER_SHARD_OPERATOR_H_
 #define WR_SIM_CLUSTER_SHARD_OPERATOR_H_
 
@@ -38,22 +38,22 @@ class ShardOperator final : private env::TimerTarget {
   }
 
   // Queues `order`. `now` is the current directory. Refuses an order that would
-  // have no effect once all earlier orders are done.
+  // have no effect after all earlier orders are done.
   OrderResult Give(const shard::Order& order, const shard::Directory& now);
 
-  // Requests `voters` as the voters of `group`. Nodes without a replica get
-  // one. `first`: the group's initial members.
+  // Requests that `voters` become the voters of `group`. Nodes without a
+  // replica create one. `first` lists the group's initial members.
   void SetVoters(GroupId group, const std::vector<NodeId>& first,
                  const std::vector<NodeId>& voters);
 
-  // From now on shards move only on explicit orders.
+  // Pauses the balancer, so that shards move only on explicit orders.
   void PauseBalancer();
 
   // True if all orders have been delivered to the directory.
   bool idle() const { return orders_.empty(); }
 
  private:
-  static constexpr std::uint64_t kLook = 1;  // cookie of a timer
+  static constexpr std::uint64_t kLook = 1;  // cookie of the refresh timer
 
   void OnTimer(std::uint64_t cookie) override {
     cookie == kLook ? Look() : SendNext();

@@ -1,10 +1,10 @@
 // One simulated node: a disk and clocks that persist, and a process that can
 // die and boot again.
 //
-// Order of a death: runtime, network and disk first refuse all further calls,
-// at the same simulated time. Then the fibers are unwound and the engine's
-// objects destroyed. Last, the runtime checks that the incarnation left
-// nothing behind.
+// When the process dies, the runtime, network and disk first refuse all further
+// calls, at the same simulated time. Then the fibers are unwound and the
+// engine's objects are destroyed. Last, the runtime checks that the incarnation
+// leaked nothing.
 #ifndef WR_SIM_CLUSTER_SIM_NODE_H_
 #define WR_SIM_CLUSTER_SIM_NODE_H_
 
@@ -55,34 +55,35 @@ class SimNode {
 
   // Starts a process; recovery runs on a fiber. REQUIRES: !up().
   void Boot();
-  // REQUIRES: up(), not called from one of the node's own steps.
+  // REQUIRES: up(), and the caller is not running inside an event of this node.
   DeathReport Kill(Death death, const PowerLossChoice& choice);
 
   NodeId id() const { return runtime_.id(); }
   bool up() const { return node_ != nullptr; }
-  // All replicas of the node have finished recovery, and none has halted.
+  // True if all replicas of the node have finished recovery, and none has
+  // halted.
   bool serving() const;
-  // The node is up, and one of its replicas has halted.
+  // True if the node is up, and one of its replicas has halted.
   bool halted() const;
   // Like serving() and halted(), for the replica of one group. If a replica
-  // halts, those of other groups continue.
+  // halts, the node's replicas of other groups continue.
   bool Serves(GroupId group) const {
     return StateOf(group) == replica::ReplicaState::kServing;
   }
   bool Halted(GroupId group) const {
     return StateOf(group) == replica::ReplicaState::kHalted;
   }
-  // The view of process(), or of a booting replica if the node has no replica.
-  // REQUIRES: up().
+  // Returns process().Inspect(). If the node has no replica, returns the view
+  // of a booting replica. REQUIRES: up().
   replica::ReplicaView Inspect() const;
   // The replica of the node's first group. Without shards it is the only one.
   // REQUIRES: the node has not left all its groups.
   replica::Replica& process() const { return *node_->replicas().front(); }
-  // Null if the node is down or has no replica of `group`.
+  // Returns null if the node is down or has no replica of `group`.
   replica::Replica* Find(GroupId group) const {
     return up() ? node_->Find(group) : nullptr;
   }
-  // In the order of the options. REQUIRES: up().
+  // The replicas, in the order of NodeOptions::replicas. REQUIRES: up().
   const std::vector<std::unique_ptr<replica::Replica>>& replicas() const {
     return node_->replicas();
   }
@@ -92,13 +93,13 @@ class SimNode {
     return up() ? Find(group) != nullptr
                 : born_.contains(group) && !HasLeft(group);
   }
-  // The node left the group, deleted its replica, and has not created a new
-  // one.
+  // True if the node left the group, deleted its replica, and has not created a
+  // new replica.
   bool HasLeft(GroupId group) const {
     return left_.contains(group) && Find(group) == nullptr;
   }
-  // Call when the node has deleted its replica of `group`. A later replica then
-  // starts as one that has lost its data, and does not bootstrap the group.
+  // Call this when the node has deleted its replica of `group`. A later replica
+  // then starts as if it had lost its data, and does not bootstrap the group.
   void NoteLeft(GroupId group) {
     left_.insert(group);
     born_.insert(group);
@@ -119,7 +120,7 @@ class SimNode {
   struct StoredItem {
     std::string key;
     OpId tag;
-    std::uint64_t digest = 0;  // of the value; 0 for a tombstone
+    std::uint64_t digest = 0;  // hash of the value; 0 for a tombstone
     bool found = false;
   };
   using OnDumped =
@@ -127,14 +128,15 @@ class SimNode {
   void Dump(GroupId group, OnDumped on_done);
 
  private:
-  // kBooting if the node is down or has no replica of `group`.
+  // Returns kBooting if the node is down or has no replica of `group`.
   replica::ReplicaState StateOf(GroupId group) const {
     const replica::Replica* const replica = Find(group);
     return replica == nullptr ? replica::ReplicaState::kBooting
                               : replica->Inspect().state;
   }
   void CheckNothingLeft();
-  // Counts what the replica loses if the node dies now.
+  // Counts the unsynced log entries that the replica loses if the node dies
+  // now.
   void NoteLosses(const replica::Replica& replica, DeathReport* report);
   CrashReport LosePower(const PowerLossChoice& choice, DeathReport* report);
   void TraceCrash(Slice event, const CrashReport& crash) const;
@@ -145,8 +147,8 @@ class SimNode {
   std::unique_ptr<SimDisk> disk_;
   NodeDisk node_disk_;
   // Groups whose replica has stored something on disk. A replica that dies
-  // before that is started again as a new one: its empty disk has lost
-  // nothing.
+  // before it has stored anything restarts as a new replica, because its empty
+  // disk does not mean that data was lost.
   std::set<GroupId> born_;
   std::set<GroupId> left_;
 

@@ -20,8 +20,9 @@ namespace wringer::sim {
 
 class Supervisor {
  public:
-  // Waits for `after` before each restart; 0: restarts nothing. `halted` tells
-  // whether a node is up and has halted. `cluster` must outlive this.
+  // Waits for `after` before each restart. If `after` is 0, never restarts a
+  // node. `halted` tells whether a node is up and has halted. `cluster` must
+  // outlive the supervisor.
   Supervisor(Nanos after, FaultTarget* cluster,
              std::function<bool(NodeId node)> halted)
       : after_(after), cluster_(cluster), halted_(std::move(halted)) {}
@@ -29,7 +30,7 @@ class Supervisor {
   Supervisor(const Supervisor&) = delete;
   Supervisor& operator=(const Supervisor&) = delete;
 
-  // May be called from a step of the node.
+  // May be called from inside an event of the node.
   void OnHalted(NodeId node);
   // Restarts nothing from now on.
   void Stop();

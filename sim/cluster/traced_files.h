@@ -1,6 +1,6 @@
 // A file system that traces each file operation of the node, with its duration
-// and error: `--log disk`. Only used if the trace wants disk events, so other
-// runs pay nothing for it.
+// and error (`--log disk`). It is installed only if disk events are traced, so
+// it does not slow down other runs.
 //
 //   0.013217668 n1  disk  disk.write  /log/00000001.wal 512 B at 4096, 9 us
 #ifndef WR_SIM_CLUSTER_TRACED_FILES_H_

@@ -82,7 +82,8 @@ std::vector<NodeId> ReplicasOf(const Scenario& scenario) {
 
 namespace {
 
-// The nodes in the order a1 b1 c1 a2 b2 ..., then those without a zone.
+// Takes one node from each zone in turn (a1 b1 c1 a2 b2 ... for zones a, b, c),
+// then the nodes without a zone.
 std::vector<NodeId> RoundTheZones(const Scenario& scenario) {
   const std::vector<NodeId> all = ReplicasOf(scenario);
   std::vector<NodeId> order;
@@ -99,8 +100,8 @@ std::vector<NodeId> RoundTheZones(const Scenario& scenario) {
   return order;
 }
 
-// The first routing keys of `shards` shards that have equally many slots or
-// keys of the workload.
+// Splits the hash slots, or the workload's keys, into `shards` equal parts.
+// Returns the first routing key of each part.
 std::vector<std::string> FirstKeys(const Scenario& scenario,
                                    std::uint32_t shards) {
   std::vector<std::string> first;

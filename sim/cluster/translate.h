@@ -1,8 +1,8 @@
 // Translates a scenario into the options of engine and simulator.
 //
 // Only this file uses both the scenario's and the engine's option names. It
-// never decides a value that a scenario can set. Values that scenarios cannot
-// set (directories, cluster id) are fixed here.
+// never chooses a value that a scenario can set. Values that scenarios cannot
+// set (directories, cluster id) are constants here.
 #ifndef WR_SIM_CLUSTER_TRANSLATE_H_
 #define WR_SIM_CLUSTER_TRANSLATE_H_
 
@@ -34,13 +34,14 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario);
 // Group 1, which holds the directory of shards. REQUIRES: there are several
 // groups.
 client::GroupNodes DirectoryOf(const Scenario& scenario);
-// The initial shard table: every shard has equally many keys or slots.
+// Returns the initial shard table, in which all shards have the same number of
+// keys or slots.
 shard::Table TableOf(const Scenario& scenario);
 // The keys of the shards that `group` owns.
 std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group);
-// Whether a message may arrive twice under the faults in `plan`. `plan` holds
-// the faults that were drawn, not all that could have been, so that a run and
-// its written-out scenario behave the same.
+// True if a message may arrive twice under the faults in `plan`. `plan` holds
+// only the faults that were actually drawn, so that a run and its resolved
+// scenario behave the same.
 bool LinksMayDuplicate(const Scenario& scenario,
                        const std::vector<FaultSpec>& plan);
 // Whether this scenario has a config service.
@@ -55,8 +56,8 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed,
                                       const client::GroupNodes& group);
-// What the scenario's replication model can do. kInvalidArgument if there is
-// no such model.
+// Returns the capabilities of the scenario's replication model, or
+// kInvalidArgument if there is no such model.
 absl::StatusOr<replication::Capabilities> CapabilitiesOf(
     const Scenario& scenario);
 
@@ -68,7 +69,8 @@ wire::WriteLevel WriteLevelOf(const Scenario& scenario,
                               const replication::Capabilities& capabilities);
 wire::ReadLevel ReadLevelOf(const Scenario& scenario);
 
-// Returns the owners of a key. REQUIRES: the model is quorum.
+// Returns a function that gives the owners of a key. REQUIRES: the model is
+// quorum.
 StoreMirror::OwnersOf OwnersOf(const Scenario& scenario);
 // The promises of this design that the oracles check.
 OraclePromises OraclePromisesOf(const Scenario& scenario);

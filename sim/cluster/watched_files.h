@@ -1,6 +1,6 @@
-// A file system that calls a hook after each successful change: a write, a
-// sync, or a new name or size. For the fault triggers `disk-write`, `disk-sync`
-// and `disk-change`; only used if the scenario has such a trigger.
+// Returns a file system that calls `hook` after each successful change: a
+// write, a sync, or a new name or size. It is used only if the scenario has a
+// `disk-write`, `disk-sync` or `disk-change` fault trigger.
 #ifndef WR_SIM_CLUSTER_WATCHED_FILES_H_
 #define WR_SIM_CLUSTER_WATCHED_FILES_H_
 

@@ -1,5 +1,6 @@
-// A running hash over all events of a run. Its marks allow a binary search for
-// the first difference between two runs.
+// A running hash over all events of a run. It saves intermediate values
+// (DigestMark), so that a binary search can find the first difference between
+// two runs.
 //
 // The fields of an event are combined first, then folded into the hash with one
 // multiplication: about two nanoseconds per event. Only the fields of the event
@@ -28,13 +29,13 @@ struct DigestMark {
 
 class EventDigest {
  public:
-  // Sets a mark every 2^mark_shift events. The first marks are closer together,
-  // at powers of two, so that a difference in a short run is located as well.
+  // Saves a DigestMark every 2^mark_shift events. The first ones are closer
+  // together, at powers of two, to locate differences in short runs too.
   explicit EventDigest(int mark_shift)
       : mark_every_(std::uint64_t{1} << mark_shift),
         next_mark_(std::min(mark_every_, kFirstMark)) {}
 
-  // Folds one event in. `e` is an Event or an EventRecord.
+  // Adds one event to the hash. `e` is an Event or an EventRecord.
   template <typename E>
   [[gnu::always_inline]] void Fold(const E& e, std::uint64_t event_number) {
     const std::uint64_t who =

@@ -30,13 +30,15 @@ struct DigestTrail {
 };
 DigestTrail TrailOf(const World& world);
 
-// Event numbers (after, last]: equal up to `after`, different by `last`.
+// The runs are equal up to event number `after`, and differ at event `last` or
+// earlier.
 struct EventWindow {
   std::uint64_t after = 0;
   std::uint64_t last = 0;
 };
 
-// Nothing if the runs are equal. REQUIRES: the same mark distance.
+// Returns nullopt if the runs are equal. REQUIRES: both runs used the same
+// mark_shift.
 std::optional<EventWindow> FirstDifference(const DigestTrail& left,
                                            const DigestTrail& right);
 
@@ -60,10 +62,10 @@ struct Divergence {
   // Number of the first event that differs. 0: the repeated runs were equal, so
   // the difference was not reproduced.
   std::uint64_t event_number = 0;
-  // What each side did; empty if that run had already ended.
+  // This event in each run; nullopt if that run had already ended.
   std::optional<EventRecord> left;
   std::optional<EventRecord> right;
-  // The last events they have in common, oldest first.
+  // The last events that both runs have in common, oldest first.
   std::vector<EventRecord> before;
 };
 
@@ -71,7 +73,7 @@ struct Divergence {
 Divergence CompareWindows(const WindowRecorder& left,
                           const WindowRecorder& right);
 
-// A few lines for a person: the common events, then both sides.
+// Formats the common events, then the differing event of each run.
 std::string DivergenceText(const Divergence& divergence);
 
 }  // namespace wringer::sim

@@ -48,7 +48,7 @@ struct EventSpec {
   // If 0 and `node` is set, the event goes to the incarnation that is alive
   // when it runs, as a message does.
   Incarnation incarnation{};
-  std::uint64_t op = 0;  // stable number for digest and trace: request, message
+  std::uint64_t op = 0;  // stable id of the request or message, for the digest
   EventFn fn = nullptr;
   void* object = nullptr;
   std::uint64_t arg = 0;
@@ -59,7 +59,7 @@ struct EventSpec {
 
 // One entry of the flight recorder, with enough data to identify the event.
 struct EventRecord {
-  std::uint64_t number = 0;  // from 1, counting the events that ran
+  std::uint64_t number = 0;  // the first event that ran has number 1
   Nanos at = 0;
   EventKind kind = EventKind::kNone;
   NodeId node{};
@@ -73,25 +73,26 @@ std::string EventText(const EventRecord& event);
 // "1.204500000": seconds with nine digits.
 std::string TimeText(Nanos at);
 
-// Index of an event in its queue's slab; 0: none.
+// Index of an event in the slab (the EventQueue's array of Events); 0: none.
 using EventIndex = std::uint32_t;
 
 enum class EventState : std::uint8_t {
   kFree,
-  kQueued,  // in the wheel
+  kQueued,  // in the EventQueue's timing wheel
   kHead,    // in the wheel, and first in its node's wait line (gate.h)
   kHeld,    // in its node's wait line, not in the wheel
   kTaken,   // popped or unlinked; the caller must free or requeue it
 };
 
-// The slab's record: one cache line, moved by memcpy when the slab grows.
+// An element of the slab. It fills one cache line, and is moved by memcpy when
+// the slab grows.
 struct Event {
   Nanos at;
   EventFn fn;
   void* object;
   std::uint64_t arg;
   std::uint64_t op;
-  EventIndex prev;  // in the wheel's slot or the node's line
+  EventIndex prev;  // previous event in the wheel slot or the wait line
   std::uint32_t generation;
   NodeId node;
   Incarnation incarnation;
@@ -103,7 +104,7 @@ struct Event {
 static_assert(sizeof(Event) <= 64);
 static_assert(std::is_trivially_copyable_v<Event>);
 
-// A first-in-first-out list of events, linked through the queue's links.
+// A first-in-first-out list of events. The EventQueue stores the links.
 struct EventList {
   EventIndex first = 0;
   EventIndex last = 0;

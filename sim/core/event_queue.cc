@@ -37,7 +37,8 @@ void EventQueue::Grow() {
     wanted = capacity_ * 2;
   }
   WR_CHECK(wanted <= kEventsMax);
-  // Aligned: an event that straddles two cache lines costs twice the misses.
+  // Align the slab: an event that spans two cache lines causes twice as many
+  // cache misses.
   void* grown = std::aligned_alloc(sizeof(Event), wanted * sizeof(Event));
   WR_CHECK(grown != nullptr);
   if (slab_ != nullptr) {

@@ -9,12 +9,13 @@
 // instant.
 //
 // When the lower levels are empty, the events of the first slot of the next
-// level are distributed over them, front to back, which keeps events of equal
-// time in order without a sequence number. The base moves to the earliest of
-// them first, so that the others go to the lowest possible levels. The links
-// between events have an array of their own, small enough for the cache, so
-// that a walk along a slot can prefetch the records. Schedule and cancel are
-// O(1), cancelling leaves no tombstone, popping is O(levels crossed).
+// level are distributed over the lower levels, front to back. This keeps events
+// of equal time in order without a sequence number. Before that, the base moves
+// to the earliest of these events, so that the others go to the lowest possible
+// levels. The links between events are in a separate array that fits into the
+// CPU cache, so that a walk along a slot can prefetch the records. Schedule and
+// cancel are O(1), cancelling leaves no tombstone, popping is O(levels
+// crossed).
 //   Varghese, Lauck: Hashed and Hierarchical Timing Wheels (SOSP 1987),
 //   scheme 7, with bitmaps instead of ticking.
 //
@@ -60,7 +61,7 @@ class EventQueue {
     }
     return AddUnchecked(spec);
   }
-  // REQUIRES: the caller has made sure that the time has not passed.
+  // Like Add, without the check. REQUIRES: spec.at is not in the past.
   [[gnu::always_inline]] EventIndex AddUnchecked(const EventSpec& spec) {
     if (free_ == 0) [[unlikely]] {
       AddRecord();
@@ -84,8 +85,8 @@ class EventQueue {
     return index;
   }
 
-  // Takes the earliest event out if its time is <= `limit`; 0 otherwise.
-  // The record stays valid until Free, Requeue or RequeueFirst.
+  // Removes and returns the earliest event if its time is <= `limit`; otherwise
+  // returns 0. The record stays valid until Free, Requeue or RequeueFirst.
   EventIndex PopUntil(Nanos limit) {
     if (groups_ == 0) return 0;
     const unsigned group = unsigned(std::countr_zero(groups_));
@@ -152,7 +153,8 @@ class EventQueue {
   void PushFront(EventList* list, EventIndex index);
   void Remove(EventList* list, EventIndex index);
 
-  // Visits every event in the wheel; equal times in their order.
+  // Visits every event in the wheel. Events of equal time are visited in queue
+  // order.
   template <typename Visit>
   void ForEach(Visit visit) const {
     for (const EventList& slot : slots_) {
@@ -162,14 +164,14 @@ class EventQueue {
 
   // True if no event is left that will ever run.
   bool idle() const { return (groups_ & kGroupsOfTime) == 0; }
-  std::size_t size() const { return live_; }  // not yet freed
+  std::size_t size() const { return live_; }  // events not yet freed
   std::size_t bytes() const;                  // memory held
 
  private:
   static constexpr int kDigitBits = 8;
-  static constexpr unsigned kSlots = 1u << kDigitBits;  // of a level
+  static constexpr unsigned kSlots = 1u << kDigitBits;  // per level
   static constexpr unsigned kLevels = 8;
-  // A group of slots shares one word of bits, which says which slots are used.
+  // A group is the 64 slots that share one word of the bitmap `used_`.
   static constexpr unsigned kGroup = 64;
   static constexpr unsigned kGroups = kLevels * kSlots / kGroup;
   // Mask of the groups before the one whose first slot contains kEndOfTime.
@@ -270,7 +272,7 @@ class EventQueue {
   EventIndex free_ = 0;
   Event* slab_ = nullptr;
   EventIndex* next_ = nullptr;  // links within a slot, a line or the free list
-  Nanos* deadlines_ = nullptr;  // of timers
+  Nanos* deadlines_ = nullptr;  // valid only for timers
   EventIndex slab_end_ = 1;
   EventIndex capacity_ = 0;
   std::size_t live_ = 0;

@@ -28,7 +28,8 @@ class FlightRecorder {
         std::uint64_t(event.kind)};
   }
 
-  // The last `events_run` events or as many as the ring holds, oldest first.
+  // Returns the events that are still in the ring, oldest first. `events_run`
+  // is the number of the newest event.
   std::vector<EventRecord> Read(std::uint64_t events_run) const {
     const std::uint64_t count =
         events_run < ring_.size() ? events_run : ring_.size();

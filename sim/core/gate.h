@@ -26,7 +26,8 @@ class Gate {
  public:
   enum class Verdict : std::uint8_t { kRun, kWait, kDrop };
 
-  // Decides about a popped event of this node. kWait: it now waits in line.
+  // Decides whether a popped event of this node may run. On kWait, the event
+  // has been put into the line.
   Verdict Admit(EventQueue* queue, EventIndex index, Nanos now) {
     const Event& event = queue->at(index);
     if (!open_ || (event.incarnation != Incarnation{} &&
@@ -80,7 +81,7 @@ class Gate {
   Incarnation incarnation_;
   // The event first in line, which is in the queue; 0 if there is no line.
   EventIndex head_ = 0;
-  EventList line_;  // behind the head
+  EventList line_;  // the events that wait behind head_
   Nanos busy_until_ = 0;
   Nanos paused_since_ = 0;
 };

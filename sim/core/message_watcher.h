@@ -1,5 +1,5 @@
-// Sees every message of the simulated network. Like all observers, it must not
-// schedule, draw or change anything.
+// An observer of all messages of the simulated network. Like all observers, it
+// must not schedule events, draw random numbers or change any state.
 #ifndef WR_SIM_CORE_MESSAGE_WATCHER_H_
 #define WR_SIM_CORE_MESSAGE_WATCHER_H_
 

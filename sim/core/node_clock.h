@@ -1,4 +1,4 @@
-// One node's hardware clock: computes what it shows from true time.
+// One node's hardware clock. Computes the clock's reading from the true time.
 //
 // The reading is a piecewise linear function in integers. Between two changes
 // of drift the clock advances by (1e9 + drift_ppb) / 1e9 of true time, rounded
@@ -20,9 +20,10 @@
 
 namespace wringer::sim {
 
-// The wall clock of an honest node at true time 0: 2024-01-01T00:00:00Z.
+// The reading of a correct wall clock at true time 0: 2024-01-01T00:00:00Z.
 inline constexpr Nanos kWallEpoch = 1'704'067'200 * kSecond;
-// Monotonic reading at boot. Not 0, which code often uses for "never".
+// Monotonic reading at boot. It is not 0, because code often uses 0 for
+// "never".
 inline constexpr Nanos kMonotonicAtBoot = kSecond;
 
 class NodeClock {
@@ -42,11 +43,11 @@ class NodeClock {
     return {.monotonic = reading - boot_ + kMonotonicAtBoot,
             .wall = kWallEpoch + reading + wall_offset_};
   }
-  // The moment `d` from now, in the node's time and in true time. REQUIRES: d
-  // >= 0.
+  // After() returns the moment `d` from now, in the node's time and in true
+  // time. REQUIRES: d >= 0.
   struct Aimed {
-    Nanos deadline;  // monotonic
-    Nanos at;        // true; kNever while the clock stands still
+    Nanos deadline;  // on the monotonic clock
+    Nanos at;        // true time; kNever while the clock is frozen
   };
   Aimed After(Nanos d, Nanos now) const {
     WR_CHECK(d >= 0);

@@ -44,7 +44,7 @@ class NodeFibers {
   // != null. They are inline because the processor mispredicts every return
   // after a switch of stacks (fiber.h).
   void Park() { Suspend(current(), Wait::kParked); }
-  // REQUIRES: a timer that wakes the fiber is armed.
+  // REQUIRES: the caller has armed a timer that will wake the fiber.
   void Sleep() { Suspend(current(), Wait::kAsleep); }
   void BlockUntil(Nanos at, EventKind kind, std::uint64_t op) {
     ScheduleWake(current(), at, kind, op);
@@ -74,10 +74,10 @@ class NodeFibers {
     const fiber::Fiber* fiber = current();
     return fiber != nullptr ? env::FiberId{fiber->tag()} : env::FiberId{};
   }
-  // Empty if the fiber has ended.
+  // Returns an empty name if the fiber has ended.
   Slice NameOf(env::FiberId id) const;
   std::size_t live() const { return live_; }
-  std::vector<FiberInfo> List() const;  // by id
+  std::vector<FiberInfo> List() const;  // sorted by id
 
   // Number of a fiber, counted over all incarnations of the node. It is the
   // `op` of the fiber's events.
@@ -86,7 +86,7 @@ class NodeFibers {
   }
 
  private:
-  // How a fiber waits; kept in the fiber's note.
+  // How a fiber waits. Stored in Fiber::note().
   enum class Wait : std::uint8_t {
     kRunnable,  // does not wait: an event runs it at this instant
     kParked,

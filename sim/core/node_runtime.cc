@@ -50,7 +50,7 @@ void NodeRuntime::Detach() {
   world_ = nullptr;
 }
 
-// ---- life ----
+// ---- start, stop and pause ----
 
 void NodeRuntime::Boot() {
   WR_CHECK(!alive());

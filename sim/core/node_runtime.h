@@ -5,9 +5,9 @@
 // incarnations. A node dies in four steps. Fence() comes first: every later
 // call from the dying incarnation has no effect and is recorded as a defect.
 // UnwindFibers() ends its fibers. Then the owner destroys the node's objects.
-// At last CheckNothingLeft() checks that nothing of the incarnation is left: no
-// fiber, no timer, no event bound to it. A destructor may tidy up: cancelling a
-// timer, unparking a fiber and reading a clock are no defects.
+// Finally, CheckNothingLeft() checks that the incarnation has left no fiber,
+// timer or event. Destructors may still clean up: cancelling a timer, unparking
+// a fiber and reading a clock do not count as defects.
 #ifndef WR_SIM_CORE_NODE_RUNTIME_H_
 #define WR_SIM_CORE_NODE_RUNTIME_H_
 
@@ -47,9 +47,9 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   bool alive() const { return gate_.open(); }
   bool paused() const { return gate_.paused(); }
 
-  // ---- life, driven by sim/cluster ----
-  // Starts a new incarnation. REQUIRES: !alive(), and CheckNothingLeft() ended
-  // the last one.
+  // ---- start, stop and pause; called by sim/cluster ----
+  // Starts a new incarnation. REQUIRES: !alive(), and CheckNothingLeft() was
+  // called for the previous incarnation.
   void Boot();
   // Drops every event bound to the node, including timers and events that wait
   // at its gate. The node is no longer alive. REQUIRES: alive(), and the caller
@@ -66,10 +66,11 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   void Resume();
 
   // ---- clock faults; offsets in ns, drift in parts per billion ----
-  // They stay in force after a restart. Armed timers follow the clock.
+  // Clock faults last across a restart. Armed timers are rescheduled to match
+  // the changed clock.
   void SetWallOffset(Nanos offset);
   void StepWall(Nanos by);
-  void SetDrift(std::int64_t ppb);  // monotonic and wall both run fast by this
+  void SetDrift(std::int64_t ppb);  // affects the monotonic and the wall clock
   void Freeze();                    // both clocks stand still ...
   void Unfreeze();                  // ... and jump to where they would be
   Nanos wall_offset() const { return clock_.wall_offset(); }
@@ -95,7 +96,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   void Charge(Nanos cost) override;
   // When the work charged so far will be done; >= world()->now().
   Nanos busy_until() const { return std::max(gate_.busy_until(), TrueNow()); }
-  // Multiplies every later charge (percent, 100 = nominal): a slow CPU.
+  // Simulates a slow CPU: scales the cost of every later Charge (100 = normal).
   void SetCpuFactor(std::uint32_t percent);
   // The total extra time that the CPU factor added to the charges.
   Nanos cpu_lost() const { return cpu_lost_; }
@@ -105,7 +106,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // given kind and op. REQUIRES: on a fiber of this node.
   void BlockUntil(Nanos at, EventKind kind, std::uint64_t op);
 
-  // ---- for people and oracles ----
+  // ---- for debugging and oracles ----
   using FiberInfo = sim::FiberInfo;
   std::vector<FiberInfo> fibers() const { return fibers_.List(); }  // by id
   // Calls that arrived after Fence(), as text; empty in a healthy engine.
@@ -124,7 +125,8 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
 
   // True time, also after the world is gone.
   Nanos TrueNow() const { return world_ != nullptr ? world_->now() : gone_at_; }
-  // When the monotonic clock will show `deadline`; kNever if it stands still.
+  // The true time at which the monotonic clock will show `deadline`; kNever if
+  // the clock is frozen.
   Nanos TrueTimeOf(Nanos deadline) const {
     return clock_.WhenMonotonic(deadline, TrueNow());
   }

@@ -19,7 +19,7 @@ class NodeTable {
  public:
   static constexpr std::uint32_t kNodeIdMax = 1u << 20;
 
-  // Null if there is none.
+  // Returns null if no node has this id.
   NodeRuntime* Find(NodeId id) const {
     const std::size_t page = id.value() / kPage;
     if (page >= pages_.size() || pages_[page] == nullptr) return nullptr;
@@ -27,7 +27,7 @@ class NodeTable {
   }
 
   // Registers a node, or removes it if `node` is null. REQUIRES: the id is free
-  // or, to remove, in use.
+  // when registering, and in use when removing.
   void Set(NodeId id, NodeRuntime* node) {
     WR_CHECK(id != kNoNode);
     WR_CHECK(id.value() < kNodeIdMax);
@@ -39,7 +39,7 @@ class NodeTable {
     entry = node;
   }
 
-  // By ascending id.
+  // Returns the nodes sorted by id.
   std::vector<NodeRuntime*> All() const {
     std::vector<NodeRuntime*> all;
     for (const std::unique_ptr<Page>& page : pages_) {

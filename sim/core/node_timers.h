@@ -2,9 +2,8 @@
 //
 // A timer is an event in the world's queue and has no other record. It is
 // scheduled for the first true time at which the node's clock will show the
-// deadline. While the clock stands still this is kNever, which is never
-// reached. When the clock changes its rate, Reschedule() reschedules the
-// events.
+// deadline. While the clock is frozen, that time is kNever. When the clock
+// changes its rate, Reschedule() moves the events.
 #ifndef WR_SIM_CORE_NODE_TIMERS_H_
 #define WR_SIM_CORE_NODE_TIMERS_H_
 

@@ -1,10 +1,10 @@
-// The trace of a run: the log lines of all nodes, filtered, with time and node
-// name in front.
+// The trace of a run: the log lines of all nodes that pass a filter. Each line
+// starts with the time and the node name.
 //
-// One TraceHub per world decides which lines are kept; every node has its
-// NodeTrace. While no line is wanted, `on()` is one load and callers build no
-// text. Tracing changes nothing in the run: no event, no random draw, no
-// digest.
+// One TraceHub per world decides which lines are kept; every node has its own
+// NodeTrace. When tracing is off, `on()` costs one memory read and callers
+// build no text. Tracing does not affect the run: it schedules no event, draws
+// no random number and does not change the digest.
 //
 //   1.204500000 n2  replication  pb.promote  epoch 3, from n1
 #ifndef WR_SIM_CORE_TRACE_H_
@@ -29,10 +29,11 @@ struct TraceLine {
   Slice word{};
   Slice detail{};
 };
-// The line as people read it, without a newline.
+// Formats the line for display, without a newline.
 std::string TraceText(const TraceLine& line);
 
-// Which lines to keep. An empty list means all of that kind.
+// Selects the lines to keep. An empty list selects all nodes, or all
+// components.
 struct TraceFilter {
   std::vector<NodeId> nodes{};
   std::vector<env::Component> components{};
@@ -61,15 +62,15 @@ class NodeTrace final : public env::Trace {
 
 class TraceHub {
  public:
-  // Must not schedule, draw or change anything.
+  // A Sink must not schedule events, draw random numbers or change the run.
   using Sink = std::function<void(const TraceLine& line)>;
 
   explicit TraceHub(const World* world) : world_(world) {}
   TraceHub(const TraceHub&) = delete;
   TraceHub& operator=(const TraceHub&) = delete;
 
-  // The trace of `node` (kNoNode: of the world), made at the first call. Lives
-  // as long as the hub, across the node's incarnations.
+  // Returns the trace of `node` (kNoNode: of the world), creating it on the
+  // first call. It lives as long as the hub, even if the node restarts.
   NodeTrace* ForNode(NodeId node);
 
   // Lines that pass `filter` go to `sink` from now on.

@@ -39,8 +39,9 @@ void World::OnDropped(EventFn fn, EventFn dropped) {
   drop_hooks_.push_back({fn, dropped});
 }
 
-// The record is freed before the event's function runs: an event that the
-// function schedules is likely to reuse it while it is in the cache.
+// The record is freed before the event's function runs. If the function
+// schedules an event, it probably reuses the record, which is still in the CPU
+// cache.
 [[gnu::always_inline]] inline void World::Run(EventIndex index) {
   const Event& event = queue_.at(index);
   ++events_run_;
@@ -51,8 +52,8 @@ void World::OnDropped(EventFn fn, EventFn dropped) {
   const std::uint64_t arg = event.arg;
   current_node_ = event.node;
   queue_.Free(index);
-  // Does what OnWake does, without its return: the processor mispredicts every
-  // return after a switch of stacks (fiber.h).
+  // Inline copy of OnWake. This saves one function return, and the processor
+  // mispredicts every return after a switch of stacks (fiber.h).
   if (fn == &NodeFibers::OnWake) {
     NodeFibers::Resume(static_cast<fiber::Fiber*>(object));
   } else {
@@ -229,7 +230,7 @@ void World::FailPast(Nanos at, EventKind kind, NodeId node) const {
                          " at ", TimeText(at), ", now ", TimeText(now_)));
 }
 
-// Two lines: the state of the run, and how to repeat it.
+// Returns two lines: the current time and event, and how to repeat the run.
 std::string World::WhereText() const {
   std::string text =
       absl::StrCat("  at ", TimeText(now_), " s, event ", events_run_);

@@ -5,8 +5,8 @@
 // the next begins, and only an event moves the clock. Worlds share nothing, so
 // a campaign runs many of them in worker processes.
 //
-// Every event that runs is folded into the digest: its time, kind, node,
-// incarnation and `op`. Nothing else may be: no pointer, size or host time.
+// Every event that runs is hashed into the digest: its time, kind, node,
+// incarnation and `op`. Pointers, sizes and host time must never be hashed.
 // Observers (trace, oracles, reports) schedule nothing and change no digest.
 //
 // An event may belong to a node. It then passes the node's gate when its time
@@ -39,24 +39,24 @@ enum class StopReason : std::uint8_t {
   kDeadlock,    // no event is left, yet work is pending: a finding
   kEventLimit,  // more events than allowed: inconclusive
   kStopped,     // RequestStop()
-  kPaused,      // as many events ran as were asked for
+  kPaused,      // the requested number of events has run
 };
 
 struct WorldOptions {
   std::uint64_t seed = 0;
   std::uint64_t max_events = ~std::uint64_t{0};
-  // A digest mark every 2^k events.
+  // The digest is saved as a DigestMark every 2^digest_mark_shift events.
   int digest_mark_shift = 12;
   // Events kept for the analysis of failures; a power of two.
   std::size_t flight_recorder_events = 1 << 10;
-  // Where fibers get their stacks from; null: the world has its own.
+  // The source of fiber stacks. If null, the world has its own reserve.
   fiber::StackReserve* stacks = nullptr;
 };
 
 class NodeRuntime;
 
-// Observes every event after it ran; must not schedule, draw or change
-// anything. Used by oracles, the divergence locator and `--until`.
+// Is called after every event. It must not schedule events, draw random numbers
+// or change the run. Used by oracles, the divergence locator and `--until`.
 class WorldObserver {
  public:
   virtual ~WorldObserver() = default;
@@ -72,8 +72,9 @@ class World : public RunContext {
   World& operator=(const World&) = delete;
 
   Nanos now() const { return now_; }
-  // The clock by which scenarios, ledgers and histories count: 0 when the load
-  // begins, negative while the cluster boots and loads its keys.
+  // The time used in scenarios, ledgers and histories. It is 0 when the
+  // workload begins, and negative while the cluster boots and loads its initial
+  // keys.
   Nanos scenario_now() const { return now_ - scenario_start_; }
   Nanos scenario_start() const { return scenario_start_; }
   void StartScenarioClock() { scenario_start_ = now_; }
@@ -124,7 +125,7 @@ class World : public RunContext {
     return recorder_.Read(events_run_);
   }
 
-  // Nodes register themselves; null for a node this world does not have.
+  // Nodes register themselves. Returns null if no node has this id.
   NodeRuntime* node(NodeId id) const { return nodes_.Find(id); }
 
   fiber::FiberPool& fibers() { return fibers_; }
@@ -133,9 +134,9 @@ class World : public RunContext {
   void AddObserver(WorldObserver* observer);
   void RemoveObserver(WorldObserver* observer);
 
-  // Sets a function that says whether the run still waits for something (a
-  // client's operation) once no event is left. Without it every waiting fiber
-  // counts as pending work, even that of an idle service.
+  // Sets a function that is called when no event is left. It returns true if
+  // work is still pending, such as a client's operation. Without this function,
+  // every waiting fiber counts as pending work, even in an idle service.
   void set_work_pending(bool (*probe)(void* object), void* object);
 
   // Replay line printed with a failed check, e.g. "scripts/wringer run x.toml
@@ -165,8 +166,8 @@ class World : public RunContext {
   void Run(EventIndex index);
   void Drop(EventIndex index);
   void Observe();
-  // Both concern the events bound to the node's current incarnation. Dropping
-  // includes those that wait at its gate.
+  // Drop or count the events bound to the node's current incarnation, including
+  // the events that wait at the node's gate.
   void DropEventsOf(NodeRuntime* node);
   std::size_t CountEventsOf(const NodeRuntime& node) const;
   bool WorkPending() const;

@@ -36,12 +36,13 @@ class EngineLife final : private WorldObserver {
   EngineLife(const EngineLifeOptions& options, const DurableImage* image);
   ~EngineLife() override;
 
-  // Runs `body`, which may yield, to its end or until Stop. `on_change` is
-  // called between events; it may call only functions of the engine that do not
-  // yield. kDeadlineExceeded if `body` does not end. Call once.
+  // Runs `body`, which may yield, until it ends or Stop is called. `on_change`
+  // is called between events; it may call only engine functions that do not
+  // yield. Returns kDeadlineExceeded if `body` does not end. Call Run only
+  // once.
   absl::Status Run(absl::FunctionRef<void(storage::StorageEngine&)> body,
                    absl::FunctionRef<void()> on_change);
-  // To be called from `on_change`: no further event runs.
+  // Ends Run before the next event. Call it from `on_change`.
   void Stop() { world_.RequestStop(); }
 
   SimDisk& disk() { return *disk_; }
@@ -62,7 +63,7 @@ class EngineLife final : private WorldObserver {
   std::unique_ptr<env::FileSystem> files_;
   env::Env env_;
   std::unique_ptr<storage::StorageEngine> engine_;
-  std::uint64_t changes_ = 0;  // of the disk, at the last call of on_change_
+  std::uint64_t changes_ = 0;  // change_count() at the last on_change_ call
   const absl::FunctionRef<void()>* on_change_ = nullptr;
 };
 

@@ -32,7 +32,7 @@ constexpr Nanos kAfterwards = 30 * kMillisecond;
 constexpr char kKeyAfter[] = "after";
 constexpr std::size_t kStatesAfterWrite = 2;
 
-// What the contract demands of a recovery.
+// The minimum and maximum number of batches that a recovery may find.
 struct Bounds {
   std::uint64_t durable = 0;  // batches that must be there
   std::uint64_t applied = 0;  // batches that may be there
@@ -73,7 +73,7 @@ class Explorer {
 
   void RunWorkload(EngineLife* life);
   absl::Status Do(const StorageOperation& operation, StorageEngine* engine);
-  // At most `most` states are tried.
+  // Tries at most `most` disk states.
   std::uint64_t Crash(EngineLife* life, const Bounds& bounds,
                       std::uint64_t point, std::size_t most,
                       const std::string& when);
@@ -103,10 +103,10 @@ class Explorer {
   fiber::StackReserve stacks_;
   EngineLifeOptions life_;
 
-  CrashPath path_;                        // to the current boot
+  CrashPath path_;                        // the crashes before this boot
   const Continued* continued_ = nullptr;  // writes of the earlier boots
   absl::flat_hash_map<std::uint64_t, Seen> seen_;
-  Bounds bounds_;              // of the workload, up to now
+  Bounds bounds_;              // for the workload so far
   std::size_t operation_ = 0;  // number of the current operation
   StorageCheckResult result_;
 };
@@ -190,8 +190,8 @@ absl::Status Explorer::Do(const StorageOperation& operation,
   return absl::OkStatus();
 }
 
-// Recovers every state that a power loss now may leave. Returns the fewest
-// batches that were found.
+// Simulates a power loss now, and recovers each possible disk state. Returns
+// the smallest number of batches that any recovery found.
 std::uint64_t Explorer::Crash(EngineLife* life, const Bounds& bounds,
                               std::uint64_t point, std::size_t most,
                               const std::string& when) {
@@ -221,7 +221,8 @@ std::uint64_t Explorer::Crash(EngineLife* life, const Bounds& bounds,
 std::uint64_t Explorer::Visit(const DurableImage& image, const Bounds& bounds) {
   const std::uint64_t digest =
       image.Digest() ^ (continued_ == nullptr ? 0 : continued_->id);
-  // The state counts as seen already during its own recovery.
+  // Insert the state into seen_ before its recovery starts, so that a nested
+  // crash that leaves the same state finds it there.
   const Seen now{.level = path_.size(),
                  .fewest = std::numeric_limits<std::uint64_t>::max()};
   const auto [at, is_new] = seen_.try_emplace(digest, now);
@@ -266,7 +267,8 @@ absl::Status Explorer::WriteOne(StorageEngine* engine, std::uint64_t sequence) {
   return options_.engine.journal ? absl::OkStatus() : engine->Checkpoint();
 }
 
-// A power loss after `found` batches were recovered and one more was written.
+// Simulates a power loss after `found` batches were recovered and one more
+// batch was written.
 void Explorer::CrashAfterWrite(EngineLife* life, std::uint64_t point,
                                std::uint64_t found) {
   const std::uint64_t sequence = found + 1;
@@ -287,7 +289,7 @@ void Explorer::CrashAfterWrite(EngineLife* life, std::uint64_t point,
 
 std::uint64_t Explorer::RecoverOnce(const DurableImage& image,
                                     const Bounds& bounds, bool crash_again) {
-  // A boot never repeats the entropy of an earlier one.
+  // Use a different seed for each boot, so that boots get different entropy.
   life_.seed =
       RandomKey(options_.seed, Purpose("crashcheck.life"), path_.size());
   EngineLife life(life_, &image);
@@ -358,7 +360,8 @@ const StorageContents& Explorer::Contents(std::uint64_t sequence) const {
              : workload_.contents[sequence];
 }
 
-// What is wrong with the recovered contents; empty if nothing is.
+// Describes the error in the recovered contents. Returns "" if they are
+// correct.
 std::string Explorer::Judge(std::uint64_t found,
                             const StorageContents& contents,
                             const Bounds& bounds) const {

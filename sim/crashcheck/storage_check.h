@@ -6,10 +6,10 @@
 //   StorageCheckResult result = CheckStorage(options);
 //
 // The contract (engine/storage/storage_engine.h): recovery finds exactly the
-// batches 1..n for some n that covers every durable batch. It holds for every
-// state that a power loss may leave, also if the power fails again during the
-// recovery, or after the first write that follows it. States whose disks are
-// equal, byte for byte, are recovered once.
+// batches 1..n for some n, and these include every durable batch. This must
+// hold for every disk state that a power loss may leave. It must also hold if
+// the power fails again during the recovery, or after the first write after the
+// recovery. Byte-identical disk states are recovered only once.
 #ifndef WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 #define WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 
@@ -51,17 +51,18 @@ struct StorageCheckOptions {
   // How many more power losses may follow the first. Each one interrupts the
   // recovery from the previous one.
   std::uint32_t depth = 1;
-  // How many states to try at a crash point. If it has more, they are sampled.
+  // The maximum number of states to try at a crash point. If there are more, a
+  // sample is tried.
   std::size_t states = 64;
   std::vector<Mutant> mutants;
   CrashPath only;  // if not empty: run only this case
 };
 
 struct StorageCheckCount {
-  std::uint64_t points = 0;           // in the workload
-  std::uint64_t recovery_points = 0;  // in recoveries
+  std::uint64_t points = 0;           // crash points in the workload
+  std::uint64_t recovery_points = 0;  // crash points in recoveries
   std::uint64_t states = 0;           // distinct disks, each recovered
-  std::uint64_t sampled = 0;  // crash points of either kind that were sampled
+  std::uint64_t sampled = 0;  // crash points (both kinds) with too many states
 };
 
 // A power loss, described for people.
@@ -86,8 +87,9 @@ struct StorageCheckResult {
   std::optional<StorageViolation> violation;  // the first; ends the check
 };
 
-// kInvalidArgument for an unknown file system or engine, kNotFound if `only`
-// does not exist. `progress` may be null; it is called after each recovery.
+// Returns kInvalidArgument for an unknown file system or engine, and kNotFound
+// if the case `options.only` does not exist. `progress` may be null; it is
+// called after each recovery.
 absl::StatusOr<StorageCheckResult> CheckStorage(
     const StorageCheckOptions& options,
     const std::function<void(const StorageCheckCount&)>& progress = nullptr);

@@ -23,7 +23,7 @@ struct StorageOperation {
   Kind kind = Kind::kApply;
   storage::WriteBatch batch;
   storage::Durability durability = storage::Durability::kDurable;
-  std::uint64_t sequence = 0;  // of the batch; kCheckpoint: of the last one
+  std::uint64_t sequence = 0;  // batch number; kCheckpoint: the last batch
 };
 
 using StorageContents = absl::btree_map<std::string, std::string>;
@@ -41,8 +41,9 @@ StorageWorkload DrawStorageWorkload(std::uint64_t seed,
 // "batch 3, durable: put k7, delete k2".
 std::string ToText(const StorageOperation& operation);
 
-// Thresholds so small that a dozen operations reach flushes, compactions,
-// splits and checkpoints. Keeps its files in /data.
+// Returns options with thresholds so small that a dozen operations cause
+// flushes, compactions, splits and checkpoints. The engine's files are in
+// /data.
 storage::EngineOptions TinyEngineOptions(const std::string& engine,
                                          bool journal);
 

@@ -18,12 +18,12 @@ class ClusterState {
   // Every node that stores data or may be chosen to store it, in ascending
   // order.
   virtual const std::vector<NodeId>& Replicas() const = 0;
-  // False if `node` was not chosen yet, and has no data.
+  // False if `node` has not been chosen to store data yet.
   virtual bool KeepsReplica(NodeId) const { return true; }
   // The members of a config service that is a Raft group; empty if the config
   // service is scripted, or if there is none.
   virtual std::vector<NodeId> ConfigGroup() const = 0;
-  // The view in force, as the config service knows it; null without one.
+  // The config service's current view of the cluster; null if there is none.
   virtual const replication::ClusterView* ConfigView() const = 0;
 
   // The status that the replication model of a replica reports. Null while the
@@ -33,10 +33,11 @@ class ClusterState {
   // position; nullopt: it votes for no candidate. REQUIRES: StatusOf(replica)
   // != nullptr.
   virtual std::optional<LogPosition> VotesFrom(NodeId replica) const = 0;
-  // How far the replica's log is durable. REQUIRES: as above.
+  // The end of the durable part of the replica's log. REQUIRES:
+  // StatusOf(replica) != nullptr.
   virtual LogPosition DurableLog(NodeId replica) const = 0;
 
-  // The other nodes must continue without this one.
+  // True if the other nodes must continue without `node`.
   virtual bool IsLost(NodeId node) const = 0;
   // The node has stopped because a fault damaged its own disk.
   virtual bool Refuses(NodeId node) const = 0;

@@ -17,13 +17,14 @@ namespace wringer::sim {
 
 // ---- scenario files ---------------------------------------------------------
 
-// 'model "raft" has no such reads: ' and the reason.
+// Returns the error 'model "raft" has no such reads: ' followed by `reason`.
 Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help);
 // Models with a log have no reads of the level `quorum`.
 Mistake CheckReadsOfALog(const Scenario& s);
 // For models that stop permanently when one node fails permanently.
 Mistake NeedsAllItsNodes(const Scenario& s);
-// For models with timeouts of their own.
+// Warns if the scenario sets a failure detector. For models that use their own
+// timeouts instead.
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 
 // ---- leases -----------------------------------------------------------------
@@ -31,14 +32,14 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 inline bool WantsLeases(const Scenario& s) {
   return s.workload.levels.read.kind == ReadLevelSpec::Kind::kLease;
 }
-// Reads use leases, and no clock drifts by more than `bound`, neither from the
-// start nor by a fault.
+// True if reads use leases and no clock drifts by more than `bound`, either
+// from the start or because of a fault.
 bool LeasesHold(const Scenario& s, Ppm bound);
 
 // ---- expectations -----------------------------------------------------------
 
-// The expectations of a design that is strict as long as copies are synced and
-// reads go through the log.
+// The expectations of a design that loses nothing if copies are synced and
+// reads go through the log. RowsOf selects those that apply to a scenario.
 struct StrictRows {
   const Expectation* strong;
   const Expectation* lease;   // reads under a lease

@@ -1,8 +1,8 @@
 // Describes a replication model to the simulator. Each model has one file.
 //
-// All code of sim/ that depends on the model under test uses this interface:
-// the checks of scenario files, the options of the engine, the oracles, the
-// judgement of a run, the healing of a cluster, the swarm. For example, raft.cc
+// All code in sim/ that depends on the model under test uses this interface:
+// scenario validation, engine options, oracles, the verdict of a run, cluster
+// healing and the swarm. For example, raft.cc
 // describes "raft". To add a model, implement Design in a new file. No other
 // file of sim/ may distinguish between models (tests/lint/check_models.py).
 //
@@ -40,7 +40,7 @@ struct DesignFacts {
   // Replicas execute one log in order. Otherwise each key has versions, and the
   // storage engine keeps its own journal.
   bool has_log;
-  // There is a leader, whom faults and triggers may name.
+  // There is a leader, which faults and triggers can use as their target.
   bool has_leader;
   // Another node can become the leader while the cluster runs.
   bool leader_changes;
@@ -76,8 +76,8 @@ class Design {
   // Reports options that contradict each other, the cluster or the WAL.
   virtual void CheckOptions(const Scenario& s,
                             DiagnosticsByPath* diagnostics) const = 0;
-  // Why run.core = "smallest" is impossible: the cluster stops permanently when
-  // one node fails permanently. ok() if the cluster can lose nodes.
+  // Explains why run.core = "smallest" is impossible, if the permanent failure
+  // of one node stops the cluster. Returns ok() if the cluster can lose nodes.
   virtual Mistake NeedsEveryNode(const Scenario& s) const = 0;
   // Nodes that keep each key.
   virtual std::uint32_t CopiesOfAKey(const Scenario& s) const = 0;
@@ -92,8 +92,8 @@ class Design {
   virtual bool ReadsMayMissWrites(const Scenario& /*s*/) const { return false; }
   // The write levels that the model has, in the order of the enumerators.
   virtual WriteLevels WriteLevelsOf(const Scenario& s) const = 0;
-  // What is wrong with the write level of the workload. REQUIRES: it is one of
-  // WriteLevelsOf.
+  // Validates the workload's write level. REQUIRES: the level is in
+  // WriteLevelsOf(s).
   virtual Mistake CheckWriteLevel(const Scenario& /*s*/) const { return {}; }
   // The timeout after which nodes assume that the leader has failed, and the
   // scenario key that sets it. If answers take longer, the leader changes all
@@ -103,32 +103,33 @@ class Design {
     const char* key = "";
   };
   virtual Patience PatienceOf(const Scenario& /*s*/) const { return {}; }
-  // What is wrong with the read level of the workload.
+  // Validates the workload's read level.
   virtual Mistake CheckReadLevel(const Scenario& s) const = 0;
-  // Why one unavailable replica stops the reads, or the writes, of the workload
-  // ("strong reads ask every backup in sync"), and what to set instead. ok() if
-  // the other replicas serve them.
+  // Explains why one unavailable replica blocks the workload's reads (if
+  // `reads`) or writes, and which setting avoids this. Example: "strong reads
+  // ask every backup in sync". Returns ok() if the other replicas can serve
+  // them.
   virtual Mistake WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
     return {};
   }
-  // Reports errors in an operator's order (a fault of the kind `config` or
-  // `membership`) at `path` of the file.
+  // Validates an "order": an operator's command, which is a fault of the kind
+  // `config` or `membership`. Reports errors at `path` in the scenario file.
   virtual void CheckOrder(const Scenario& s, const FaultSpec& order,
                           const std::string& path,
                           DiagnosticsByPath* diagnostics) const;
 
   // ---- engine -----------------------------------------------------------
 
-  // Sets the options that follow from other parts of the scenario. The model's
-  // own options are there already.
+  // Sets the options that depend on other parts of the scenario. The caller has
+  // already copied the model's own options.
   virtual void Configure(const Scenario& /*s*/,
                          replication::ReplicationOptions*) const {}
   // The model uses what the failure detector of its own node reports.
   virtual bool TakesAdvice(const Scenario& s) const = 0;
   // The replicas use the epochs that a config service grants.
   virtual bool TakesEpochsOf(const Scenario& /*s*/) const { return false; }
-  // Executed entries after which a replica makes a checkpoint; 0: the size of
-  // the entries alone decides.
+  // A replica makes a checkpoint after this many applied entries. If 0, only
+  // the total size of the entries triggers a checkpoint.
   virtual std::uint64_t CheckpointEntries(const Scenario& /*s*/) const {
     return 0;
   }
@@ -153,26 +154,28 @@ class Design {
 
   // ---- when the cluster must recover ----------------------------------------
 
-  // How long a healed cluster may do nothing visible before the model's own
-  // timers start the next step: elections, failovers, hints, anti-entropy.
+  // How long a healed cluster may show no progress while it waits for the
+  // model's timers (for elections, failovers, hints, anti-entropy).
   virtual Nanos RepairTime(const Scenario& s) const = 0;
   // True if the cluster still serves when all nodes with state.IsLost() fail
   // permanently.
   virtual bool CanSpareLost(const Scenario& s,
                             const ClusterState& state) const = 0;
-  // A node that only sends, or only receives, does not stop the others.
+  // True if a node that can only send, or only receive, does not stop the
+  // others.
   virtual bool WithstandsOneWayLinks(const Scenario& s) const = 0;
   // False for a node that has left the group, and need not get new log entries.
   virtual bool IsMember(NodeId /*node*/, const ClusterState&) const {
     return true;
   }
-  // Why the nodes that are left cannot serve; empty if they can, or if the
-  // model always needs all nodes.
+  // Explains why the remaining nodes cannot serve requests. Returns "" if they
+  // can, or if the model always needs all nodes.
   virtual std::string WhyNoService(const Scenario& /*s*/,
                                    const ClusterState&) const {
     return "";
   }
-  // Why the nodes that are left need not recover; empty if they must.
+  // Explains why the remaining nodes are not required to recover. Returns "" if
+  // they must recover.
   virtual std::string WhyExcused(const Scenario& s,
                                  const ClusterState& state) const = 0;
 
@@ -181,22 +184,21 @@ class Design {
   // Draws the model's own options. Called for every model, also for those that
   // the run does not use, so that the other draws stay the same.
   virtual void DrawOptions(Chooser* /*draw*/, ReplicationSpec*) const {}
-  // Turns off the options with which the model does not meet its guarantees
-  // yet.
+  // Turns off the options for which the model does not yet meet its guarantees.
   virtual void LeaveOutGaps(ReplicationSpec*) const {}
   // Makes leases allow for clocks whose rates differ by up to `bound`.
   virtual void AllowForDrift(Ppm /*bound*/, ReplicationSpec*) const {}
   // Adapts cluster, options and load to the model. Draws no random values.
   virtual void Fit(Scenario* s) const = 0;
-  // True if the operator's order is valid here and the design survives it.
+  // True if this operator command is valid in `s` and the design tolerates it.
   virtual bool MayOrder(const Scenario& /*s*/, const FaultSpec&) const {
     return false;
   }
-  // Makes options fit the orders that are planned. `beyond`: the swarm may plan
-  // more than the design promises to survive.
+  // Adapts the options to the planned operator commands. If `beyond` is true,
+  // the swarm may plan faults that the design does not promise to survive.
   virtual void FitOrders(bool /*beyond*/, Scenario*) const {}
   // True if an acknowledged write may exist on only one disk, so the swarm must
-  // not damage disks. `others`: other faults happen in the run, too.
+  // not damage disks. `others` is true if the run has other faults too.
   virtual bool MayRestOnOneDisk(const Scenario& /*s*/, bool /*others*/) const {
     return false;
   }

@@ -29,8 +29,7 @@ class Chooser {
   T Of(const T (&choices)[N]) {
     return choices[random_.Below(N)];
   }
-  // `low`, or `low` doubled once or several times, at most `high`. All are
-  // equally likely.
+  // Returns one of low, 2 * low, 4 * low, ... up to `high`, all equally likely.
   std::uint64_t Doubling(std::uint64_t low, std::uint64_t high) {
     std::uint64_t steps = 0;
     while ((low << (steps + 1)) <= high) ++steps;

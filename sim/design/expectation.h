@@ -2,9 +2,10 @@
 //
 // Each file of sim/design has one or more rows for its model, with one cell per
 // fault class. A cell lists the properties that MAY be violated under faults of
-// that class. It decides what a run must satisfy if its scenario does not say
-// so, and the report prints it. An empty cell is a guarantee that every sweep
-// checks. For every other cell, a stored scenario shows the violation.
+// that class. The cells decide what a run must satisfy unless its scenario
+// specifies this, and the report prints them. An empty cell is a guarantee that
+// every sweep checks. For every other cell, a stored scenario shows the
+// violation.
 #ifndef WR_SIM_DESIGN_EXPECTATION_H_
 #define WR_SIM_DESIGN_EXPECTATION_H_
 
@@ -29,7 +30,7 @@ enum Hazard : std::uint8_t {
   kSessions = 4,  // the session guarantees of weak reads
   kConv = 8,      // convergence: replicas may stay different
 };
-// An acknowledged write may be lost, which breaks all three.
+// An acknowledged write may be lost, which violates these three properties.
 inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 
 // The design may also violate these properties if a disk loses the synced end
@@ -46,8 +47,8 @@ struct Expectation {
   bool (*withstands)(const Scenario&, FaultKind) = nullptr;
 };
 
-// The names of the rows that apply to a scenario. More than one where two
-// choices are independent: unsynced copies and reads at the leader.
+// The names of the rows that apply to a scenario. Several rows apply if it
+// combines independent choices, such as unsynced copies and leader reads.
 std::string ExpectationNames(const Scenario& scenario);
 
 // What may be violated in a run of `scenario` in which faults of these kinds

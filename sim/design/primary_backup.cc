@@ -165,7 +165,8 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
         "a healthy primary would be replaced; several heartbeats "
         "are usual");
   }
-  // A scenario with lease reads needs its lease, so do not warn.
+  // A scenario with lease reads may need such a long lease, so do not warn
+  // then.
   if (pb.lease >= pb.failover_timeout && !WantsLeases(s)) {
     diagnostics->Warning(absl::StrCat(kAt, "lease"),
                          absl::StrCat("the lease ", DurationText(pb.lease),
@@ -283,8 +284,8 @@ std::string WhyNobodyAppoints(const ClusterState& state) {
                       state.HowLost());
 }
 
-// Why no replica can be appointed; empty if one can. It must be in sync and
-// have all acknowledged writes.
+// Explains why no replica can become primary, or returns "" if one can. A new
+// primary must be in sync and have all acknowledged writes.
 std::string WhyNobodyInSync(const PrimaryBackupOptions& pb,
                             const ClusterState& state) {
   const replication::ClusterView& view = *state.ConfigView();
@@ -317,7 +318,7 @@ std::string WhyNobodyInSync(const PrimaryBackupOptions& pb,
   return "";
 }
 
-// Why writes may wait for copies for ever, although there is a primary.
+// Explains why writes may wait forever for backups although there is a primary.
 std::string WhyWritesWait(const PrimaryBackupOptions& pb,
                           const ClusterState& state) {
   const replication::ClusterView* view = state.ConfigView();
@@ -414,11 +415,12 @@ class PrimaryBackup final : public Design {
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     const WriteLevelSpec& level = s.workload.levels.write;
-    // The levels count only the replicas that are in sync.
+    // With kShrink, write levels count only in-sync replicas, and the primary
+    // may be the only one.
     if (pb.degrade == DegradeRule::kShrink) return 1;
     if (WritesWaitForAll(s)) return s.cluster.nodes;
     if (level.kind == WriteLevelSpec::Kind::kCount) return level.copies;
-    // The primary may go on alone.
+    // Unless writes block, the primary may continue without backups.
     if (pb.degrade != DegradeRule::kBlock) return 1;
     if (pb.ack == AckRule::kAsync) return 1;
     return pb.ack == AckRule::kSync ? s.cluster.nodes : pb.k + 1;
@@ -544,7 +546,7 @@ class PrimaryBackup final : public Design {
 
   void Fit(Scenario* s) const override;
 
-  // An operator may order a new primary only if that is safe: the config
+  // An operator may appoint a new primary only if that is safe: the config
   // service fences the old one, and ack = "sync" ensures that every in-sync
   // replica has all acknowledged writes.
   bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
@@ -559,8 +561,8 @@ class PrimaryBackup final : public Design {
   }
 };
 
-// The config service removes a silent backup from the in-sync set only if
-// writes wait for that backup.
+// The config service removes an unresponsive backup from the in-sync set only
+// if writes wait for that backup.
 Mistake PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool waits = pb.ack != AckRule::kAsync;
@@ -622,10 +624,10 @@ std::string PrimaryBackup::Title(const Scenario& s) const {
 OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool synced = SyncsBeforeAck(s.wal);
-  // An operator's promotion does not fence the former primary; a grant does.
+  // The operator action kPromote does not fence the old primary; kGrant does.
   const bool unfenced = IsUnfenced(s) || HasOrder(s, ConfigAction::kPromote);
-  // An operator may appoint a replica that is not among the k that
-  // acknowledged.
+  // An operator may appoint a replica that is not one of the k backups that
+  // acknowledged a write.
   const bool ordered = pb.ack == AckRule::kSemiSync && HasOrder(s);
   const bool is_final = synced && !unfenced && !ordered &&
                         pb.ack != AckRule::kAsync &&
@@ -642,8 +644,8 @@ OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
           .shared_leases = replication::IsChain(pb.ship)};
 }
 
-// A replica with all acknowledged writes must be left to become primary,
-// together with as many backups as its writes need.
+// The remaining nodes must include a replica with all acknowledged writes,
+// which can become primary, and enough backups for the write level.
 bool PrimaryBackup::CanSpareLost(const Scenario& s,
                                  const ClusterState& state) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);

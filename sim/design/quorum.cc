@@ -1,6 +1,6 @@
 // "quorum": no leader and no log. Each key has n owners; a write waits for w of
-// them, a read asks r, and versions decide which value is the newest. Versions
-// are clock times (last writer wins), or one greater than the newest version at
+// them, a read asks r, and versions decide which value is the newest. A version
+// is a clock time (last writer wins), or 1 + the newest version found at
 // a majority (ABD: Attiya, Bar-Noy, Dolev, Sharing Memory Robustly in
 // Message-Passing Systems, JACM 1995).
 #include <algorithm>
@@ -123,7 +123,8 @@ std::size_t SmallestRegion(const Scenario& s) {
   return nodes;
 }
 
-// A region acknowledges with one copy, and every node keeps every key.
+// Defaults for scope = "region": reads and writes wait for one copy, and every
+// node stores every key.
 void SetRegionDefaults(const DocValue& document, Scenario* s) {
   QuorumOptions& q = s->replication.quorum;
   ReadLevelSpec& read = s->workload.levels.read;
@@ -174,7 +175,8 @@ Mistake CheckStrongReads(const QuorumOptions& q) {
           absl::StrCat("use w + r > ", q.n, ", or read = \"quorum\"")};
 }
 
-// Scales `x` of n owners to `fewer` owners. A majority remains a majority.
+// Scales a quorum of `x` out of `n` owners to `fewer` owners. A majority
+// remains a majority.
 std::uint32_t Scaled(std::uint32_t x, std::uint32_t n, std::uint32_t fewer) {
   if (x == n / 2 + 1) return fewer / 2 + 1;
   return std::max(1u, x * fewer / n);
@@ -202,8 +204,8 @@ class Quorum final : public Design {
 
   // ---- scenario files ----
 
-  // The defaults, strong reads and last writer wins, contradict each other. So
-  // the option that the file does not set is adapted to the other one.
+  // The two defaults (strong reads, last writer wins) contradict each other. So
+  // change the option that the file does not set.
   void SetDefaults(const DocValue& document, Scenario* s) const override {
     VersionScheme& versions = s->replication.quorum.versions;
     ReadLevelSpec& read = s->workload.levels.read;
@@ -325,8 +327,8 @@ class Quorum final : public Design {
     return std::max(hints, rounds * q.anti_entropy);
   }
 
-  // Every key must keep enough owners for all its quorums, whichever nodes own
-  // it, and at least one copy of each acknowledged write.
+  // Whichever nodes own a key, enough owners must remain for all its quorums,
+  // and at least one copy of each acknowledged write must remain.
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override {
     const QuorumOptions& q = s.replication.quorum;

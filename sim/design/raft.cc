@@ -1,6 +1,6 @@
 // "raft": an elected leader commits entries when a majority of the voters has
-// them. The cluster serves as long as a majority is left that has not lost its
-// record of votes.
+// them. The cluster serves as long as a majority of the voters is running and
+// has not lost its stored votes.
 #include <algorithm>
 #include <set>
 #include <string>
@@ -49,8 +49,8 @@ class RaftElection {
   RaftElection(const ClusterState& state, NodeId witness)
       : state_(state), witness_(witness) {}
 
-  // Empty if a node can be elected. Otherwise the reason for the candidate with
-  // the longest log, which has the best chances.
+  // Returns "" if a node can be elected. Otherwise explains why the best
+  // candidate, the one with the longest log, cannot win.
   std::string WhyNoLeader() const {
     std::optional<NodeId> longest;
     std::vector<NodeId> forgetful;
@@ -86,10 +86,11 @@ class RaftElection {
     return from && status->last >= *from ? Vote::kLogIsLonger : Vote::kNever;
   }
 
-  // A candidate needs the votes of a majority, in both halves of a joint change
-  // of members. A voter refuses if its log, including the entries that it lost
-  // to damage, is ahead of the candidate's (Raft, section 5.4.1). Each node
-  // uses the latest list of voters in its own log.
+  // A candidate needs the votes of a majority. During a joint membership
+  // change, it needs a majority of both the old and the new voters. A voter
+  // refuses if its log is ahead of the candidate's (Raft, section 5.4.1);
+  // entries that the voter lost to disk damage count too. Each node uses the
+  // latest list of voters in its own log.
   std::string WhyNotElected(NodeId candidate) const {
     const replication::Status& own = *state_.StatusOf(candidate);
     for (const auto* voters : {&own.voters, &own.voters_next}) {
@@ -112,7 +113,7 @@ class RaftElection {
   const NodeId witness_;
 };
 
-// The nodes of a group, with or without data.
+// The number of nodes in a group, including a witness.
 std::uint32_t VotersOf(const Scenario& s) {
   return s.cluster.groups == 1 ? s.cluster.nodes : s.cluster.copies;
 }
@@ -191,7 +192,7 @@ class Raft final : public Design {
     return VotersOf(s) - (s.replication.raft.witness ? 1 : 0);
   }
 
-  // A witness may be one of the majority.
+  // The majority may include the witness, which stores no data.
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
     if (WritesWaitForAll(s)) return CopiesOfAKey(s);
     return VotersOf(s) / 2 + (s.replication.raft.witness ? 0 : 1);
@@ -258,8 +259,8 @@ class Raft final : public Design {
   // ---- when the cluster must recover ----
 
   Nanos RepairTime(const Scenario& s) const override {
-    // A leader that executes nothing steps down after ten timeouts
-    // (kMostIdleChecks). Votes may be split, which takes further elections.
+    // A leader that applies no entries steps down after ten timeouts
+    // (kMostIdleChecks). Split votes may then require several elections.
     return 14 * s.replication.raft.election.high;
   }
 
@@ -284,7 +285,7 @@ class Raft final : public Design {
       if (!state.KeepsReplica(node)) continue;
       const replication::Status* status = state.StatusOf(node);
       if (status == nullptr) {
-        // The voters that its log names are unknown.
+        // The node is not running, so the voters in its log are unknown.
         if (members_change) return false;
         continue;
       }
@@ -380,8 +381,8 @@ class Raft final : public Design {
     raft.witness &= !leaves;
   }
 
-  // Removed nodes are added again, but that order may fail because there is no
-  // leader. If none of them is added again, only one voter may be left.
+  // The swarm adds removed nodes again, but that command fails if there is no
+  // leader. If all these commands fail, only one voter may be left.
   bool MayRestOnOneDisk(const Scenario& s, bool /*others*/) const override {
     std::size_t voters = s.cluster.nodes;
     std::set<NodeId> leaving;

@@ -44,12 +44,12 @@ std::string WhenText(std::uint32_t classes) {
                                        " or ", last);
 }
 
-// The level of the workload acknowledges a write before other nodes have it.
+// True if this write level acknowledges a write before other nodes have it.
 bool AcknowledgesAlone(const WriteLevelSpec& level) {
   return AsksForMemory(level) || level.kind == WriteLevelSpec::Kind::kLocal;
 }
 
-// The level does not claim to return the newest value.
+// True if this read level does not guarantee the newest value.
 bool MayBeOld(const ReadLevelSpec& level) {
   using Kind = ReadLevelSpec::Kind;
   return level.kind == Kind::kLocal || level.kind == Kind::kSession ||

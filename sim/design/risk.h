@@ -1,6 +1,6 @@
 // What a design may lose under ANY fault, including faults that the scenario
-// does not contain. Advice needs this: runs without a power loss show nothing
-// about power losses, but the design's guarantees are known.
+// does not contain. Advice to the user needs this: a run without a power loss
+// shows nothing about power losses, but the design's guarantees do.
 #ifndef WR_SIM_DESIGN_RISK_H_
 #define WR_SIM_DESIGN_RISK_H_
 
@@ -18,10 +18,11 @@ struct Risk {
   std::uint32_t loses = 0;
   // The fault classes under which reads may return old values.
   std::uint32_t stale = 0;
-  // Set in both if a read may ask only nodes that do not have the last write:
-  // R + W <= N.
+  // Set in `loses` and `stale` if R + W <= N: a read may then ask only nodes
+  // that do not have the last write.
   static constexpr std::uint32_t kNoOverlap = 1u << 16;
-  // Set in `loses` if the storage engine does not notice a page with old bytes.
+  // Set in `loses` if the storage engine cannot detect that the disk dropped a
+  // write and left the old page.
   static constexpr std::uint32_t kLostWrite = 1u << 17;
   // Set in `stale` if the isolation level allows write skew in this workload.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;

@@ -1,5 +1,6 @@
-// Completion of requests: units that became durable are taken out of the log,
-// in order, and the remaining ones are adjusted.
+// Applies completed device requests. Units (changes that were not durable yet;
+// see inode.h) that became durable are removed from the log, in order, and the
+// remaining units are adjusted.
 #include <algorithm>
 #include <utility>
 
@@ -57,7 +58,7 @@ void SimDisk::Complete(const InFlight& request) {
 }
 
 // Marks the units that the caller of an ignored sync believes to be durable.
-// Skips the flusher's own commits, because no caller waits for them.
+// Skips commits started by the flusher, because no caller waits for them.
 void SimDisk::NoteIgnored(const InFlight& request) {
   Inode* file = tree_.Find(request.inode);
   if (file == nullptr && request.directory == InodeId()) return;
@@ -92,10 +93,10 @@ void SimDisk::PersistNames(const InFlight& request) {
   });
 }
 
-// A sync of a file makes its names durable, and a sync of a directory the names
-// in it. It also makes new directories on the path durable, and all earlier
-// changes of the same names. So the remaining changes can still be committed in
-// order.
+// For btrfs. A file sync makes the file's names durable, and a directory sync
+// makes the names in that directory durable. New directories on the path and
+// all earlier changes of the same names become durable too, so that the
+// remaining changes can still be committed in order.
 void SimDisk::PersistOwnNames(const InFlight& request) {
   using Entry = std::pair<InodeId, std::string>;
   absl::btree_set<Entry> entries;
@@ -140,8 +141,8 @@ void SimDisk::ForgetUnit(Inode& file, const FileUnit& unit) {
   if (!unit.is_write()) --file.size_units;
 }
 
-// Removes the units for which `covered` holds from the log, because they are on
-// the media now. Goes through them in order, so that the last size change wins.
+// Removes from the log the units for which `covered` returns true, because they
+// are on the media now. Processes them in order, so the last size change wins.
 void SimDisk::PersistIf(Inode& file,
                         absl::FunctionRef<bool(const FileUnit&)> covered) {
   std::size_t left = 0;

@@ -1,5 +1,6 @@
-// Crashes: expand the log into units, let the profile's edges decide which may
-// survive, undo the others, and damage the sectors that were being written.
+// Simulates a crash: splits the log into units, chooses the survivors according
+// to the profile's ordering rules, undoes the other units, and damages the
+// sectors that were being written.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -46,8 +47,8 @@ bool SimDisk::InFlightAt(const Inode& file, const FileUnit& unit) const {
 
 namespace {
 
-// A truncation of one file: its number, the new size, and the writes that
-// replaced the contents.
+// A truncation of a file: its sequence number, the new size, and the last write
+// that belongs to it (FileUnit::rewrite_until).
 struct Cut {
   UnitSeq seq;
   std::uint64_t size;
@@ -291,9 +292,9 @@ CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
   return report;
 }
 
-// Damages the surviving data, as the options say: garbage in sectors that were
-// being written and in their neighbours, and stale bytes at the end of files
-// whose size survived without its data.
+// Damages the surviving data, if the options ask for it. Puts garbage into
+// sectors that were being written and into their neighbours. Puts stale bytes
+// at the end of files whose new size survived without its data.
 void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
                            CrashReport* report) {
   const bool knobs = options_.torn_garbage_ppm > 0 || options_.neighbour_damage;

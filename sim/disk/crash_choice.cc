@@ -50,8 +50,8 @@ struct FileState {
   std::uint64_t blocked_from = std::numeric_limits<std::uint64_t>::max();
   bool any_dropped = false;
   bool size_dropped = false;
-  bool growth_dropped = false;  // data that extended the file, never cut off
-  UnitSeq growth_dropped_until = 0;  // ... or cut off by this unit
+  bool growth_dropped = false;  // extending data was dropped, never truncated
+  UnitSeq growth_dropped_until = 0;  // same, but truncated by this seq
 };
 
 struct SectorState {
@@ -252,9 +252,9 @@ std::uint32_t DrawKeepPpm(RandomDraw* draw) {
   return kChoices[draw->Below(5)];
 }
 
-// Draws the probability that write-back stopped at a given unit. Choose tests
-// it for each unit, so that later units do not change the result of earlier
-// ones.
+// Draws the probability that write-back stopped at a given unit. Choose makes a
+// separate draw for each unit, so that later units do not change the result for
+// earlier units.
 std::uint32_t DrawCutPpm(RandomDraw* draw) {
   constexpr std::uint32_t kChoices[] = {0,       0,       0,      0,
                                         300'000, 100'000, 30'000, 5'000};

@@ -18,8 +18,8 @@
 
 namespace wringer::sim {
 
-// One persist unit, with everything that decides whether it survives a crash.
-// README.md explains the letters D, Z, E and R.
+// One persist unit, with all the facts that decide whether it survives a crash.
+// inode.h explains the letters D, Z, E and R.
 struct CrashUnit {
   enum class Kind : std::uint8_t {
     kData,      // D: bytes [low, high) of one sector
@@ -33,30 +33,31 @@ struct CrashUnit {
   std::uint64_t low = 0;
   std::uint64_t high = 0;
   std::uint64_t sector = 0;        // kData: number of the atomic block
-  std::uint64_t more_sectors = 0;  // an atomic write: blocks after `sector`
-  UnitSeq cut_by = 0;  // kData: the first truncation that cut it off; 0: none
+  std::uint64_t more_sectors = 0;  // further blocks of an atomic write
+  UnitSeq cut_by = 0;  // kData: first truncation that removed it, or 0
   // If the unit rewrites a file after a truncation to zero: `seq` of that
   // truncation. Both survive, or both are lost. 0: none.
   UnitSeq rewrite_of = 0;
   Kind kind = Kind::kData;
   bool atomic = false;        // kData: the device cannot tear it
-  bool extends = false;       // kData, of a write that extended the file
+  bool extends = false;       // kData: the write extended the file
   bool floats = false;        // kExtend that is not in the journal yet
   bool forces_data = false;   // kName: needs all earlier units of `inode`
-  bool lost = false;          // cannot survive
+  bool lost = false;          // its write-back failed; cannot survive
   bool must_survive = false;  // this kind of crash cannot lose it
   bool in_flight = false;     // at the device, not completed
 
   bool kept = false;  // result: whether it survives
 };
 
-// True if `a` must be durable before `b` under the profile: no legal crash
-// keeps b without a. Not for units that are lost or must survive.
+// True if `a` must be durable before `b` under the profile, so that no crash
+// keeps `b` without `a`. REQUIRES: neither unit has `lost` or `must_survive`
+// set.
 bool MustPrecede(const DiskProfile& profile, const CrashUnit& a,
                  const CrashUnit& b);
 
-// Drops kept units until the set is closed under the edges. REQUIRES: ordered
-// by seq.
+// Drops kept units until the set is closed under the edges. REQUIRES: `units`
+// is sorted by seq.
 void Close(const DiskProfile& profile, std::vector<CrashUnit>* units);
 
 struct CrashOptions {
@@ -68,11 +69,11 @@ struct CrashOptions {
   std::uint64_t key = 0;
 };
 
-// Sets `kept` of all units, with one random draw for each. Half of the crashes
-// may also drop all units from a random one on. Then the set is closed under
-// the edges, either by dropping units that lack a predecessor or by keeping the
-// predecessors as well. If the probability to survive is neither 0 nor 1, every
-// legal subset is possible. Returns that probability.
+// Sets `kept` of all units, with one random draw for each. In half of the
+// crashes, all units after a random position may be dropped too. Then the set
+// is closed under the edges, either by dropping units that lack a predecessor
+// or by also keeping the predecessors. Returns the probability that a unit
+// survives. Unless it is 0 or 1, every legal subset is possible.
 std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
                      std::uint64_t key, std::vector<CrashUnit>* units);
 

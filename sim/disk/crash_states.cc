@@ -10,12 +10,13 @@
 namespace wringer::sim {
 namespace {
 
-// With more units only a sample is taken, because the search compares all
-// pairs.
+// With more units than this, only a sample is taken, because the search
+// compares all pairs of units.
 constexpr std::size_t kMaxSearched = 128;
 using UnitSet = std::bitset<kMaxSearched>;
 
-// Decides unit after unit, in program order.
+// Lists the legal states by deciding for each unit, in program order, whether
+// it survives.
 class StateSearch {
  public:
   StateSearch(const DiskProfile& profile, const std::vector<CrashUnit>& units,
@@ -29,7 +30,7 @@ class StateSearch {
     }
   }
 
-  // False if there are more than the bound.
+  // Returns false if there are more states than the bound.
   bool Run(std::vector<std::vector<bool>>* found) {
     found_ = found;
     return Decide(0);
@@ -43,7 +44,8 @@ class StateSearch {
   bool Decide(std::size_t n) {
     if (n == units_.size()) return Note();
     const CrashUnit& unit = units_[n];
-    // Only a rewritten file needs units that come later; Note checks them.
+    // Only the truncation of a rewritten file depends on later units. Note()
+    // checks these dependencies.
     const UnitSet earlier = needs_[n] & decided_;
     if (!unit.lost && (earlier & ~kept_).none()) {
       kept_.set(n);
@@ -92,7 +94,8 @@ class StateSample {
     const std::size_t n = units_.size();
     Add([](std::size_t) { return true; });
     Add([](std::size_t) { return false; });
-    // A third of the bound for each of these two kinds, spread over the units.
+    // Add two kinds of states: one unit is lost, or a prefix survives. Each
+    // kind gets about a third of the bound, spread over the units.
     const std::size_t stride = 1 + 3 * n / bound_;
     for (std::size_t i = 0; i < n; i += stride) {
       Add([i](std::size_t unit) { return unit != i; });

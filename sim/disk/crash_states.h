@@ -2,9 +2,9 @@
 // crash_choice.h draws one of them.)
 //
 // Searches the subsets of the pending units that are closed under the profile's
-// edges. If there are more than the bound, returns a sample: everything
-// survives, nothing survives, one unit alone is lost, everything up to a unit
-// survives, and then draws by Choose.
+// edges. If there are more than the bound, returns a sample of these states:
+// all units survive; none survives; a single unit is lost; a prefix of the
+// units survives; random states from Choose.
 #ifndef WR_SIM_DISK_CRASH_STATES_H_
 #define WR_SIM_DISK_CRASH_STATES_H_
 
@@ -17,14 +17,14 @@
 
 namespace wringer::sim {
 
-// The bound that faults use to choose a state by its number.
+// The bound used by faults that select a crash state by its number.
 inline constexpr std::size_t kMostCrashStates = 64;
 
 struct CrashStates {
-  // For each state, which units survive; parallel to the units. All states
-  // differ; those that lose fewer units come first.
+  // kept[s][i] is true if unit i survives in state s. All states differ; those
+  // that lose fewer units come first.
   std::vector<std::vector<bool>> kept;
-  bool sampled = false;  // there are more states
+  bool sampled = false;  // true if there are more states than these
 };
 
 // At most `bound` states; equal arguments give equal states. `key` is the key

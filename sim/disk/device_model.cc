@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-// bytes / rate in ns, rounded up: no transfer is free.
+// Returns bytes / rate in ns, rounded up so that every transfer takes time.
 Nanos TransferTime(std::uint64_t bytes, std::uint64_t bytes_per_second) {
   if (bytes_per_second == 0) return 0;
   return static_cast<Nanos>(MulDivUp(bytes, kSecond, bytes_per_second));

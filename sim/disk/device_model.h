@@ -1,10 +1,11 @@
-// How long a device takes: one queue per device, for all its files.
+// Computes how long device requests take. A device has one queue for all files.
 //
 // A request goes to the channel that is free first and takes its operation
 // cost plus bytes / bandwidth (plus seek and rotation on a disk). Writes are
 // acknowledged from the write cache while it has room; a flush costs its base
 // plus what is in the cache, unless the cache is protected against power loss.
-// Integer nanoseconds; jitter and stalls are keyed draws by request number.
+// Times are integer nanoseconds. Jitter and stalls are random draws that depend
+// on the request number.
 #ifndef WR_SIM_DISK_DEVICE_MODEL_H_
 #define WR_SIM_DISK_DEVICE_MODEL_H_
 
@@ -27,7 +28,7 @@ struct DeviceOptions {
   std::uint32_t logical_sector = 512;
   std::uint32_t physical_sector = 4096;
   bool power_safe_overwrite =
-      true;  // claims: a torn write damages no other sector
+      true;  // claims that a torn write damages no other sector
   // Largest aligned direct write that a power loss cannot tear; 0: none.
   std::uint32_t atomic_write_max = 0;
   Nanos read_op = 0;
@@ -40,10 +41,11 @@ struct DeviceOptions {
   Nanos flush_min = 0;
   Nanos flush_max = 0;
   std::uint64_t flush_bytes_per_second = 0;  // 0: no limit
-  std::uint64_t cache_bytes = 0;             // 0: every write goes through
+  std::uint64_t cache_bytes = 0;             // 0: no write cache
   bool power_loss_protected = false;
   std::uint32_t request_bytes_max = 1 << 20;
-  // Service times are stretched by an exponential with this mean.
+  // Service times get a random extra part, exponentially distributed, with this
+  // mean.
   std::uint32_t jitter_permille = 0;
   // Rare stalls (garbage collection, retries): chance and mean length.
   std::uint32_t stall_ppm = 0;
@@ -55,7 +57,7 @@ struct DeviceOptions {
   }
 };
 
-// kNotFound if there is no such preset. `perfect` takes no time at all.
+// Returns kNotFound for an unknown preset. The preset "perfect" takes no time.
 absl::StatusOr<DeviceOptions> FindDevicePreset(Slice name);
 std::vector<std::string> DevicePresetNames();
 
@@ -70,7 +72,7 @@ class QueueTime {
     if (open_.size() == room_) MakeRoom(arrived);
     open_.push_back({arrived, done});
   }
-  // Never decreases if `now` does not.
+  // The total up to `now`. It never decreases as `now` grows.
   Nanos Until(Nanos now) const {
     Nanos total = ended_;
     for (const Request& request : open_) total += request.Until(now);
@@ -104,7 +106,7 @@ class QueueTime {
 
   std::vector<Request> open_;  // may include requests that have ended
   std::size_t room_ = kRoomLeast;
-  Nanos ended_ = 0;  // of the requests that are not in `open_`
+  Nanos ended_ = 0;  // total time of requests removed from `open_`
 };
 
 class DeviceModel {
@@ -112,8 +114,8 @@ class DeviceModel {
   DeviceModel(const DeviceOptions& options, std::uint64_t seed,
               std::uint64_t disk);
 
-  // Each takes the request's arrival and returns its completion. `address` is
-  // a place on the media: adjacent requests need no seek.
+  // Each takes the arrival time of a request and returns its completion time.
+  // `address` is a position on the media; adjacent requests need no seek.
   Nanos Read(Nanos at, std::uint64_t address, std::uint64_t bytes);
   // `runs` is the number of discontiguous pieces.
   Nanos Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
@@ -127,7 +129,7 @@ class DeviceModel {
   Nanos stalled_until() const { return stalled_until_; }
   // Power was lost at `at`: the queue and the cache are empty.
   void Reset(Nanos at);
-  // When all requests so far are complete.
+  // The time when all requests so far will be complete.
   Nanos done_at() const;
 
   const DeviceOptions& options() const { return options_; }

@@ -64,8 +64,8 @@ FaultCount FaultTable::count(IoFaultId id) const {
 
 // ------------------------------------------------------------------ media
 //
-// Damage belongs to a place on the media, not to a call, and stays until the
-// place is rewritten. Reads of damaged places are counted for the fault ledger.
+// Damage belongs to a byte range on the media, not to a call. It stays until
+// the range is rewritten. Reads of damaged ranges are counted for the ledger.
 
 bool SimDisk::HasUnits(const Inode& file, std::uint64_t low,
                        std::uint64_t high) const {
@@ -101,7 +101,7 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
     // Unreadable sectors are reported when the device is read. Wrong bytes are
     // also returned by later reads from the cache.
     if (reported != from_device) continue;
-    // The place has pending writes, so the cache holds good bytes.
+    // If the range has pending writes, the cache holds good bytes.
     if (HasUnits(file, damage.offset, damage.offset + damage.length)) continue;
     CountDamagedRead(damage.fault);
     if (on_damaged_read_) on_damaged_read_(file.path);
@@ -125,7 +125,7 @@ MediaReport SimDisk::Damage(Inode& file, std::uint64_t low, std::uint64_t high,
   MediaReport report;
   report.path = file.path;
   report.offset = low;
-  // Pending writes will soon replace the sector, so damage has no effect.
+  // Damage has no effect if pending writes will soon replace the sector.
   const std::uint64_t sector = options_.device.logical_sector;
   const std::uint64_t first = low / sector * sector;
   const std::uint64_t end = ((high - 1) / sector + 1) * sector;
@@ -298,7 +298,7 @@ absl::Status SimDisk::Arrive(Inode& file, std::uint64_t first,
       continue;
     pages.push_back(page);
   }
-  // A read that cannot be wrong does not use up the fault.
+  // If no page can be misread, do not use up the fault.
   if (pages.empty()) return absl::OkStatus();
   const IoFault* fault = faults_.Check(DiskOp::kMisdirectRead, file.path);
   if (fault == nullptr) return absl::OkStatus();

@@ -21,8 +21,8 @@
 
 namespace wringer::sim {
 
-// Identifies a fault. The disk counts from 1 unless the caller sets an id. 0:
-// none.
+// Identifies a fault. Unless the caller sets an id, the disk assigns ids
+// starting at 1. 0: none.
 using IoFaultId = StrongInt<struct IoFaultIdTag>;
 
 enum class DiskOp : std::uint8_t {
@@ -50,8 +50,8 @@ struct IoFault {
   // kMisdirectRead: every later read of the page returns the wrong bytes too,
   // until it is rewritten.
   bool sticky = false;
-  // kSync, kWriteBack: chance of each covered sector to be lost. Below
-  // 1,000,000 the outcome of the failed sync is mixed.
+  // For kSync and kWriteBack: the probability that each covered page is lost.
+  // Below 1,000,000, a failed sync may write some pages and lose others.
   std::uint32_t lose_ppm = 1'000'000;
 };
 
@@ -72,15 +72,16 @@ class FaultTable {
   void Remove(IoFaultId id);
   bool empty() const { return active_ == 0; }
 
-  // The rule that fails this operation, or null. Counts it as fired.
+  // Returns the rule that fails this operation, or null. Counts the rule as
+  // fired.
   const IoFault* Check(DiskOp op, Slice path) {
     return active_ == 0 ? nullptr : CheckSlow(op, path, /*hangs=*/false);
   }
-  // The rule that makes this operation hang, or null. Counts it as fired.
+  // Like Check, for rules that make the operation hang.
   const IoFault* CheckHang(DiskOp op, Slice path) {
     return active_ == 0 ? nullptr : CheckSlow(op, path, /*hangs=*/true);
   }
-  // Zeros for an unknown id.
+  // Returns zero counts for an unknown id.
   FaultCount count(IoFaultId id) const;
 
  private:

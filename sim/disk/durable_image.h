@@ -28,7 +28,7 @@ class DurableImage {
   // kNotFound if there is no such file.
   absl::StatusOr<std::string> Read(Slice path) const;
   absl::StatusOr<std::uint64_t> Size(Slice path) const;
-  // What FileTree::SetAttributes stored; empty if nothing.
+  // Returns the string that FileTree::SetAttributes stored, or "" if none.
   std::string Attributes(Slice path) const;
   // Equal for equal paths, bytes and attributes. Reads only pages that changed
   // since an earlier call.

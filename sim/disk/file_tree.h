@@ -31,37 +31,39 @@ class FileTree {
 
   FileTree();
 
-  // Null if the inode was freed.
+  // Returns null if the inode was freed.
   Inode* Find(InodeId id) const;
   Inode& root() const { return *inodes_[1]; }
-  // kNotFound, kInvalidArgument (not absolute, not a directory on the way).
+  // Returns kNotFound if the path does not exist, and kInvalidArgument if it is
+  // not absolute or uses a file as a directory.
   absl::StatusOr<Inode*> Resolve(Slice path) const;
-  // As Resolve, for a path whose last component may be absent.
+  // Like Resolve, but the last component of the path need not exist.
   absl::StatusOr<Place> ResolvePlace(Slice path) const;
   // Whether `directory` is `inode` or lies below it.
   bool IsBelow(const Inode& directory, const Inode& inode) const;
 
-  // A new inode: no name, no contents, not durable.
+  // Creates an inode that has no name and no contents and is not durable.
   Inode& Create(bool is_directory);
 
-  // Each of these changes the visible tree and logs one unit. REQUIRES: valid
-  // places.
+  // Each of these changes the visible tree and logs one unit. REQUIRES: the
+  // caller has validated the arguments.
   void Add(Inode& directory, Slice name, Inode& inode, UnitSeq seq);
   void Remove(Inode& directory, Slice name, UnitSeq seq);
   NameUnit& Rename(const Place& from, const Place& to, UnitSeq seq);
   void Exchange(const Place& a, const Place& b, UnitSeq seq);
-  // The first attributes of an inode are a part of its creation: they log no
-  // unit, and the result is false.
+  // Returns true if a unit was logged. The first attributes of an inode are
+  // part of its creation, so they log no unit.
   bool SetAttributes(Inode& inode, std::string attributes, UnitSeq seq);
 
   const std::vector<NameUnit>& pending() const { return pending_; }
   std::vector<NameUnit>& pending() { return pending_; }
-  // Applies to the durable tree, in order, the pending units for which `is`
-  // holds, and forgets them.
+  // Applies the pending units for which `is` returns true to the durable tree,
+  // in order, and removes them from pending().
   void MakeDurable(absl::FunctionRef<bool(NameUnit&)> is);
 
-  // After a crash: forgets the pending units, shows the durable tree, and
-  // drops every inode that cannot be reached from the root.
+  // Call it after a crash. Discards the pending units, makes the visible tree
+  // equal to the durable tree, and frees every inode that is unreachable from
+  // the root.
   void ShowDurable();
   // Makes the visible tree durable: for a disk that is filled from an image.
   void MakeAllDurable();

@@ -1,10 +1,12 @@
 // A file or directory as the node sees it now, and its persist units: the
 // changes that are not durable yet, of which a crash keeps some.
 //
-// Every change gets numbers from one sequence per disk, in program order. A
-// write of n sectors takes n numbers (n D units, kept as one record until a
-// crash expands them), a size change one (Z), a name added, removed or renamed
-// one (E, R, and the atomic pair of both).
+// Every change gets numbers from one sequence per disk, in program order:
+// - A write of n sectors takes n numbers (D units). They are stored as one
+//   record until a crash splits it.
+// - A size change takes one number (Z).
+// - Adding a name (E), removing a name (R) and renaming (E and R, atomically)
+//   take one number each.
 //
 // File units are kept as an undo log: the page table holds the only copy of the
 // newest bytes, and a unit stores only the bytes that it replaced. An append
@@ -28,7 +30,7 @@ namespace wringer::sim {
 // Identifies a file or directory, also after a rename. Never reused on one
 // disk. 0: none.
 using InodeId = StrongInt<struct InodeIdTag, std::uint32_t>;
-// Number of a unit in the disk's program order, from 1.
+// The number of a unit in the disk's program order. Numbers start at 1.
 using UnitSeq = std::uint64_t;
 
 enum class UnitState : std::uint8_t {
@@ -41,7 +43,7 @@ enum class UnitState : std::uint8_t {
 struct FileUnit {
   enum class Kind : std::uint8_t { kWrite, kExtend, kTruncate };
 
-  UnitSeq seq = 0;           // first of its numbers
+  UnitSeq seq = 0;           // its first sequence number
   std::uint64_t offset = 0;  // write: first byte; size change: the new size
   std::uint64_t length = 0;  // write: bytes; size change: the old size
   Nanos at = 0;  // time of the call; if kDevice: arrival at the device
@@ -54,7 +56,8 @@ struct FileUnit {
   bool extends = false;    // write: some byte was beyond the size at that time
   bool journaled = false;  // kExtend: its data was written back
   bool promised = false;   // covered by a sync that the device ignored
-  // The old bytes from `offset` on, for an undo. Bytes after them become zeros.
+  // The old bytes from `offset` on, for an undo. If the unit covers more bytes,
+  // the undo sets the rest to zero.
   std::string before;
 
   bool is_write() const { return kind == Kind::kWrite; }
@@ -86,8 +89,8 @@ struct NameUnit {
   bool from_synced = false;
   bool to_synced = false;
   InodeId inode;
-  InodeId directory;  // rename: of the new name
-  std::string name;   // rename: the new name; attributes: the new ones
+  InodeId directory;  // rename: the destination directory
+  std::string name;   // rename: the new name; kAttributes: the values
   InodeId from_directory;
   std::string from_name;
   InodeId exchanged;  // kExchange: inode that gets `from_name`; else 0
@@ -111,13 +114,13 @@ struct MediaDamage {
   std::uint64_t offset = 0;
   std::uint64_t length = 0;
   Kind kind = Kind::kWrong;
-  // kStale: reads return the old bytes, because the page cache lost the new
-  // ones. kUnreadable: the latest read has failed.
+  // For kStale: reads now return the old bytes, because the page cache no
+  // longer has the new bytes. For kUnreadable: the latest read has failed.
   bool seen = false;
 };
 
-// A page in the cache that has the bytes of another place. The media has the
-// right ones.
+// A cached page that contains the bytes of another page. The bytes on the media
+// are correct.
 struct Misread {
   IoFaultId fault;
   std::uint64_t page = 0;
@@ -145,14 +148,14 @@ struct Inode {
   PageTable bytes;
   std::uint64_t durable_size = 0;
   std::vector<FileUnit> units;   // in program order
-  std::uint32_t lost_units = 0;  // of them kLost
-  std::uint32_t size_units = 0;  // of them size changes
+  std::uint32_t lost_units = 0;  // number of kLost units
+  std::uint32_t size_units = 0;  // number of size changes
   bool listed_dirty = false;     // in the disk's list of inodes with units
 
   // ---- page cache ----
   std::vector<PageState> pages;
   UnitSeq clean_seq = 0;  // writes up to here are written back
-  // Writes up to here are written back or on the way.
+  // Writes up to this number have been written back, or are being written back.
   UnitSeq submitted_seq = 0;
   std::uint32_t dirty_pages = 0;
 
@@ -168,7 +171,7 @@ struct Inode {
   std::uint64_t reserved = 0;  // bytes promised by Allocate
   std::uint64_t charged_pages = 0;
 
-  // ---- references: without any the inode is freed ----
+  // ---- reference counts; the inode is freed when all are 0 ----
   std::uint32_t names = 0;
   std::uint32_t durable_names = 0;
   std::uint32_t pending_names = 0;  // name units that mention it

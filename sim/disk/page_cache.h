@@ -49,9 +49,10 @@ class PageCache {
   void Drop(Inode& inode, std::uint64_t page);
   // Drops all clean pages of the file.
   void DropClean(Inode& inode);
-  // Forgets the pages from `first` on, dirty or not: the file was truncated.
+  // Removes page `first` and all later pages, even dirty ones. Used for
+  // truncation.
   void Forget(Inode& inode, std::uint64_t first);
-  // Forgets everything without calling hooks: the memory lost power.
+  // Removes all pages without calling hooks. Used after a crash.
   void Clear();
 
   std::uint64_t resident() const { return resident_; }
@@ -94,12 +95,13 @@ class PageCache {
 // ------------------------------------------------------------ read-ahead
 
 // Decides which pages to read ahead, like Linux's on-demand algorithm
-// (mm/readahead.c), with one state per open description.
+// (mm/readahead.c). Each open file has its own state.
 //
-// A read at page 0 or next to the last one is sequential. Any other read loads
-// only what was requested and does not change the state. The window grows by a
-// factor of 4, then 2, up to the maximum. Touching its marker page starts the
-// next window in the background, so a steady reader never waits.
+// A read is sequential if it is at page 0 or continues the previous read. Any
+// other read loads only the requested pages and does not change the window (the
+// range that is read ahead). The window grows by a factor of 4, then 2, up to
+// the maximum. One page of the window is the marker: reading it starts loading
+// the next window in the background, so a steady reader never waits.
 struct PageRange {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
@@ -109,12 +111,12 @@ class ReadAhead {
  public:
   static constexpr std::uint64_t kPagesMax = 32;  // 128 KiB
 
-  // kRandom: none. kSequential: twice the window.
+  // kRandom turns read-ahead off. kSequential doubles the maximum window.
   void Advise(env::Advice advice);
-  // What to read when `page` is missing, in a request for `count` pages.
+  // Returns the pages to read when a request for `count` pages misses `page`.
   PageRange OnMiss(std::uint64_t page, std::uint64_t count);
-  // What to read in the background when [page, page + count) was touched; count
-  // 0: nothing.
+  // Returns the pages to read in the background after [page, page + count) was
+  // read from the cache. The range may be empty.
   PageRange OnTouch(std::uint64_t page, std::uint64_t count);
 
  private:

@@ -23,8 +23,8 @@ inline constexpr std::uint64_t PagesFor(std::uint64_t bytes) {
 constexpr std::uint64_t EntryBytes(Slice name) {
   return 8 + (name.size() + 3) / 4 * 4;
 }
-// Whether a directory with so many bytes of names needs another page for
-// `name`. Its first page comes with its inode.
+// True if a directory whose names take `name_bytes` needs another page for
+// `name`. The first page is allocated together with the inode.
 constexpr bool MustGrow(std::uint64_t name_bytes, Slice name) {
   return (name_bytes + EntryBytes(name)) / kPageBytes > name_bytes / kPageBytes;
 }
@@ -93,8 +93,9 @@ class PageTable {
   std::uint64_t pages_held() const;
 
  private:
-  // The page for writing; a shared one is copied first. A new page has zeros
-  // unless `overwrite`.
+  // Returns the page for writing, after copying it if it is shared. If
+  // `overwrite` is true, the caller will write the whole page, so its contents
+  // may be undefined.
   char* Mutable(std::uint64_t page, bool overwrite);
 
   std::vector<PageRef> pages_;

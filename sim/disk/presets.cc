@@ -160,8 +160,8 @@ DiskProfile Ext4Writeback() {
   return p;
 }
 
-// The size is updated when the data I/O completes. Replacement by rename forces
-// no data out, so a file may be empty after an unsynced replacement.
+// The size is updated when the data I/O completes. Replacing a file by rename
+// does not force its data to disk, so the file may be empty after a crash.
 DiskProfile XfsLike() {
   DiskProfile p = Journaled("xfs-like");
   p.delayed_size = true;
@@ -169,8 +169,8 @@ DiskProfile XfsLike() {
   return p;
 }
 
-// A copy-on-write file system. A sync saves one file with its names; the rest
-// waits for the commit of all, every 5 s here (a real btrfs waits 30 s).
+// A copy-on-write file system. A sync saves one file with its names. All other
+// changes wait for the periodic commit, every 5 s here (30 s in a real btrfs).
 DiskProfile Btrfs() {
   DiskProfile p = Journaled("btrfs");
   p.syncs_own_names = true;

@@ -1,9 +1,8 @@
-// A profile describes a file system by the ordering edges between persist
-// units.
+// A profile describes a file system by its edges: rules that say which persist
+// units (see inode.h) must be durable before which others.
 //
-// All profiles share one mechanism (README.md); a profile only says which units
-// must be durable before which others. Behaviour of real systems in the
-// comments follows the kernel's own option descriptions.
+// All profiles share one mechanism (README.md). The comments on the behaviour
+// of real systems follow the kernel's descriptions of its options.
 #ifndef WR_SIM_DISK_PROFILE_H_
 #define WR_SIM_DISK_PROFILE_H_
 
@@ -32,8 +31,8 @@ struct DiskProfile {
   std::string name;
   // Every unit is durable before every later one: only prefixes survive.
   bool total_order = false;
-  // Names and sizes are durable at once, as if every file were a device of its
-  // own. Only bytes need syncs.
+  // Names and sizes are durable immediately, as if every file were a separate
+  // device. Only file contents need syncs.
   bool durable_metadata = false;
   // Names and sizes form one journal: committed in order, all together, every
   // `flusher_wake` and at any sync that needs metadata.
@@ -46,9 +45,10 @@ struct DiskProfile {
   bool delayed_size = false;
   // Data that extends a file is durable before its new size is.
   bool data_before_size = false;
-  // Replacing a file by rename, or by truncation to zero and rewriting, forces
-  // the new data before that journal commit (auto_da_alloc). Not for files
-  // above kForcedBytesMax, for which it is only a best effort.
+  // If a file is replaced by rename, or truncated to zero and rewritten, its
+  // new data is written before the journal commits that change (auto_da_alloc).
+  // This does not apply to files above kForcedBytesMax, for which it is only a
+  // best effort.
   bool replace_forces_data = false;
   // A size that survived without its data may show stale bytes, not zeros.
   bool stale_tail = false;

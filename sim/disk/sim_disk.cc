@@ -35,7 +35,8 @@ SimDisk::~SimDisk() {
   tree_.set_on_free(nullptr, nullptr);
 }
 
-// The block that a crash keeps or loses as a whole. 0: a whole write.
+// The size of the block that a crash keeps or loses as a whole. 0: writes are
+// never torn.
 std::uint64_t SimDisk::TearBytes() const {
   if (options_.tear_bytes == 0) return 0;
   return std::max({options_.tear_bytes, options_.device.logical_sector,
@@ -61,8 +62,9 @@ void SimDisk::NoteDirty(Inode& file) {
   }
   if (!file.listed_dirty) {
     file.listed_dirty = true;
-    // Each commit visits the list, and the flusher shortens it only every few
-    // seconds. An engine may delete thousands of files in that time.
+    // Remove deleted files from dirty_ now and then. Each commit walks this
+    // list, and the flusher cleans it only every few seconds. An engine may
+    // delete thousands of files in that time.
     if (dirty_.size() % 32 == 31) {
       std::erase_if(dirty_, [this](InodeId id) { return !tree_.Find(id); });
     }
@@ -143,8 +145,8 @@ void SimDisk::TouchWritten(Inode& file, std::uint64_t low, std::uint64_t high,
 void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   const std::uint64_t old_size = file.bytes.size();
   if (size == old_size) return;
-  // First undo lost bytes beyond the new size, as eviction may do at any time.
-  // Undoing them later, after the truncation, would be wrong.
+  // Evict the pages beyond the new size first, which undoes their lost writes.
+  // Undoing these writes after the truncation would be wrong.
   if (size < old_size && file.lost_units > 0) {
     EvictRange(file, size, old_size);
   }
@@ -210,7 +212,7 @@ void SimDisk::SetFull(std::uint64_t spare) {
   foreign_bytes_ = free > spare ? free - spare : 0;
 }
 
-// ------------------------------------------------------------------ lives
+// --------------------------------------------------------------- restarts
 
 void SimDisk::OnFree(void* self, Inode& inode) {
   SimDisk& disk = *static_cast<SimDisk*>(self);

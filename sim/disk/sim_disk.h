@@ -1,13 +1,14 @@
 // One node's disk: file system, page cache and device, on the simulated clock.
 //
-// It survives the node's incarnations; each of them sees it through a
-// SimFileSystem of its own (sim_file_system.h). Everything not yet durable is
-// a log of persist units; a crash keeps a subset of them that is legal under
-// the profile (README.md). Randomness is keyed by (seed, disk, class, ordinal).
+// The disk survives restarts of the node; each incarnation accesses it through
+// its own SimFileSystem (a "view", sim_file_system.h). All changes that are not
+// durable yet are logged as persist units (inode.h). A crash keeps a subset of
+// them that the profile allows (README.md). Randomness is keyed by (seed, disk,
+// class, ordinal).
 //
 // Invariants:
-//   1. A unit that a completed, honest sync covers is no longer in the log, so
-//      no crash can lose it. Only media faults can damage it.
+//   1. When a sync completes and the device has not ignored it, its units leave
+//      the log, so no crash can lose them. Only media faults can damage them.
 //   2. The page tables hold the newest bytes; units hold the replaced bytes.
 //   3. Effects of device requests are applied in order of completion, before
 //      anything can observe them (Settle).
@@ -45,14 +46,14 @@ class DiskHost {
  public:
   virtual ~DiskHost() = default;
   virtual Nanos Now() const = 0;  // true time
-  // Calls disk->OnFlusher() at `at`, once; replaces an earlier arming.
+  // Calls disk->OnFlusher() once, at `at`. Replaces an earlier scheduled call.
   virtual void ArmFlusher(SimDisk* disk, Nanos at) = 0;
   virtual void DisarmFlusher() = 0;
 };
 
 // Which callers are told of a failed write-back.
 enum class SyncReporting : std::uint8_t {
-  kEachDescription,  // every description open at the time, once (Linux 4.13)
+  kEachDescription,  // each file open at the time, once (Linux 4.13)
   kFirstOnly,        // only the first one that syncs
   kLate,             // the sync after the one that failed (data=journal)
 };
@@ -64,8 +65,9 @@ struct DiskOptions {
   DeviceOptions device;
   std::uint64_t capacity_bytes = std::uint64_t{1} << 30;
   std::uint64_t cache_bytes = std::uint64_t{64} << 20;
-  // Unit in which a power loss can tear a write; at least the logical sector.
-  // 0: none, writes of one file are whole and persist in order.
+  // A power loss can tear a write at multiples of this size, which is at least
+  // the logical sector. 0: writes are never torn, and the writes of one file
+  // persist in order.
   std::uint32_t tear_bytes = 512;
   // Probability that a sector in flight at a power loss becomes garbage.
   std::uint32_t torn_garbage_ppm = 0;
@@ -90,12 +92,12 @@ struct WipeReport {
 };
 
 struct CrashReport {
-  std::uint32_t keep_ppm = 0;  // chance used
+  std::uint32_t keep_ppm = 0;  // probability that a unit survived
   std::uint64_t units = 0;     // pending at the crash
   std::uint64_t units_lost = 0;
   std::uint64_t bytes_lost = 0;      // of D units
   std::uint64_t writes_torn = 0;     // kept in part
-  std::uint64_t sectors_torn = 0;    // lost, of writes kept in part
+  std::uint64_t sectors_torn = 0;    // sectors lost from torn writes
   std::uint64_t sectors_ruined = 0;  // garbage or neighbour damage
   std::uint64_t names_lost = 0;      // E, R and renames undone
   std::uint64_t promised_lost = 0;   // units that an ignored sync had covered
@@ -104,7 +106,7 @@ struct CrashReport {
 
 // Where a media fault hit.
 struct MediaReport {
-  bool effective = false;  // false: no place to hit, or rewritten soon
+  bool effective = false;  // false: no target, or it is rewritten soon
   std::string path;
   std::uint64_t offset = 0;
   std::uint64_t bits = 0;
@@ -112,18 +114,18 @@ struct MediaReport {
 
 // The effects of the lost and misdirected writes of one fault.
 struct WriteLosses {
-  std::uint64_t lost = 0;  // pages that kept their old bytes
-  std::uint64_t kept = 0;  // of them, those that no later write has repaired
+  std::uint64_t lost = 0;         // pages that kept their old bytes
+  std::uint64_t kept = 0;         // lost pages that no later write has repaired
   std::uint64_t overwritten = 0;  // other pages that misdirected writes hit
 };
 
-// Reads of this place return wrong bytes, because of a lost or misdirected
-// write.
+// A file position where reads return wrong bytes because of a lost or
+// misdirected write.
 struct SeenLoss {
   IoFaultId fault;
   std::string path;
   std::uint64_t offset = 0;
-  bool last = false;  // the place is at the end of the file
+  bool last = false;  // true if it is at the end of the file
 };
 
 struct DiskStats {
@@ -148,7 +150,7 @@ class SimDisk {
   SimDisk(const SimDisk&) = delete;
   SimDisk& operator=(const SimDisk&) = delete;
 
-  // ---- ends of an incarnation; its views are invalid afterwards ----
+  // ---- crashes; each makes the incarnation's SimFileSystem invalid ----
   // The process died: its files are closed, and no written byte is lost.
   void ProcessKill();
   // Page cache and device cache are lost.
@@ -161,8 +163,8 @@ class SimDisk {
   // disk).
   void Restore(const DurableImage& image);
 
-  // As the system call sync: everything up to change number `upto` is durable
-  // afterwards. Takes no time.
+  // Like the system call sync(): makes all changes up to number `upto` durable.
+  // Takes no simulated time.
   void SyncAll(UnitSeq upto);
 
   // ---- inspection: changes nothing ----
@@ -170,14 +172,14 @@ class SimDisk {
   // sees now.
   DurableImage SyncedImage();
   DurableImage VisibleImage();
-  // PendingUnits: the units that a crash now would choose from, in order.
-  // PowerLossKeeping is that crash, but the caller chooses with `kept`; more
-  // units are dropped until the choice is legal.
+  // PendingUnits returns the units from which a crash now would choose, in
+  // order. PowerLossKeeping simulates a power loss with the caller's choice of
+  // `kept`. It drops further units if the profile does not allow that choice.
   std::vector<CrashUnit> PendingUnits();
   CrashReport PowerLossKeeping(const std::vector<CrashUnit>& units);
-  // What PowerLossKeeping would leave; the disk itself does not change. Sectors
-  // are kept or lost, never garbage; the options about garbage have no effect
-  // here.
+  // Returns the contents that PowerLossKeeping would leave, without changing
+  // the disk. Sectors are either kept or lost; the garbage options have no
+  // effect.
   DurableImage ImageKeeping(const std::vector<CrashUnit>& units);
   // Describes for people what a pending unit changes: "new name
   // /data/manifest".
@@ -190,12 +192,12 @@ class SimDisk {
   // Number of the last change. A sync that began now would cover it.
   UnitSeq last_change() const { return next_seq_ - 1; }
   const DiskStats& stats() const { return stats_; }
-  // Folds (sequence, inode, offset, bytes) of every change; 0 unless
-  // DiskOptions::traces.
+  // A hash of the (sequence, inode, offset, bytes) of every change. 0 unless
+  // DiskOptions::traces is set.
   std::uint64_t trace_hash() const { return trace_hash_; }
   const DiskOptions& options() const { return options_; }
   const DeviceModel& device() const { return device_; }
-  // How long the device still needs for the requests that it has.
+  // The time that the device needs to finish its current requests.
   Nanos busy_for() const {
     return std::max<Nanos>(0, device_.done_at() - now());
   }
@@ -226,7 +228,7 @@ class SimDisk {
   // No request, and no change of a name, completes before `until`.
   void StallUntil(Nanos until) { device_.StallUntil(until); }
 
-  // ---- media faults; they stay until the place is rewritten ----
+  // ---- media faults; they stay until the bytes are rewritten ----
   // The sector at `offset` cannot be read.
   MediaReport BreakSector(Slice path, std::uint64_t offset, IoFaultId fault);
   // The broken sectors whose latest read has failed.
@@ -234,8 +236,8 @@ class SimDisk {
   // Flips `bits` bits near `offset`.
   MediaReport FlipBits(Slice path, std::uint64_t offset, std::uint64_t bits,
                        IoFaultId fault);
-  // Like FlipBits and BreakSector, at a place drawn by `key` among the durable
-  // bytes of files whose path contains `path_part`.
+  // Like FlipBits and BreakSector, at a random position (drawn from `key`) in
+  // the durable bytes of the files whose path contains `path_part`.
   MediaReport FlipBitsSomewhere(Slice path_part, std::uint64_t bits,
                                 IoFaultId fault, std::uint64_t key);
   MediaReport BreakSectorSomewhere(Slice path_part, IoFaultId fault,
@@ -243,17 +245,17 @@ class SimDisk {
   // Reads that returned wrong bytes or an error because of this fault.
   std::uint64_t damaged_reads(IoFaultId fault) const;
   WriteLosses write_losses(IoFaultId fault) const;
-  // seen_losses: the lost writes that reads can detect, in order. A loss is not
-  // listed while the page cache has the new bytes. HidesLosses: true if there
-  // is such a hidden loss, or if a power loss would undo a change that an
-  // ignored sync covered.
+  // seen_losses() lists the lost writes that reads can detect, in order. A loss
+  // is not listed while the page cache still has the new bytes. HidesLosses()
+  // is true if there is such an unlisted loss, or if a power loss would undo a
+  // change that an ignored sync covered.
   const std::vector<SeenLoss>& seen_losses() const { return seen_losses_; }
   bool HidesLosses() const;
-  // Calls `told` with the place of each misdirected read when it happens.
+  // Calls `told` with the position of each misdirected read when it happens.
   void OnMisread(std::function<void(const SeenLoss&)> told) {
     on_misread_ = std::move(told);
   }
-  // Calls `told` with the file whenever a read gets to a damaged place.
+  // Calls `told` with the file's path whenever a read touches damaged bytes.
   void OnDamagedRead(std::function<void(const std::string& path)> told) {
     on_damaged_read_ = std::move(told);
   }
@@ -384,8 +386,8 @@ class SimDisk {
   void Show(const Inode& file, MediaDamage* damage);
   void ShowStale(Inode& file, std::uint64_t low, std::uint64_t high);
   static void ClipStale(Inode& file, std::uint64_t size);
-  // The number of losses in `file` that the page cache hides; of one fault, if
-  // given.
+  // The number of lost writes in `file` whose new bytes are still in the page
+  // cache. If `fault` is given, counts only the losses that it caused.
   static std::uint64_t HiddenIn(const Inode& file,
                                 std::optional<IoFaultId> fault = std::nullopt);
 
@@ -407,7 +409,8 @@ class SimDisk {
   DurableImage TakeImage(bool synced);  // durable_image.cc
 
   // ---- disk_fault.cc: media ----
-  // Checks pages that are read for damage; kDataLoss, or ok.
+  // Returns kDataLoss if reading [low, high) hits damage that is reported as an
+  // error.
   absl::Status CheckMedia(Inode& file, std::uint64_t low, std::uint64_t high,
                           bool from_device);
   void ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high);
@@ -425,7 +428,7 @@ class SimDisk {
     Inode* file;
     std::uint64_t page;
   };
-  // All pages, except page `page` of `file`, whose bytes are durable and clean.
+  // Returns all durable, clean pages of the disk except page `page` of `file`.
   std::vector<PagePlace> DurablePagesExcept(const Inode& file,
                                             std::uint64_t page) const;
   std::string DrawOtherPage(const Inode& file, std::uint64_t page,
@@ -464,7 +467,7 @@ class SimDisk {
   std::uint64_t foreign_bytes_ = 0;
   std::uint64_t mount_ = 1;
   std::uint64_t crashes_ = 0;
-  std::uint64_t completions_ = 0;  // of requests that wrote
+  std::uint64_t completions_ = 0;  // completed write requests
   std::uint64_t losses_ = 0;       // failed write-backs, for keyed draws
   std::uint64_t trace_hash_ = 0;
   absl::btree_map<std::uint64_t, std::uint64_t> damaged_reads_;

@@ -23,8 +23,9 @@ namespace wringer::sim {
 class DiskCaller {
  public:
   virtual ~DiskCaller() = default;
-  // Blocks the calling fiber until true time `at`. May yield; unwinds if the
-  // node dies meanwhile. `op` names the request in digest and trace.
+  // Blocks the calling fiber until true time `at`. May yield. If the node dies
+  // meanwhile, the fiber is unwound. `op` identifies the request in the digest
+  // and the trace.
   virtual void WaitUntil(Nanos at, std::uint64_t op) = 0;
   // Blocks the calling fiber until its node dies. Returns only if the caller is
   // not a fiber.
@@ -42,7 +43,7 @@ struct DiskView {
   std::uint64_t mount = 0;
 
   bool Live() const { return disk->mount() == mount && caller->Live(); }
-  // kUnavailable, and a recorded defect, if this view is invalid.
+  // If this view is invalid, records a defect and returns kUnavailable.
   absl::Status Enter(Slice call) const;
   // Blocks until `at`. May yield. kUnavailable if the view became invalid
   // meanwhile.
@@ -74,22 +75,24 @@ class SimFileSystem final : public env::FileSystem {
   // ---- beyond env::FileSystem: for the replay of recorded programs ----
   // renameat2 with RENAME_EXCHANGE.
   absl::Status Exchange(Slice a, Slice b);
-  // A file without a name (O_TMPFILE), and a name for an open file.
+  // CreateUnnamed creates a file without a name (O_TMPFILE). LinkFile gives an
+  // open file a name.
   absl::StatusOr<std::unique_ptr<SimFile>> CreateUnnamed();
   absl::Status LinkFile(const SimFile& file, Slice path);
-  // As a rename from a directory that this disk does not have: `file` replaces
-  // a file at `path` in one step.
+  // Like a rename from a directory that is not on this disk: `file` atomically
+  // replaces any file at `path`.
   absl::Status MoveIn(const SimFile& file, Slice path);
-  // Owner, mode, times and so on, which the disk only stores. They are
-  // journaled like names; the first ones belong to the creation.
+  // Sets owner, mode, times and so on; the disk does not interpret them.
+  // Changes are journaled like names. A file's first attributes are part of its
+  // creation.
   absl::Status SetAttributes(Slice path, std::string attributes);
-  // As SyncDirectory, without the changes after number `upto`.
+  // Like SyncDirectory, but syncs only the changes up to number `upto`.
   absl::Status SyncDirectoryUpTo(Slice path, UnitSeq upto);
 
  private:
   absl::Status AddName(Inode& inode, Slice path);
-  // kResourceExhausted if the disk is full and `place` needs a new inode, or a
-  // directory that has no room for another name.
+  // Returns kResourceExhausted if the disk is full and the call needs space,
+  // either for a new inode or for another page of the directory.
   absl::Status CheckSpace(Slice call, const FileTree::Place& place,
                           bool new_inode) const;
   absl::Status BeginChange(Slice call, Slice path);
@@ -120,12 +123,13 @@ class SimFile final : public env::File {
   std::uint64_t Size() const override;
   void Advise(env::Advice advice) override;
 
-  // As Sync (`full`) or DataSync, without the changes after number `upto`: they
-  // were made while the sync was under way. It syncs bytes [low, high).
+  // Like Sync (if `full`) or DataSync, but only for bytes [low, high) and
+  // changes up to number `upto`. Later changes were made during the sync.
   absl::Status SyncUpTo(UnitSeq upto, bool full, std::uint64_t low = 0,
                         std::uint64_t high = ~std::uint64_t{0});
-  // Whether that sync would also make writes to other bytes durable. The disk
-  // syncs a write only as a whole, and a new size only with all its data.
+  // True if SyncUpTo with these arguments would also make bytes outside [low,
+  // high) durable. The disk syncs a write only as a whole, and a new size only
+  // together with all its data.
   bool SyncExceeds(UnitSeq upto, std::uint64_t low, std::uint64_t high) const;
   // As SimFileSystem::SetAttributes.
   void SetAttributes(std::string attributes);
@@ -138,7 +142,8 @@ class SimFile final : public env::File {
   SimDisk& disk() const { return *view_->disk; }
   absl::Status Error(Slice call, Slice what) const;
   absl::Status CheckAligned(std::uint64_t offset, std::uint64_t n) const;
-  // Checks before every change of the file; `call` names the change in errors.
+  // Runs the checks that precede every change of the file. `call` names the
+  // change in error messages.
   absl::Status BeginChange(Slice call);
   absl::Status Write(std::uint64_t offset, Slice bytes, bool atomic);
   // The prefix of `bytes` for which there is space at `offset`.
@@ -154,8 +159,8 @@ class SimFile final : public env::File {
   absl::Status WriteDirect(std::uint64_t offset, std::uint64_t end);
   absl::Status SyncRange(std::uint64_t low, std::uint64_t high, bool full,
                          UnitSeq upto = ~UnitSeq{0});
-  // Returns a write-back error that this description has not returned yet
-  // (errseq).
+  // Returns a write-back error that this open file has not reported yet (like
+  // errseq in Linux).
   absl::Status TakeError();
 
   std::shared_ptr<DiskView> view_;

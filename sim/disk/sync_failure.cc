@@ -140,7 +140,7 @@ void SimDisk::RevertLostPage(Inode& file, std::uint64_t page) {
 // bytes, and so repairs the loss. Once reads return the old bytes, the loss is
 // listed in seen_losses().
 
-// Draws one of the pages that the request writes.
+// Chooses a random page among those that `request` writes, and loses it.
 void SimDisk::LoseOneWrite(Inode& file, const InFlight& request) {
   SplitByPage(file);
   ++losses_;
@@ -169,8 +169,7 @@ void SimDisk::LoseOneWrite(Inode& file, const InFlight& request) {
   if (misdirected) Misplace(file, page, fault);
 }
 
-// The bytes of page `page` of `source` overwrite another page. It is drawn
-// among the pages whose own bytes are durable and clean.
+// Overwrites a random durable, clean page with page `page` of `source`.
 void SimDisk::Misplace(Inode& source, std::uint64_t page, IoFaultId fault) {
   const std::vector<PagePlace> victims = DurablePagesExcept(source, page);
   if (victims.empty()) return;

@@ -25,7 +25,7 @@ class UntimedDisk {
   std::unique_ptr<SimFileSystem> Mount();
 
   Nanos now() const;
-  // Moves the clock, waking the flusher on the way.
+  // Advances the clock, and runs the flusher whenever it is due.
   void AdvanceTo(Nanos at);
   // Number of waits so far, and CPU time charged.
   std::uint64_t waits() const;

@@ -23,8 +23,8 @@ constexpr std::uint64_t kBlockingPercent = 20;
 
 }  // namespace
 
-// Whole pages are written. Runs are counted in program order, which is exact
-// for appends and an upper bound for other writes.
+// Whole pages are written. Contiguous ranges (`runs`) are counted in program
+// order; the count is exact for appends and an upper bound for other writes.
 SimDisk::DirtyExtent SimDisk::CachedExtent(const Inode& file, std::uint64_t low,
                                            std::uint64_t high) const {
   DirtyExtent extent;

@@ -2,12 +2,12 @@
 // written to disk before it is reported, so a campaign can be killed at any
 // moment and resumed.
 //
-// Each worker appends the records of its runs to its own file. This
-// process, the collector, hands out the runs, sums up the results and keeps
-// the index. It also writes the record if a worker could not: because the run
-// crashed it, hung or used too much memory. A worker that was killed from
-// outside is no finding: its run is given to another worker. If that one is
-// killed, too, the run counts as lost.
+// Each worker appends the records of its runs to its own file. The parent
+// process, called the collector, assigns the runs, sums up the results and
+// maintains the index. If a run crashes its worker, hangs or uses too much
+// memory, the collector writes the record. If a worker is killed from outside,
+// this is not a finding: its run goes to another worker. If that worker is
+// killed too, the run counts as lost.
 //
 // A campaign can be spread over several processes, on any machines that share
 // the results directory. Each of them executes one shard
@@ -47,8 +47,8 @@ struct CampaignOptions {
   std::optional<std::int64_t> real_ns;  // start no run after this time
   std::optional<std::uint64_t> runs;    // only the first runs of the plan
   std::optional<Shard> shard;           // execute only this shard's runs
-  // Chooses the seeds; null: all of them, in order. REQUIRES: see
-  // SeedPlan::NumberOf.
+  // Chooses the seeds. If null, all seeds run in order. A guide requires a plan
+  // that supports SeedPlan::NumberOf.
   SeedGuide* guide = nullptr;
   std::string build;  // written into each record
 };
@@ -68,10 +68,10 @@ class Campaign {
   Campaign(const CampaignOptions& options, const SeedPlan* plan,
            const ResultsDir* results, Judge judge);
 
-  // Loads the runs recorded in `results` and rebuilds the index from them.
-  // `on_record` may be empty.
-  // Call before Run. kUnavailable; kFailedPrecondition if a record is from
-  // another build or from a scenario that has changed, unless `force`.
+  // Loads the runs recorded in `results` and rebuilds the index from them. Call
+  // it before Run. `on_record` may be empty. Returns kUnavailable on an I/O
+  // error. Unless `force` is true, returns kFailedPrecondition if a record is
+  // from another build or from a scenario that has changed.
   absl::Status Resume(bool force, const OnRecord& on_record = {});
   // Returns when the plan or a budget is exhausted, or `tick` returned false.
   // kUnavailable if a record or the index could not be written.
@@ -124,7 +124,7 @@ class Campaign {
   const Judge judge_;
   std::int64_t began_ns_ = 0;
   std::uint64_t next_job_ = 0;
-  std::size_t in_round_ = 0;  // place in SeedGuide::round()
+  std::size_t in_round_ = 0;  // index in SeedGuide::round()
   std::uint64_t resumed_ = 0;
   std::uint64_t torn_ = 0;
   // Runs loaded by Resume or Collect.

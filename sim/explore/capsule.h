@@ -35,18 +35,19 @@ struct CapsuleVerdict {
 Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
                      const CapsuleVerdict& verdict, const std::string& build);
 
-// kDataLoss if the capsule has lost rows, because it then describes another
-// run.
+// Returns kDataLoss if faults or operations are missing from the capsule,
+// because it then describes another run.
 // REQUIRES: scenario.capsule.
 absl::Status CheckWhole(const Scenario& scenario);
 
-// The checkpoints of the original run. kInvalidArgument if they cannot be
-// parsed.
+// Returns the checkpoints of the original run, or kInvalidArgument if they
+// cannot be parsed.
 absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule);
 
 // Finds where a run begins to differ from its capsule: they are equal up to
 // event `after` and differ at event `last`. Returns nullopt if they are equal.
-// `partial`: the run was stopped early; compare only the part it executed.
+// If `partial` is true, the run was stopped early and only its executed part is
+// compared.
 std::optional<EventWindow> FirstDifference(const DigestTrail& capsule,
                                            const RunResult& run, bool partial);
 

@@ -157,8 +157,8 @@ void CausalPath::LookAtNode(const EventRecord& event) {
       copy.promised = false;
     }
     if (durable && !copy.durable) {
-      // Durable according to the node. The disk may lie, or lose the entry
-      // later.
+      // The node only believes that the entry is durable. The disk may have
+      // ignored the sync, or may lose the entry later.
       Add(event.node, absl::StrCat("reports ", EntryText(index), " as durable"),
           CauseOf(event));
     }

@@ -1,13 +1,14 @@
 // Explains the result of an operation by the messages and disk operations that
 // led to it. They are recorded while the run is repeated.
 //
-// For every log entry in the PathQuestion and every replica, it records when
-// the replica received the entry and from which node, and when the entry became
-// durable, was promised, was executed and was lost again. For every call, it
-// records the messages between the client and the nodes and, in a model without
-// a log, the messages of the node that executed the call. Messages of one call
-// that were lost for one reason on one link are a single step. At most
-// kStepsMost steps are kept; further steps are only counted.
+// For every log entry in the PathQuestion and every replica, CausalPath records
+// when the replica received the entry and from which node, and when the entry
+// became durable, was promised, was executed and was lost again. For every
+// call, it records the messages between the client and the nodes. In a model
+// without a log, it also records the messages of the node that executed the
+// call. If one link loses several messages of a call for the same reason, they
+// form one step. At most kStepsMost steps are kept; further steps are only
+// counted.
 #ifndef WR_SIM_EXPLORE_CAUSAL_PATH_H_
 #define WR_SIM_EXPLORE_CAUSAL_PATH_H_
 
@@ -54,7 +55,8 @@ class CausalPath final : public RunWitness {
 
   explicit CausalPath(PathQuestion question) : question_(std::move(question)) {}
 
-  // Must get every network line of the trace, through RunOptions::trace_sink.
+  // Call it for every network line of the trace, through
+  // RunOptions::trace_sink.
   void OnTrace(const TraceLine& line);
   const std::vector<PathStep>& steps() const { return steps_; }
   std::size_t cut() const { return cut_; }

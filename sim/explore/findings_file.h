@@ -27,7 +27,7 @@ struct ComparedKind {
   // The kind is ongoing in these scenarios, and new in others.
   bool new_elsewhere = false;
 
-  // The kind's name, with a suffix that tells its ongoing from its new part.
+  // The kind's name, plus the suffix "-ongoing" if new_elsewhere is true.
   std::string Id() const;
 };
 
@@ -41,8 +41,9 @@ std::vector<ComparedKind> CompareKinds(
 std::string FindingsJson(const std::vector<ComparedKind>& kinds,
                          std::uint64_t runs);
 
-// Reads the kinds that a campaign saw from its findings.json. `path` may also
-// be the directory that contains the file. kNotFound, kInvalidArgument.
+// Reads the kinds of failure from a campaign's findings.json. `path` may also
+// be the directory that contains the file. Returns kNotFound if the file is
+// missing, kInvalidArgument if it is malformed.
 absl::StatusOr<std::map<std::string, FailureKind>> ReadFindings(
     const std::string& path);
 

@@ -1,5 +1,5 @@
-// Names the kind of a failure: equal for all runs that show the same bug and
-// different for different bugs, as far as that can be seen from outside.
+// A fingerprint identifies the kind of a failure. As far as possible, it is
+// equal for all runs that show the same bug and differs between bugs.
 //
 // The fingerprint is made of the violation, the rule that was broken first,
 // and the role and phase of the node that broke it. It never contains times,

@@ -95,7 +95,7 @@ bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
           !HasRole(planned, is_config));
 }
 
-// Every fault with the victims that it had, where possible.
+// Returns every fault, with the nodes that it actually hit where possible.
 std::vector<FaultSpec> FaultsOf(const Scenario& scenario,
                                 const RunResult& result) {
   const std::vector<FaultSpec> plan = PlanFaults(scenario, result.seed);

@@ -1,6 +1,6 @@
-// Turns every random choice of a run into an explicit row of its scenario:
-// every fault with its victims, every operation with its client, time, key and
-// size.
+// Writes every random choice of a run into its scenario as an explicit row:
+// every fault with the nodes that it hit, every operation with its client,
+// time, key and size.
 //
 // Under the same seed the new scenario has the same digest. Its rows do not
 // depend on each other, so the shrinker can remove some without changing the
@@ -20,13 +20,13 @@ namespace wringer::sim {
 // seed result.seed.
 Scenario Materialise(const Scenario& scenario, const RunResult& result);
 
-// Lists only the planned faults of the seed, with the targets that they were
-// planned for. Operations are still drawn. The digest is the same.
+// Like Materialise, but lists only the faults planned for `seed`, with their
+// planned targets. Operations are still drawn. The digest does not change.
 Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed);
 
 // The operations of the run's clients, ordered by time, without preloading and
-// final reads. Includes the operation that each client waited to call when the
-// load ended: it is never called, but its timer is part of the run.
+// final reads. Includes each client's next operation at the end of the
+// workload. That operation is never called, but its timer is part of the run.
 std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
                                      const RunResult& result);
 

@@ -23,8 +23,8 @@ namespace wringer::sim {
 
 class RecordWriter {
  public:
-  // Opens a file for appending; creates it if it does not exist.
-  // kUnavailable.
+  // Opens a file for appending; creates it if it does not exist. Returns
+  // kUnavailable on an I/O error.
   static absl::StatusOr<RecordWriter> Open(const std::string& path);
   ~RecordWriter();
   RecordWriter(RecordWriter&& other) noexcept;
@@ -32,8 +32,8 @@ class RecordWriter {
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
 
-  // After ok the record survives the death of any process. kUnavailable (disk
-  // full): nothing or an incomplete line was written.
+  // On success, the record survives the death of any process. On kUnavailable
+  // (for example, a full disk), nothing or an incomplete line was written.
   absl::Status Append(const RunRecord& record);
 
  private:
@@ -49,8 +49,8 @@ struct LogScan {
   std::uint64_t end = 0;
 };
 
-// Calls `visit` for every valid record that begins at `from` or later, in the
-// order of writing. kNotFound, kUnavailable.
+// Calls `visit` for every valid record at offset `from` or later, in order.
+// Returns kNotFound if the file cannot be opened, kUnavailable on a read error.
 absl::StatusOr<LogScan> ReadRecords(
     const std::string& path, const std::function<void(const RunRecord&)>& visit,
     std::uint64_t from = 0);

@@ -7,7 +7,7 @@
 //       shards/0.jsonl    one line per run of worker 0; collector.jsonl: runs
 //                         during which the worker died
 //       shards/3-of-8.HOST-PID.0.jsonl
-//                         the same for a process that makes shard 3 of 8
+//                         the same for a process that runs shard 3 of 8
 //       shards/3-of-8.end exists when that shard is complete
 //       logs/             output of the shards
 //       index.sqlite      built from the shards
@@ -15,8 +15,8 @@
 //       findings.json     the kinds; the next campaign is compared with them
 //
 // A campaign holds a lock on its directory. Its workers inherit the lock, so it
-// is released when the last of these processes ends. A process that makes one
-// shard takes no lock, because no other process writes to files of these names.
+// is released when the last of these processes ends. A process that runs one
+// shard takes no lock, because it writes only to its own files.
 #ifndef WR_SIM_EXPLORE_RESULTS_DIR_H_
 #define WR_SIM_EXPLORE_RESULTS_DIR_H_
 
@@ -32,17 +32,17 @@
 
 namespace wringer::sim {
 
-// Creates the directory `root`/DATE-TIME-`label` and lets `root`/latest point
-// to it. Characters of the label that paths cannot contain become dashes.
-// kUnavailable.
+// Creates the directory `root`/DATE-TIME-`label` and points the link
+// `root`/latest to it. Characters of the label that paths cannot contain become
+// dashes. Returns kUnavailable on an I/O error.
 absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
                                             Slice label);
 
 // Resolves a link such as `root`/latest; returns any other path unchanged.
 std::string ResolvedResults(const std::string& path);
 
-// One of the parts of a campaign that run in processes of their own, most often
-// on several machines.
+// A part of a campaign that runs in its own process, usually on its own
+// machine. (This is not a shard of the database's keys.)
 struct Shard {
   std::uint64_t number = 1;  // from 1 to count
   std::uint64_t count = 1;
@@ -55,21 +55,22 @@ struct Shard {
   std::string Name() const;
 };
 
-// Reads "3/8". kInvalidArgument.
+// Parses "3/8". Returns kInvalidArgument if the text is malformed.
 absl::StatusOr<Shard> ParseShard(Slice text);
 
 class ResultsDir {
  public:
-  // Creates and locks a dated folder with an empty shards folder.
-  // kUnavailable.
+  // Creates and locks a dated folder with an empty shards folder. Returns
+  // kUnavailable on an I/O error.
   static absl::StatusOr<ResultsDir> Create(const std::string& root,
                                            Slice label);
   // Opens and locks an existing directory, given by its path or by "latest".
-  // kNotFound; kFailedPrecondition if a campaign is running in it.
+  // Returns kNotFound if it has no results, kFailedPrecondition if a campaign
+  // is running in it.
   static absl::StatusOr<ResultsDir> Open(const std::string& path);
   // Opens an existing directory to add the records of a shard. Another process
   // may be the collector, and an earlier process of this shard may still be
-  // alive. kNotFound.
+  // alive. Returns kNotFound if the directory has no results.
   static absl::StatusOr<ResultsDir> Join(const std::string& path,
                                          const Shard& shard);
   ~ResultsDir();

@@ -23,7 +23,8 @@ namespace wringer::sim {
 
 class RunIndex {
  public:
-  // Creates an empty index and replaces any file at `path`. kUnavailable.
+  // Creates an empty index and replaces any file at `path`. All methods of this
+  // class return kUnavailable if SQLite fails.
   static absl::StatusOr<std::unique_ptr<RunIndex>> Create(
       const std::string& path);
   ~RunIndex();
@@ -31,7 +32,7 @@ class RunIndex {
   RunIndex& operator=(const RunIndex&) = delete;
 
   // Adds a run. If the run is in the index already, the first record is kept.
-  // Other processes see it after Commit. kUnavailable.
+  // Other processes see the run after Commit.
   absl::Status Add(const RunRecord& record);
   absl::Status Commit();
 

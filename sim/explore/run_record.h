@@ -37,7 +37,7 @@ struct FaultCounts {
 
 using NamedCounts = std::vector<std::pair<std::string, std::uint64_t>>;
 
-// How much of a run was judged; see sim/verdict/excuses.h.
+// How many answers of a run were checked; see sim/verdict/excuses.h.
 struct RunCoverage {
   std::uint64_t answers = 0;
   std::uint64_t judged = 0;
@@ -62,12 +62,12 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
-  // The checks that the run had to pass, by name. 1: there was something to
-  // check; 0: there was nothing.
+  // The checks that the run had to pass, by name. The count is 1 if the run
+  // gave the check something to test, and 0 otherwise.
   NamedCounts checks;
 
   std::string model;     // replication model: "raft"
-  RunCoverage coverage;  // zero if the scenario says what must hold
+  RunCoverage coverage;  // zero if the scenario sets its own expectations
 
   std::uint64_t digest = 0;
   std::uint64_t events = 0;

@@ -38,8 +38,8 @@ struct CorpusSeed {
 // nor after a backslash. Returns nullopt if a quote is not closed.
 std::optional<std::vector<std::string>> ShellWords(Slice line);
 
-// Skips comments and empty lines. kInvalidArgument with the number of the
-// invalid line.
+// Skips comments and empty lines. Returns kInvalidArgument, with the line
+// number, if a line is invalid.
 absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text, Slice name);
 // The text of a corpus file with these seeds. Comments and seeds of the
 // `former` text keep their places. New seeds follow, sorted, without

@@ -1,9 +1,11 @@
-// The list of runs of a campaign. It is a pure function of the run's number,
-// so a resumed campaign continues with the same list.
+// The list of runs of a campaign. Each run depends only on its number, so a
+// resumed campaign continues with the same list.
 //
-// The order: first each pinned scenario once, with its own seed; then the
-// explicitly requested seeds (a corpus); then seed by seed through all other
-// scenarios, so that even a short campaign runs each of them.
+// The order is:
+// 1. Each scenario that has a fixed seed (`pinned`), once.
+// 2. The explicitly requested seeds (a corpus).
+// 3. All other scenarios with the first seed, then with the second seed, and so
+//    on. So even a short campaign runs each of them.
 #ifndef WR_SIM_EXPLORE_SEED_PLAN_H_
 #define WR_SIM_EXPLORE_SEED_PLAN_H_
 
@@ -43,15 +45,15 @@ class SeedPlan {
            std::vector<PlannedRun> extra = {});
 
   const std::vector<PlannedScenario>& scenarios() const { return scenarios_; }
-  // The run with number `n`, counted from 0; nothing after the last run.
+  // Returns run number `n`, counted from 0, or nullopt if the plan is shorter.
   std::optional<PlannedRun> At(std::uint64_t n) const;
   // The number of the run with this seed. REQUIRES: exactly one scenario of the
   // plan is not pinned, and `seed` is not below the plan's first seed.
   std::uint64_t NumberOf(std::uint64_t seed) const {
     return named_.size() + (seed - first_);
   }
-  // Whether an earlier number has the same run, because an explicitly requested
-  // seed is also in the range.
+  // True if run `n` equals an earlier run. This happens if an explicitly
+  // requested seed is also in the range.
   bool Repeats(std::uint64_t n) const;
   // The number of different runs; unset if the plan is endless.
   std::optional<std::uint64_t> size() const;

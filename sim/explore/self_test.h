@@ -15,7 +15,7 @@ namespace wringer::sim {
 struct FaultCheck {
   FaultKind kind = FaultKind::kCrash;
   bool bit = false;    // the fault had an effect, according to the ledger
-  std::string effect;  // "214 messages stopped", or the reason of a failure
+  std::string effect;  // "214 messages stopped", or why the check failed
   bool inert_noticed = false;  // when disabled, the ledger reports no effect
   bool ok() const { return bit && inert_noticed; }
 };
@@ -27,8 +27,8 @@ std::vector<FaultKind> CheckedKinds();
 Scenario ScenarioForCheck(FaultKind kind);
 FaultCheck CheckFault(FaultKind kind);
 
-// A small cluster that fails because of a mutant: append reports entries as
-// durable before the sync, and then every node loses power.
+// A small cluster that must fail because of a mutant: the WAL reports entries
+// as durable before the sync, and then every node loses power.
 Scenario CanaryScenario();
 
 }  // namespace wringer::sim

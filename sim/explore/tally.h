@@ -24,7 +24,7 @@ struct FailureKind {
   std::string role;
   std::string phase;
   std::uint64_t count = 0;
-  // The cheapest run that shows the failure.
+  // The run with the fewest events that shows the failure.
   std::string scenario;
   std::uint64_t seed = 0;
   std::uint64_t digest = 0;
@@ -63,13 +63,13 @@ struct ScenarioTally {
   std::map<std::string, std::uint64_t> mutants;
 };
 
-// How many runs had to pass a check, and in how many it had something to check.
+// How many runs had to pass a check, and how many gave it something to test.
 struct CheckTally {
   std::uint64_t runs = 0;
   std::uint64_t tested = 0;
 };
 
-// How much of the runs of one model was judged.
+// How many of the answers were checked in the runs of one model.
 struct JudgedTally {
   std::uint64_t runs = 0;  // runs that have answers
   // Sum over the runs of the share of judged answers, in parts per million.
@@ -112,12 +112,13 @@ class Tally {
   std::vector<std::string> NeverChecked() const;
   // Scenarios that had runs, but none of the runs tested anything.
   std::vector<std::string> Untested() const;
-  // "PATH: name" of planted bugs that no run of their scenario executed.
+  // Lists, as "PATH: name", the mutants that no run of their scenario executed.
   std::vector<std::string> UnreachedMutants() const;
   // Kinds of fault that could have had an effect at least `fired` times, but
   // never had one.
   std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
-  // "PATH: id" of timeline faults that fired in no run of their scenario.
+  // Lists, as "PATH: id", the timeline faults that fired in no run of their
+  // scenario.
   std::vector<std::string> NeverFired() const;
 };
 

@@ -23,14 +23,14 @@ constexpr int kTickMillis = 100;
 // A worker that runs, or waits for a processor, for less than 1/kStarvedShare
 // of the time is considered blocked.
 constexpr std::int64_t kStarvedShare = 20;
-// A worker that is blocked for half of the time counts as hanging after
-// kPatience times its limit.
+// A worker that is blocked at least half of the time counts as hanging after
+// kPatience times its time limit.
 constexpr std::int64_t kPatience = 10;
 // If this process did not run for this long, the workers probably did not
 // either.
 constexpr std::int64_t kStall = 500'000'000;
 
-// False if the reader is gone.
+// Returns false if the reader has closed the pipe.
 bool WriteAll(int fd, const void* data, std::size_t size) {
   const char* at = static_cast<const char*>(data);
   while (size > 0) {
@@ -62,7 +62,7 @@ void Pipe(int ends[2]) {
   }
 }
 
-// Reads the first two numbers of a file in the folder of a process in /proc.
+// Reads the first two numbers of the file /proc/`pid`/`name`.
 // Both are 0 if the process has ended or the kernel has no such file.
 std::pair<std::int64_t, std::int64_t> ReadCounters(pid_t pid,
                                                    const char* name) {

@@ -36,7 +36,7 @@ struct JobResult {
   std::string output;  // the answer, or the worker's stderr
   int signal = 0;      // if kCrashed by a signal
   int exit_code = 0;   // if kCrashed by an exit
-  int worker = 0;      // number of the worker, from 0
+  int worker = 0;      // workers are numbered from 0
   std::int64_t real_ns = 0;
 };
 
@@ -56,7 +56,7 @@ class WorkerPool {
   using Work = std::function<std::string(std::uint64_t job)>;
   // Called in each new worker process before its first job.
   using Enter = std::function<void(int worker)>;
-  // Called in the parent: returns the next job, or nothing if none is left.
+  // Called in the parent. Returns the next job, or nullopt if none is left.
   using Next = std::function<std::optional<std::uint64_t>()>;
   using Done = std::function<void(const JobResult& result)>;
   // Called about ten times a second while waiting; false stops the pool.

@@ -44,7 +44,7 @@ class ConfigInjector : public Injector {
 
   InjectorContext context_;
   std::uint64_t done_ = 0;
-  std::string told_;  // results of all orders, done or refused
+  std::string told_;  // results of all commands, executed or refused
 };
 
 }  // namespace

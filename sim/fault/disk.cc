@@ -44,7 +44,7 @@ class DiskFault {
   virtual ~DiskFault() = default;
   virtual void End() {}
   virtual FaultEffect effect() const = 0;
-  // After the end, the node works only if it is restarted.
+  // True if the node must be restarted when the fault ends.
   virtual bool needs_restart() const { return false; }
 };
 
@@ -233,7 +233,8 @@ class LostWrite : public DiskFault {
     rule_ = disk->disk().AddFault(std::move(rule));
   }
   void End() override { disk_->disk().RemoveFault(rule_); }
-  // A loss that a later write has repaired had no effect.
+  // A lost write does not count as an effect if a later write replaced its
+  // data.
   FaultEffect effect() const override {
     const WriteLosses losses = disk_->disk().write_losses(rule_);
     const std::uint64_t repaired = losses.lost - losses.kept;
@@ -274,7 +275,8 @@ class MisdirectedRead : public DiskFault {
     disk->ExpectMisreads(rule_, fault.reads == 1 && !fault.sticky);
   }
   void End() override { disk_->disk().RemoveFault(rule_); }
-  // The page cache or the media may return wrong bytes even after the end.
+  // Reads may return wrong bytes even after the fault has ended, from the page
+  // cache or from the media.
   FaultEffect effect() const override {
     SimDisk& disk = disk_->disk();
     const std::uint64_t wrong = disk.damaged_reads(rule_);
@@ -292,7 +294,7 @@ class MisdirectedRead : public DiskFault {
   IoFaultId rule_;
 };
 
-// bit-rot, bad-sector: the place stays damaged until it is rewritten.
+// bit-rot, bad-sector: the bytes stay damaged until they are rewritten.
 class DamagedPlace : public DiskFault {
  public:
   explicit DamagedPlace(FaultEffect effect) : effect_(std::move(effect)) {}

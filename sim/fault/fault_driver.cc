@@ -153,7 +153,7 @@ void FaultDriver::OnLeader(NodeId node) {
       Occurred(i, node);
       continue;
     }
-    // The nodes of all other roles change when the leader does.
+    // A new leader also changes which nodes have the other roles.
     FaultSpec probe;
     probe.nodes = {Target::Of(trigger.role)};
     const ResolvedFault holders =

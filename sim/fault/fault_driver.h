@@ -44,8 +44,8 @@ class FaultDriver {
 
   // Arms the timed faults. Call once, at simulated time 0 of the run.
   void Start();
-  // Ends every fault in force and disarms the others, so that the cluster
-  // settles.
+  // Ends all active faults and cancels the pending ones, so that the cluster
+  // can recover.
   void HealAll() { HealAllBut({}); }
   // Like HealAll, but faults that hit only processes, clocks and disks of the
   // `lost` nodes stay in force.
@@ -55,11 +55,11 @@ class FaultDriver {
   // True if a crash or pause that HealAllBut left in force keeps the node from
   // running.
   bool KeptDown(NodeId node) const;
-  // A fault has stopped the node's clock, so none of its timers fires.
+  // True if a fault has frozen the node's clock, so that none of its timers
+  // fires.
   bool ClockStands(NodeId node) const;
 
-  // ---- triggers, reported by sim/cluster; cheap if no fault waits for them
-  // ----
+  // ---- triggers: sim/cluster reports them; cheap if no fault uses them ----
   bool WaitsFor(FaultEvent event) const {
     return waits_for_[std::size_t(event)];
   }
@@ -103,7 +103,7 @@ class FaultDriver {
   FaultTarget* cluster_;
   World* world_;
   FaultDriverOptions options_;
-  // Parallel to ledger_.entries(). Injectors point into it.
+  // Has the same order as ledger_.entries(). Injectors point to its elements.
   std::deque<Fault> faults_;
   std::map<NodeId, NodeFaults> by_node_;
   Ledger ledger_;
@@ -111,7 +111,7 @@ class FaultDriver {
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool healed_ = false;
-  // The leader at the time when the last fault aimed at the leader fired.
+  // The node that was leader when a fault last targeted the leader role.
   NodeId leader_hit_;
 };
 

@@ -28,7 +28,7 @@ std::uint32_t StrikesOf(const FaultSpec& fault, Nanos run_length) {
 }
 
 // Expands each repeating fault into one fault per repetition. A heal fault that
-// names it ends all its repetitions.
+// names a repeating fault ends all repetitions.
 std::vector<FaultSpec> WithStrikes(const std::vector<FaultSpec>& timeline,
                                    Nanos run_length) {
   std::vector<FaultSpec> plan;

@@ -22,9 +22,9 @@ inline constexpr std::uint32_t kStrikesMost = 10'000;
 std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,
                                       const NemesisInput& input);
 
-// The plan as it was carried out: faults that fired name the nodes that they
-// hit. With this plan as the timeline and no random faults, a run has the same
-// digest.
+// Returns the plan as it was executed: each fault that fired names the nodes
+// that it hit. A run with this plan as its timeline and no random faults has
+// the same digest as the original run.
 std::vector<FaultSpec> PinnedPlan(const Ledger& ledger);
 
 }  // namespace wringer::sim

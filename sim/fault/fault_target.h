@@ -33,21 +33,21 @@ enum class Death : std::uint8_t {
 
 // Chooses the state of the disk after a power loss or an OS crash.
 struct PowerLossChoice {
-  std::uint64_t key = 0;  // of the random draws
+  std::uint64_t key = 0;  // key of the random draws
   Ppm keep = 0;           // probability that an unsynced piece survives
-  // For power losses. If not 0: instead of a draw, the n-th state of
-  // LegalCrashStates with the bound kMostCrashStates, or the last state if
-  // there are fewer.
+  // Only for power losses. If not 0, nothing is drawn: this is the number of a
+  // state in LegalCrashStates (called with the limit kMostCrashStates). If
+  // there are fewer states, the last one is used.
   std::uint64_t state = 0;
 };
 
 // What a node's death destroyed: evidence for the fault ledger.
 struct DeathReport {
-  std::uint64_t fibers = 0;    // unwound
+  std::uint64_t fibers = 0;    // fibers whose stacks were unwound
   std::uint64_t messages = 0;  // lost with the node's connections
   std::uint64_t log_entries_lost =
       0;                         // log entries accepted but not yet durable
-  std::uint64_t units_lost = 0;  // persist units of the disk
+  std::uint64_t units_lost = 0;  // lost disk changes, not yet durable
   std::uint64_t bytes_lost = 0;
   std::uint64_t sectors_torn = 0;
   std::uint64_t crash_states = 0;  // number of choices for `state`
@@ -94,7 +94,8 @@ class FaultTarget {
   virtual void Restart(NodeId node) = 0;
   // REQUIRES: Up(node) && !Paused(node).
   virtual void Pause(NodeId node) = 0;
-  // Number of messages that waited for the node. REQUIRES: Paused(node).
+  // Returns the number of messages that were queued during the pause. REQUIRES:
+  // Paused(node).
   virtual std::uint64_t Resume(NodeId node) = 0;
 
   // ---- parts of the world ----
@@ -110,9 +111,9 @@ class FaultTarget {
   // ---- configuration ----
   virtual OrderResult ChangeConfig(ConfigAction action, NodeId node,
                                    const std::vector<NodeId>& in_sync) = 0;
-  // Makes one change for all `nodes` in `group`. If `group` is 0, makes it in
-  // each group in which they have a replica. REQUIRES: `nodes` is ascending and
-  // not empty.
+  // Makes one change for all `nodes` in `group`. If `group` is 0, changes each
+  // group in which these nodes have a replica. REQUIRES: `nodes` is ascending
+  // and not empty.
   virtual OrderResult ChangeMembership(MembershipAction action,
                                        const std::vector<NodeId>& nodes,
                                        GroupId group) = 0;

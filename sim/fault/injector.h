@@ -1,4 +1,5 @@
-// One fault in force: begins, ends, and reports at any time what it has done.
+// An Injector executes one fault. It begins and ends the fault, and can report
+// the effect at any time.
 //
 // There is one file for each family: process.cc, cpu.cc, network.cc, clock.cc,
 // disk.cc, old_disk.cc, config.cc. To add a kind, add its injector there and a

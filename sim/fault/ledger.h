@@ -25,13 +25,14 @@ struct FaultEffect {
   std::string text;         // "3 unsynced log entries lost"
   // Number of writes, name changes and torn sectors lost at a power loss.
   std::uint64_t lost_on_disk = 0;
-  // Lost writes that look like writes which a crash interrupted. Nothing on the
-  // disk shows that they had been synced.
+  // Number of lost synced writes that recovery cannot tell from writes
+  // interrupted by a crash: nothing on the disk shows that they had been
+  // synced.
   std::uint64_t silent_losses = 0;
   // How long slowed disk requests kept running after the fault ended.
   Nanos lasted_longer = 0;
-  // Only for a power loss whose fault chooses the state of the disk by its
-  // number: how many states there were.
+  // Number of possible disk states. Set only for a power loss that selects the
+  // disk state by number (PowerLossChoice::state).
   std::uint64_t crash_states = 0;
   std::string masked;  // why nothing could be hit; empty otherwise
 };
@@ -45,13 +46,14 @@ enum class FaultVerdict : std::uint8_t {
 Slice FaultVerdictName(FaultVerdict verdict);
 
 struct LedgerEntry {
-  // The fault with every role replaced by the nodes that had it when the fault
-  // fired; as planned until then. Running it again hits the same nodes.
+  // Until the fault fires, this is the planned fault. When it fires, each role
+  // is replaced by the nodes that have the role, so a replay hits the same
+  // nodes.
   FaultSpec fault;
-  // Nodes named by the fault, ascending; and as text, "n1 | n2 n3".
+  // The nodes that the fault names: ascending, and as text ("n1 | n2 n3").
   std::vector<NodeId> nodes;
   std::string target;
-  // How often the event of its trigger occurred before it fired.
+  // How often the trigger occurred before the fault fired.
   std::uint64_t occurred = 0;
   bool fired = false;
   Nanos fired_at = -1;
@@ -83,8 +85,8 @@ class Ledger {
 
   // Indexed by FaultKind.
   std::array<FaultTally, kFaultKindCount> Tally() const;
-  // Kinds that fired at least `fired` times when there was something to hit,
-  // and never had an effect.
+  // Returns the kinds that never had an effect, although they fired at least
+  // `fired` times when there was something to hit.
   std::vector<FaultKind> WithoutEffect(std::uint64_t fired = 1) const;
 
  private:

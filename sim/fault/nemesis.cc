@@ -193,7 +193,8 @@ class Nemesis {
                                        : Target::Node(node);
   }
 
-  // Draws from a stream of its own, so that it does not change any other draw.
+  // With probability `spec_.config`, redirects the fault to a config node. Uses
+  // a separate random stream, so that other draws do not change.
   void AimAtConfig(std::uint64_t slot, FaultSpec* fault) const {
     if (spec_.config == 0 || input_.config_nodes.empty()) return;
     RandomStream random(input_.seed, Purpose("nemesis.config"),

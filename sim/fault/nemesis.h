@@ -1,12 +1,12 @@
 // The nemesis: draws random faults from the seed, before the run starts, into
 // an explicit list that can be dumped, read, and shrunk.
 //
-// A sequence of slots is drawn first, `gap` apart. Each slot is won by one
-// kind: every kind draws an exponential waiting time of its own for the slot,
-// divided by its weight, and the shortest wins (so each wins in proportion to
-// its weight). The winner's victim, duration and parameters come from the
-// kind's own stream at that slot. So switching a kind off changes only the
-// slots that it had won: times, kinds and draws of the others stay the same.
+// First it draws a sequence of points in time (slots), `gap` apart. Then it
+// chooses one kind of fault per slot: each kind draws an exponentially
+// distributed number and divides it by the kind's weight; the smallest result
+// wins. So each kind wins in proportion to its weight. The victim, duration and
+// parameters come from a separate random stream per kind and slot. So disabling
+// a kind changes only the slots that this kind had won.
 //
 // A drawn fault that would exceed `at_most` is dropped; the others do not
 // change. The faults of the timeline count too, also those that begin later. A
@@ -26,7 +26,7 @@ namespace wringer::sim {
 struct NemesisInput {
   std::uint64_t seed = 0;
   std::vector<NodeId> replicas;  // ascending
-  bool has_leader = true;        // the model elects or appoints one
+  bool has_leader = true;        // the replication model has a leader
   Nanos run_length = 0;
   // Members of a raft config service, ascending; empty if there is none.
   std::vector<NodeId> config_nodes{};

@@ -1,4 +1,5 @@
-// partition: cuts links. link: worsens or holds them.
+// The fault "partition" cuts links. The fault "link" degrades links (delay,
+// loss, ...) or holds their messages back.
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "sim/fault/injector.h"

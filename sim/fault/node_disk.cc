@@ -110,7 +110,9 @@ std::uint64_t NodeDisk::TakeDamagedEnds() {
   const std::vector<std::string> files = image.Files();
   return std::uint64_t(
       std::count_if(places.begin(), places.end(), [&](const SeenLoss& place) {
-        // The last seals of SQLite's log are not synced (log_seal.h).
+        // In SQLite's log, a seal proves that earlier records were durable. The
+        // last seals are not synced (log_seal.h), so a power loss may drop
+        // them.
         const bool sealed = absl::EndsWith(place.path, "-wal") && !power_lost_;
         return !sealed && IsSilent(place, files);
       }));
@@ -144,7 +146,7 @@ DiskLosses NodeDisk::WithSeenLosses(DiskLosses taken) {
 
 DiskLosses NodeDisk::NoteMisread(const SeenLoss& place) {
   damaged_ = true;
-  // Recovery and engines retry a bad read, and the retry is correct here.
+  // Recovery and engines retry a bad read. For these rules the retry succeeds.
   if (single_.contains(place.fault)) return {.places = 1};
   // The page counts twice: it may hold a record and also the later record that
   // proves the first one durable.

@@ -25,7 +25,7 @@ struct DiskLosses {
 
 // Several conditions may apply at once; the worst value of each field is used.
 struct DiskCondition {
-  std::uint32_t factor = 1;            // times longer than usual
+  std::uint32_t factor = 1;            // requests take this many times longer
   std::optional<std::uint64_t> spare;  // bytes that are left on a full disk
   bool ignores_syncs = false;
 };
@@ -40,9 +40,9 @@ class NodeDisk {
   SimDisk& disk() { return *disk_; }
   // Callbacks for components that must know about damage, such as oracles.
   std::function<void(const DiskLosses&)> on_losses = [](const DiskLosses&) {};
-  std::function<void()> on_errors = [] {};  // calls will fail
-  // Whether recovery mistakes flipped bits at this place of a log for an
-  // interrupted write.
+  std::function<void()> on_errors = [] {};  // file calls will fail
+  // Returns true if recovery mistakes the flipped bits at this location in a
+  // log for an interrupted write.
   std::function<bool(const DurableImage&, const SeenLoss&)> ends_log =
       [](const DurableImage&, const SeenLoss&) { return false; };
   // Marks an image of this disk so that the node detects that its files were
@@ -68,7 +68,8 @@ class NodeDisk {
   // Stored bits have changed at `place`, or its sector cannot be read.
   void NoteFlippedBits(const SeenLoss& place);
   void NoteBrokenSector(const SeenLoss& place);
-  // Reads of this rule will return wrong bytes. `once`: a second read is right.
+  // Announces that reads hit by `rule` will return wrong bytes. If `once` is
+  // true, a retry returns the correct bytes.
   void ExpectMisreads(IoFaultId rule, bool once);
 
   // Passes the losses since the last call to `on_losses`. Call it when the node
@@ -81,10 +82,11 @@ class NodeDisk {
   bool HidesLosses() const {
     return told_ < disk_->seen_losses().size() || disk_->HidesLosses();
   }
-  // Whether reads may have returned wrong bytes or errors: a place of the media
-  // was damaged, or writes were lost.
+  // Whether reads may have returned wrong bytes or errors, because the media
+  // was damaged or writes were lost.
   bool damaged() const { return damaged_ || !disk_->seen_losses().empty(); }
-  // Synced data that were lost because of ignored syncs or old copies.
+  // Counts synced data that was lost because a sync was ignored or an old copy
+  // of the disk was restored.
   const std::uint64_t& unsynced() const { return unsynced_; }
   std::uint64_t SilentLossesOf(IoFaultId rule) const;
 
@@ -93,19 +95,19 @@ class NodeDisk {
   DiskLosses TakeLosses();
   DiskLosses WithSeenLosses(DiskLosses taken);
   void NoteDamage();
-  // Counts the places damaged since the last call that recovery mistakes for
-  // the end of a log.
+  // Counts the newly damaged locations (since the last call) that recovery
+  // mistakes for the end of a log.
   std::uint64_t TakeDamagedEnds();
   DiskLosses NoteMisread(const SeenLoss& place);
 
   SimDisk* disk_;
   std::vector<const DiskCondition*> conditions_;
   bool damaged_ = false;
-  // Damaged since the last TakeDamagedEnds.
+  // Locations that were damaged since the last TakeDamagedEnds.
   std::vector<SeenLoss> flipped_;
   std::vector<SeenLoss> broken_;
   bool power_lost_ = false;     // last death: power loss or OS crash
-  std::set<IoFaultId> single_;  // rules whose second read is right
+  std::set<IoFaultId> single_;  // rules after which a retry reads correctly
   std::size_t told_ = 0;        // seen_losses() already reported
   std::uint64_t unsynced_ = 0;
   std::uint64_t unsynced_told_ = 0;

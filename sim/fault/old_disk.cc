@@ -1,7 +1,7 @@
-// old-disk: an operator restores a backup. The copy is made when the fault
-// begins. When it ends, the node gets this disk, and starts again.
+// old-disk: an operator restores a backup. The backup is taken when the fault
+// begins. When the fault ends, the node restarts with the backup as its disk.
 // foreign-disk: the operator starts a node with the disk of another node, and
-// gives it its own disk back when the fault ends.
+// gives the node its own disk back when the fault ends.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -165,7 +165,7 @@ class ForeignDiskInjector : public Injector {
   }
 
   InjectorContext context_;
-  std::vector<std::pair<NodeId, DurableImage>> swapped_;  // their own disks
+  std::vector<std::pair<NodeId, DurableImage>> swapped_;  // original disks
   FaultEffect effect_;
 };
 

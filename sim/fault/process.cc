@@ -10,7 +10,7 @@
 namespace wringer::sim {
 namespace {
 
-// Appends a part such as "3 unsynced writes lost"; nothing if `count` is 0.
+// Appends text such as "3 unsynced writes lost", unless `count` is 0.
 void AppendPart(std::string* text, std::uint64_t count, Slice one, Slice many) {
   if (count == 0) return;
   absl::StrAppend(text, text->empty() ? "" : ", ", count, " ",
@@ -76,8 +76,8 @@ class DeathInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect;
-    // A death is an effect by itself, because nothing of the node runs any
-    // more. But a wipe without any file to erase has no effect.
+    // Killing a node always counts as an effect. A wipe counts only if it
+    // erased at least one file.
     effect.count = wipes() ? total_.files_erased : killed_.size();
     effect.lost_on_disk = total_.units_lost + total_.sectors_torn;
     effect.crash_states = total_.crash_states;

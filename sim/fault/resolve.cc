@@ -185,7 +185,7 @@ void PartitionLinks(const PartitionParams& partition,
       }
       break;
     case PartitionShape::kIsolate: {
-      // Cut it off from the config service as well: a primary that can still
+      // Also cut the links to the config service: a primary that can still
       // renew its epoch is not isolated.
       Nodes rest = cluster.Replicas();
       rest.insert(rest.end(), cluster.ConfigNodes().begin(),

@@ -19,16 +19,16 @@ std::uint64_t FaultKey(std::uint64_t seed, const FaultSpec& fault);
 
 struct ResolvedFault {
   // The fault with its targets replaced by nodes, ascending, unique. Roles that
-  // no node has are dropped. (A group in `link.between` keeps its name, because
-  // the format has no list there.)
+  // no node has are dropped. (A target in `link.between` that stands for
+  // several nodes keeps its name, because the format allows no list there.)
   FaultSpec pinned;
   std::vector<NodeId> nodes;    // all nodes it names, ascending, unique
-  std::vector<LinkEnds> links;  // of partition and link, ascending, unique
+  std::vector<LinkEnds> links;  // affected links, ascending, unique
   std::string target;           // "n1", "n1 | n2 n3", "n1 n2 -> n3"
 };
 
-// Random targets (`any`, `minority`) are drawn with `key`. `old_leader` is the
-// node that `old-leader` means now.
+// Random targets (`any`, `minority`) are drawn with `key`. The role
+// `old-leader` resolves to the node `old_leader`.
 ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
                       NodeId old_leader, std::uint64_t key);
 

@@ -19,7 +19,7 @@ void Say(SceneMessage* message, SceneMessage::Kind kind,
   message->count = static_cast<std::uint32_t>(count);
 }
 
-// Both models with a log ship entries after the position `prev`.
+// Raft and primary-backup both send the entries after the position `prev`.
 template <typename Append>
 void SayAppend(SceneMessage* message, const Append& append) {
   if (append.entries.empty()) return Say(message, SceneMessage::kHeartbeat);
@@ -90,7 +90,7 @@ struct QuorumWords {
   void operator()(const Other&) const {}
 };
 
-// The messages of a model without a reader are shown without a description.
+// If a model has no Reader, its messages are shown without a description.
 struct Reader {
   Slice model;
   void (*read)(Slice bytes, SceneMessage* message);

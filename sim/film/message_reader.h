@@ -1,4 +1,5 @@
-// Decodes messages of the simulated network for the film of a run.
+// Decodes messages of the simulated network for the film (the animation of a
+// run in a report).
 #ifndef WR_SIM_FILM_MESSAGE_READER_H_
 #define WR_SIM_FILM_MESSAGE_READER_H_
 

@@ -175,8 +175,8 @@ void SceneRecorder::Begin() {
 void SceneRecorder::OnSent(const MessageSent& sent) {
   const Nanos now = world_->now();
   reports::SceneMessage message{.sent_ns = now};
-  // Also read messages that are not recorded: a recorded reply may refer to
-  // one.
+  // Also decode messages that are not recorded: a recorded reply may refer to
+  // an earlier request.
   reader_.Read(sent.bytes, GroupOf(sent.from), &message);
   if (now < options_.from || now > options_.to) return;
   Begin();

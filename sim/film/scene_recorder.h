@@ -1,5 +1,5 @@
-// Records the film of a run: messages, the log of each node, and what moves
-// between groups. Give it to RunOptions::witnesses.
+// Records the film (animation) of a run: messages, the log of each node, and
+// shard moves between groups. Add the recorder to RunOptions::witnesses.
 //
 // A node with replicas of several groups is shown with its first group only.
 //
@@ -78,13 +78,13 @@ class SceneRecorder final : public RunWitness,
     bool operator==(const File&) const = default;
   };
   struct Files {
-    std::uint64_t change = 0;  // SimDisk::change_count() at the last look
+    std::uint64_t change = 0;  // SimDisk::change_count() when last read
     std::map<std::string, File> by_path;
   };
 
   // The state of a node at the beginning of the film.
   struct Before {
-    std::vector<reports::SceneEvent> last;        // the last one of each kind
+    std::vector<reports::SceneEvent> last;        // last event of each kind
     std::map<std::uint64_t, std::uint64_t> log;   // the last entries
     std::map<std::uint64_t, std::uint64_t> held;  // kHold: write by key
   };
@@ -115,7 +115,7 @@ class SceneRecorder final : public RunWitness,
   std::map<NodeId, std::int32_t> places_;
   std::map<NodeId, GroupId> group_of_;
   std::vector<std::unique_ptr<Oracle>> other_groups_;
-  std::map<GroupId, LogIndex> moved_;  // the last change of its shards
+  std::map<GroupId, LogIndex> moved_;  // each group's last ownership change
   std::map<NodeId, Log> logs_;
   DiskOf disk_of_;  // empty unless options_.files
   std::map<NodeId, Files> files_;

@@ -87,10 +87,10 @@ void SimNetwork::Hold(Message* message) {
   }
 }
 
-// Returns true with the probability of the link's model plus that of the
-// faults. A single draw decides, so a fault only adds to the losses that happen
-// anyway. A value below `base_ppm` is attributed to the model, a higher one to
-// the faults.
+// Returns true with probability `base_ppm` (from the link's model) plus the
+// `added` probability of each fault. A single draw decides, so a fault only
+// adds to the events that happen anyway. A drawn value below `base_ppm` is
+// attributed to the model, a higher value to the faults.
 bool SimNetwork::ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
                                   std::uint32_t base_ppm,
                                   std::uint32_t LinkWorsening::* added,

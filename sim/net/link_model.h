@@ -1,8 +1,8 @@
 // What one directed link does to a message, as plain numbers.
 //
-// The network takes every random value from a stream keyed by (seed, purpose,
-// link), at the ordinal of the message on that link. So neither the removal of
-// a fault nor one more message on another link changes a draw here.
+// Each random value comes from a stream for (seed, purpose, link), indexed by
+// the message's sequence number on that link. So removing a fault, or sending a
+// message on another link, does not change the random values of this link.
 #ifndef WR_SIM_NET_LINK_MODEL_H_
 #define WR_SIM_NET_LINK_MODEL_H_
 
@@ -26,8 +26,8 @@ struct LinkModel {
   Latency latency{80 * kMicrosecond, 160 * kMicrosecond, 20 * kMicrosecond};
   std::uint32_t loss_ppm = 0;
   std::uint32_t duplicate_ppm = 0;
-  // Share of messages that take a detour of up to `reorder_by`. Only links of
-  // order `any` have detours, because a TCP connection hides them.
+  // Fraction of messages that get an extra delay of up to `reorder_by`. Applies
+  // only to links of order `any`, because TCP delivers in order.
   std::uint32_t reorder_ppm = 0;
   Nanos reorder_by = 1 * kMillisecond;
   std::uint64_t bytes_per_second = 1'250'000'000;  // 0: unlimited
@@ -41,7 +41,7 @@ struct LinkWorsening {
   std::uint32_t duplicate_ppm = 0;
   std::uint32_t reorder_ppm = 0;
   std::uint32_t corrupt_ppm = 0;       // share of messages with one bit flipped
-  std::uint64_t bytes_per_second = 0;  // 0: unchanged; the lowest wins
+  std::uint64_t bytes_per_second = 0;  // 0: unchanged; the lowest rate applies
   bool operator==(const LinkWorsening&) const = default;
 };
 
@@ -60,7 +60,7 @@ struct LinkFault {
 
 // What a link fault really did: evidence for the fault ledger.
 struct LinkFaultEffect {
-  std::uint64_t stopped = 0;     // refused at a cut
+  std::uint64_t stopped = 0;     // sent while the link was cut
   std::uint64_t reset = 0;       // in flight when the cut came
   std::uint64_t held = 0;        // kept back
   std::uint64_t released = 0;    // held, then sent when the fault ended

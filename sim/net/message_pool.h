@@ -21,13 +21,13 @@ class SimNetwork;
 
 struct Message {
   std::string bytes;
-  std::uint64_t id = 0;  // counts every message of the run, from 1
-  // When it leaves the sender, and when it reaches the receiver's gate. While
-  // held, `arrives - departs` is the travel time still to come.
+  std::uint64_t id = 0;  // sequence number in the run, from 1
+  // When the message leaves the sender, and when it reaches the receiver. While
+  // it is held, `arrives - departs` is the remaining travel time.
   Nanos departs = 0;
   Nanos arrives = 0;
-  // When the link has sent all of its bytes. Later than `departs` if the
-  // message waited for bandwidth.
+  // When the link has sent the last byte of the message. Later than `departs`
+  // if the message waited for bandwidth.
   Nanos line_until = 0;
   EventId event;                // 0 while held
   Message* previous = nullptr;  // on its link
@@ -66,7 +66,7 @@ class MessagePool {
   MessagePool(const MessagePool&) = delete;
   MessagePool& operator=(const MessagePool&) = delete;
 
-  // A message with these bytes, on no list.
+  // Returns a message that holds `bytes` and is not on any list.
   Message* New(std::string&& bytes) {
     if (free_ == nullptr) [[unlikely]] {
       free_ = &messages_.emplace_back();

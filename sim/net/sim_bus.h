@@ -19,9 +19,9 @@ namespace wringer::sim {
 class SimBus final : public env::MessageBus {
  public:
   // REQUIRES: runtime->alive(), the network has the party, and no other bus of
-  // the party is attached. Both must outlive the bus.
+  // the party is attached. `network` and `runtime` must outlive the bus.
   SimBus(SimNetwork* network, NodeRuntime* runtime);
-  ~SimBus() override;  // fences, if that was not done before
+  ~SimBus() override;  // calls Fence()
   SimBus(const SimBus&) = delete;
   SimBus& operator=(const SimBus&) = delete;
 

@@ -1,4 +1,4 @@
-// Parties, links, and the life of a message. What faults do is in
+// Parties, links, and the sending and delivery of messages. Link faults are in
 // link_faults.cc.
 #include "sim/net/sim_network.h"
 
@@ -81,8 +81,8 @@ std::uint32_t SimNetwork::PartyIndex(NodeId id) const {
   return static_cast<std::uint32_t>(it - parties_.begin());
 }
 
-// Rows of servers hold a column for every party; rows of clients hold columns
-// for servers only.
+// `links_` is a table with one row per sender. A server's row has a column for
+// every party; a client's row has columns for servers only.
 std::uint32_t SimNetwork::LinkIndex(std::uint32_t from,
                                     std::uint32_t to) const {
   const auto count = static_cast<std::uint32_t>(parties_.size());
@@ -252,7 +252,7 @@ std::uint64_t SimNetwork::Retime(Link& link, std::uint64_t old_rate) {
   constexpr std::uint64_t kNanosPerSecond = kSecond;
   Nanos old_free =
       world_->now();  // when the previous message is sent, at the old rate
-  Nanos free = world_->now();  // and at the new rate
+  Nanos free = world_->now();  // the same time, at the new rate
   Nanos last_arrival = 0;
   std::uint64_t count = 0;
   Message* next = nullptr;
@@ -264,7 +264,7 @@ std::uint64_t SimNetwork::Retime(Link& link, std::uint64_t old_rate) {
       continue;
     }
     if (count++ == 0) link.last_arrival = last_arrival;
-    // How many of its bytes were not sent yet at the old rate.
+    // Compute how many bytes of the message were not sent yet at the old rate.
     const Nanos begins = std::max(old_free, message->departs);
     std::uint64_t left = message->bytes.size();
     if (old_rate != 0) {

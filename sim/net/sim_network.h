@@ -1,6 +1,6 @@
-// The network: every message between replicas, config-service members and
-// clients, as opaque bytes. One event per delivery, no fiber, no allocation
-// beyond the pooled message.
+// The simulated network. It carries messages, as opaque bytes, between the
+// parties: replicas, config-service members and clients. Each delivery is one
+// event; it uses no fiber and allocates only the pooled message.
 //
 // Every directed pair of parties is a link with its own state in a dense table
 // (clients do not talk to each other and have no link). A message leaves when
@@ -92,15 +92,15 @@ class SimNetwork {
   void SetModel(NodeId from, NodeId to, const LinkModel& model);
   const LinkModel& model(NodeId from, NodeId to) const;
   bool HasLink(NodeId from, NodeId to) const;
-  // Sets the trace that gets the lines about `party`; null: none. It stays set
-  // across incarnations.
+  // Sets the trace that logs the messages of `party`; null: none. The trace
+  // stays set when the party restarts.
   void SetTrace(NodeId party, env::Trace* trace);
   // `watcher` must outlive the network.
   void AddWatcher(MessageWatcher* watcher) { watchers_.push_back(watcher); }
 
   // ---- faults ----
-  // Adds `fault` to each of `links` (duplicates and unknown ones ignored). It
-  // applies at once to the messages in flight on them.
+  // Adds `fault` to each of `links`; duplicate and unknown links are ignored.
+  // The fault also applies at once to messages in flight on these links.
   LinkFaultId AddFault(const LinkFault& fault,
                        const std::vector<LinkEnds>& links);
   // Ends the fault: connections may be opened again, held messages continue.
@@ -135,17 +135,17 @@ class SimNetwork {
     NodeId to;
     std::uint32_t from_party = 0;
     std::uint32_t to_party = 0;
-    std::uint64_t key = 0;          // of its random draws
-    std::uint64_t latency_key = 0;  // of its latency draws
+    std::uint64_t key = 0;          // key of its random draws
+    std::uint64_t latency_key = 0;  // key of its latency draws
     LinkModel model{};
     std::uint64_t sent = 0;  // ordinal of the next message
     Nanos line_free = 0;     // when its bandwidth is free again
     Nanos last_arrival = 0;  // fifo: no message arrives earlier
-    std::uint32_t cuts = 0;  // faults of each kind in force
+    std::uint32_t cuts = 0;  // number of active cut faults
     std::uint32_t holds = 0;
     MessageList in_flight;
     MessageList held;
-    // Index into faults_, in order of addition. Empty nearly always.
+    // Indexes into faults_, in the order they were added. Usually empty.
     std::vector<std::uint32_t> faults;
   };
 
@@ -181,8 +181,8 @@ class SimNetwork {
     return {DrawKey(link, draw), ordinal};
   }
 
-  // When a message of `bytes` that is ready at `ready` has left the network
-  // port of the sender, which all its links share.
+  // Returns the time at which a message has left the sender's network port,
+  // which all links of the sender share. `ready`: when the message is ready.
   Nanos LeavePort(const Link& link, Nanos ready, std::size_t bytes) {
     if (port_bytes_per_second_ == 0 || link.from_party == link.to_party ||
         link.from_party >= server_count_) {
@@ -207,7 +207,8 @@ class SimNetwork {
   }
   // Bytes per second; 0: unlimited. Counts the message if a fault slows it.
   std::uint64_t RateUnderFaults(const Link& link);
-  // The rate, and the index of the fault that sets it (kNoIndex: the model).
+  // Returns the bandwidth, and the index of the fault that limits it (kNoIndex
+  // if the link's model does).
   std::pair<std::uint64_t, std::uint32_t> RateOf(const Link& link) const;
   // Call it after the rate of the link changed from `old_rate`. Reschedules the
   // messages that still wait for bandwidth, and returns their number.
@@ -249,7 +250,7 @@ class SimNetwork {
   // Drops a message in flight; `why` goes into the trace.
   void Lose(Message* message, Slice why);
   void CountLost(const Link& link, std::uint64_t id, Slice why);
-  // Counts a message that a cut in force has stopped.
+  // Counts a message that an active cut has stopped.
   void CountStopped(const Link& link);
   void Reset(std::uint32_t link, LinkFaultEffect* effect);
   void ReceiverDied(std::uint32_t link);

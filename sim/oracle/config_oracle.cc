@@ -20,9 +20,9 @@ bool Includes(const Nodes& all, const Nodes& part) {
 
 }  // namespace
 
-// Each majority first takes the nodes that only its own set has, and then needs
-// the rest from the common nodes. The majorities always overlap if together
-// they need more common nodes than exist.
+// In the worst case, each majority contains all nodes that are only in its own
+// set, and takes the rest from the common nodes. So the majorities always
+// overlap if together they need more common nodes than exist.
 bool MajoritiesMeet(const Nodes& a, const Nodes& b) {
   std::size_t common = 0;
   for (const NodeId node : a) common += Has(b, node) ? 1U : 0U;
@@ -59,8 +59,8 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
 void ConfigOracle::CheckStep(NodeId node,
                              const replication::ClusterView& before,
                              const replication::ClusterView& view) {
-  // An operator may have granted epochs by hand. The config service then
-  // continues with the next round of epochs.
+  // An operator may have granted epochs by hand. The config service then jumps
+  // to the next multiple of kEpochsPerRound.
   const bool jumps = view.epoch > before.epoch &&
                      view.epoch.value() % replication::kEpochsPerRound == 0;
   if (view.epoch != before.epoch.next() && !jumps) {
@@ -99,8 +99,8 @@ void ConfigOracle::CheckStep(NodeId node,
 }
 
 bool ConfigOracle::Meet(const Voters& a, const Voters& b) {
-  // A joint decision needs a majority of each half. So two decisions overlap
-  // if any pair of halves does.
+  // A joint decision needs a majority of both `old` and `next`. So it is enough
+  // if the majorities of one set of `a` and one set of `b` overlap.
   for (const Nodes* left : {&a.old, &a.next}) {
     for (const Nodes* right : {&b.old, &b.next}) {
       if (left->empty() || right->empty()) continue;

@@ -1,12 +1,12 @@
 // Checks that consecutive configurations overlap, so that no two of them can
 // decide independently.
 //
-//   view    all nodes that install an epoch install the same view; epochs
-//           follow one by one, or begin a round (kEpochsPerRound); the primary
-//           is in sync; a new primary comes from the in-sync set before, and
-//           adds no node to it
-//   quorum  along a leader's membership changes, any two majorities that can
-//           decide overlap: by single steps, or through joint quorums
+//   view    all nodes install the same view for an epoch; each epoch is the
+//           previous one plus 1, or a multiple of kEpochsPerRound; the
+//           primary is in sync; a new primary comes from the previous in-sync
+//           set, and adds no node to that set
+//   quorum  when a leader changes the voters, every old majority overlaps
+//           every new one (by single-node steps or by joint quorums)
 #ifndef WR_SIM_ORACLE_CONFIG_ORACLE_H_
 #define WR_SIM_ORACLE_CONFIG_ORACLE_H_
 
@@ -43,7 +43,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
     Term term;
     std::uint64_t version = 0;
     std::vector<NodeId> old;
-    std::vector<NodeId> next;  // while joint
+    std::vector<NodeId> next;  // empty unless in a joint configuration
   };
   struct Leader {
     bool leads = false;

@@ -1,12 +1,12 @@
 // Checks that a replica finds damaged data if and only if a fault caused it.
 //
-//   damage    when a replica sets its data aside, a fault explains the damage
-//   snapshot  a fault explains a replica snapshot that arrives damaged
+//   damage    a replica discards its data as damaged only after a fault
+//   snapshot  a replica snapshot arrives damaged only after a fault
 //   scrub     a scrub reports the damage that it reads
 //
-// The replica restores its data from the others, or requests the snapshot
-// again. So clients do not notice a node that damages its own data; only this
-// oracle does.
+// After damage, a replica restores its data from other replicas, or requests
+// the snapshot again. So clients do not notice a node that damages its own
+// data; only this oracle does.
 #ifndef WR_SIM_ORACLE_DAMAGE_ORACLE_H_
 #define WR_SIM_ORACLE_DAMAGE_ORACLE_H_
 
@@ -77,12 +77,12 @@ class DamageOracle final : public Oracle {
   }
 
  private:
-  // A scrub may ignore damage in a place that is no longer in use, so allow a
+  // A scrub may ignore damage to bytes that are no longer in use, so allow a
   // few misses.
   static constexpr int kMissedMost = 3;
   struct Scrub {
     bool now = false;  // the current step has read damaged bytes
-    int missed = 0;    // steps that did so and found nothing
+    int missed = 0;    // steps that read damage but did not report it
   };
 
   void NoteDamage(NodeId node) {
@@ -96,7 +96,7 @@ class DamageOracle final : public Oracle {
   FindingLog* const log_;
   std::set<NodeId> damaged_;  // nodes with a disk that a fault has damaged
   bool ever_damaged_ = false;
-  std::set<NodeId> aside_;  // found damaged data since their last boot
+  std::set<NodeId> aside_;  // nodes that found damage since their boot
   std::map<NodeId, Scrub> scrubbed_;
 };
 

@@ -1,4 +1,4 @@
-// A RunWitness that also wants to see the disks of the nodes.
+// Extra interface for a RunWitness that inspects the disks of the nodes.
 #ifndef WR_SIM_ORACLE_DISK_WITNESS_H_
 #define WR_SIM_ORACLE_DISK_WITNESS_H_
 
@@ -15,7 +15,7 @@ class DiskWitness {
   using DiskOf = std::function<SimDisk*(NodeId)>;
 
   virtual ~DiskWitness() = default;
-  // Called before the first event. Only inspections of the disk are allowed.
+  // Called before the first event. The witness must not change a disk.
   virtual void AttachDisks(DiskOf disk_of) = 0;
 };
 

@@ -33,7 +33,7 @@ class FenceOracle final : public Oracle {
   const OraclePromises promises_;
   FindingLog* const log_;
   absl::btree_map<Term, NodeId> acknowledged_by_;
-  absl::btree_map<NodeId, Term> acting_;  // since the last boot
+  absl::btree_map<NodeId, Term> acting_;  // latest epoch since the last boot
   absl::btree_map<Term, NodeId> granted_;
 };
 

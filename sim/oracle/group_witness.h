@@ -1,5 +1,5 @@
-// A RunWitness that also gets the reports of the other groups in a cluster with
-// shards. The first data group reports to the witness itself.
+// GroupWitness is an extra interface for a RunWitness in a cluster with shards.
+// It lets the witness get the reports of all groups, not only of the first one.
 #ifndef WR_SIM_ORACLE_GROUP_WITNESS_H_
 #define WR_SIM_ORACLE_GROUP_WITNESS_H_
 

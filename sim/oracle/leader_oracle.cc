@@ -26,8 +26,8 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
   }
   replica.term = role.term;
   replica.meta = role.meta;
-  // Without `one_leader` a replica picks its own term, which counts only from
-  // its first promise.
+  // Without `one_leader` a replica picks its own term. That term counts only
+  // after the replica's first promise as leader (see OnPromise).
   if (promises_.one_leader) {
     replica.greatest = std::max(replica.greatest, role.term);
   }
@@ -36,8 +36,8 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
 void LeaderOracle::OnPromise(const replica::PromisingMessageSent& sent) {
   Replica& replica = Of(sent.node);
   if (!replica.leads) return;
-  // Promises made as a backup may become durable, and be sent, only now. They
-  // do not count as acts of the leader.
+  // A promise that the node made earlier, as a backup, may become durable and
+  // be sent only now. Such a promise does not count as an act of the leader.
   const replication::Promise& promise = *sent.promise;
   const bool as_leader = promise.meta >= replica.meta ||
                          promise.log.term == replica.term ||

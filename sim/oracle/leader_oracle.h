@@ -27,7 +27,7 @@ class LeaderOracle final : public Oracle {
     Term greatest;     // highest term in which it acted as leader
     Term promised;     // highest term with a promise made as leader
     Term term;         // its current term; valid while `leads`
-    MetaVersion meta;  // the version that made it leader
+    MetaVersion meta;  // the hard state version that made it leader
     bool leads = false;
   };
   Replica& Of(NodeId node) {

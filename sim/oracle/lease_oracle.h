@@ -7,8 +7,8 @@
 // appointed primary while another one has a valid lease, even if that holder
 // cannot be reached.
 //
-// Valid as long as the drift of every clock is within the bound that leases
-// assume.
+// The check is valid only while every clock's drift is within the bound that
+// leases assume.
 #ifndef WR_SIM_ORACLE_LEASE_ORACLE_H_
 #define WR_SIM_ORACLE_LEASE_ORACLE_H_
 
@@ -40,7 +40,7 @@ class LeaseOracle final : public Oracle, public WorldObserver {
   const bool shared_;
   const Look look_;
   FindingLog* const log_;
-  // The newest epoch appointed; members report old ones again after a boot.
+  // The newest epoch seen. Members report older epochs again after a boot.
   Epoch newest_;
   // Nodes that held a lease at their last event; it may have expired since.
   std::set<NodeId> holders_;

@@ -35,8 +35,8 @@ struct Finding {
 class FindingLog {
  public:
   explicit FindingLog(const World* world) : world_(world) {}
-  // Keeps the first findings of a run and counts the rest. `cold` moves the
-  // code that builds their texts out of the checks that run at every event.
+  // Keeps the first findings of a run and counts the rest. With `cold`, the
+  // compiler moves the callers' formatting code out of their hot paths.
   [[gnu::cold]] void Add(NodeId node, Slice rule, std::string text,
                          LogIndex entry = {}) {
     AddAt(world_->scenario_now(), node, rule, std::move(text), entry);
@@ -111,7 +111,7 @@ class Oracle : public replica::ReplicaObserver {
   std::array<bool, kAnswered + 1> ignored_{};
 };
 
-// Is called after each event of a node, to inspect its status.
+// Inspects the status of a node after each event of that node.
 class StatusWatcher {
  public:
   virtual ~StatusWatcher() = default;

@@ -14,7 +14,7 @@ namespace {
 using shard::Holding;
 using shard::KeyRange;
 
-// The keys that both ranges contain; nothing if they do not overlap.
+// Returns the intersection of the ranges; nullopt if they do not overlap.
 std::optional<KeyRange> Common(const KeyRange& a, const KeyRange& b) {
   KeyRange both{std::max(a.begin, b.begin), a.end};
   if (both.end.empty() || (!b.end.empty() && b.end < both.end)) {

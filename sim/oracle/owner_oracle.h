@@ -2,11 +2,11 @@
 // changes in the logs of the groups.
 //
 //   one-owner   no key is owned by two groups at a time. The directory names a
-//               group only after the range was granted to it, with that epoch
-//   shard-move  the new owner of a range holds what the old one held when it
-//               stopped to serve it
-//   served      a group reads and writes only keys that it owns at that place
-//               in its log, for clients whose table is new enough
+//               group and epoch only after that group was granted the range
+//   shard-move  the new owner of a range has the data that the old owner had
+//               when it stopped serving the range
+//   served      a group reads and writes only keys that it owns at that log
+//               index, and only for clients whose shard table is new enough
 //
 // Replicas execute the same change at different times. The first execution
 // counts, because the change is committed by then.
@@ -50,7 +50,7 @@ class OwnerOracle final : public Oracle {
   void CheckAgainst(NodeId node, GroupId group, const Group& changed);
 
   FindingLog* const log_;
-  shard::Table table_;  // of the directory
+  shard::Table table_;  // the directory's table
   absl::btree_map<GroupId, Group> groups_;
   absl::btree_map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch
   std::uint64_t checked_ = 0;

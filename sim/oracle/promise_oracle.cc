@@ -25,8 +25,8 @@ void PromiseOracle::OnAppended(const replica::EntriesAppended& appended) {
   std::erase_if(ledger.known_damage,
                 [first](LogIndex damaged) { return damaged >= first; });
   ledger.end = appended.entries->back().index;
-  // A replica takes no entries while it installs a snapshot. So if it did not
-  // report the snapshot as installed, it has refused it.
+  // A replica appends no entries while it installs a snapshot. So if a snapshot
+  // is still pending here, the replica has refused it.
   ledger.installing = {};
 }
 
@@ -118,8 +118,8 @@ void PromiseOracle::ReleaseReplaced(const replica::ReplicaView& view,
   ledger->log = std::min({ledger->log, view.log_last, left});
 }
 
-// The node may have died after it stored the snapshot of a newer leader and
-// before it reported that. Then its log begins after the snapshot.
+// The node may have stored the snapshot of a newer leader and died before it
+// reported the installation. Then its log begins after the snapshot.
 void PromiseOracle::ReleaseInstalled(const replica::ReplicaView& view,
                                      Ledger* ledger) {
   const LogPosition installed = std::exchange(ledger->installing, {});
@@ -205,13 +205,14 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
     const std::size_t needed = std::erase_if(
         ledger.known_damage,
         [&view](LogIndex damaged) { return damaged > view.applied.index; });
-    // The page cache may have hidden the damage from an earlier boot.
+    // An earlier boot may have missed the damage, by reading from the page
+    // cache.
     ledger.damaged |= needed > 0 && ledger.ever_damaged;
   }
   ReleaseInstalled(view, &ledger);
   const bool held = !ledger.damaged && (promises_.synced || !ledger.power_lost);
-  // Recovery may already have appended entries, so this is an upper bound of
-  // what it found.
+  // Recovery may already have appended entries, so `found` is an upper bound of
+  // the position that recovery found.
   const LogPosition found = std::max(view.log_last, view.log_base);
   if (held && found < ledger.log) {
     log_->Add(view.id, "promise",
@@ -249,7 +250,7 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.log = std::min(ledger.log, left);
   ledger.written = std::min(ledger.written, left);
   ledger.meta = std::min(ledger.meta, view.durable.meta);
-  // A bad recovery shows in the first promises after it, so check those.
+  // A bad recovery affects the first promise after it, so run check 2 on that.
   if (ledger.power_lost) ledger.suspect = std::max(ledger.suspect, 1u);
   ledger.power_lost = false;
   ledger.damaged = std::exchange(ledger.damaged_in_boot, false);
@@ -276,8 +277,8 @@ void PromiseOracle::OnDeath(const DeathNotice& death) {
   ledger->damaged_in_boot = false;  // the next boot reads everything again
 }
 
-// Damage to the data may be found long after the boot that followed it. Then
-// the log is lost, too, and the node must report that.
+// The node may detect damaged data long after it has booted. It then loses its
+// log, too, and must report the loss.
 void PromiseOracle::OnStateLost(NodeId node, const absl::Status&) {
   Ledger& ledger = LedgerOf(node);
   if (!ledger.ever_damaged) return;

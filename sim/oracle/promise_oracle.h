@@ -4,20 +4,19 @@
 // There are four checks:
 //   1. At the end of the event in which a promise was sent, the log store of
 //      the node must report the promised entries as durable.
-//   2. A recovery of a copy of the node's durable image must find them, too.
-//      This check does not rely on the engine's reports. It is slow, so it is
-//      made only for a few promises of each node: number 1, 8, 64 ..., the
-//      first one after a power loss, and some after the disk began to fail.
-//      Entries that an installed snapshot covers are held by the state, so the
-//      log on disk may still be the old one.
-//   3. After a log was cut, at its end or at its beginning, such a recovery
-//      must still find every entry that the log store reports as durable (rule
-//      `recovery`).
-//   4. After the next boot, recovery must have found all that was promised.
+//   2. Recovery, run on a copy of the node's durable disk image, must also
+//      find these entries. This check does not rely on the engine's reports.
+//      It is slow, so it runs only for a few promises of each node: number 1,
+//      8, 64 ..., the first after a power loss, and some after the disk began
+//      to fail. It skips entries that an installed snapshot covers, because
+//      the log on disk may still be the old one.
+//   3. After a log was truncated at either end, such a recovery must still find
+//      every entry that the log store reports as durable (rule `recovery`).
+//   4. After the next boot, recovery must have found all promised data.
 //
-// A promise is lowered if a new leader makes the node truncate its log, or
-// replaces the log by a snapshot, which may be shorter or of an older term. The
-// node may die before it reports that the snapshot is installed.
+// The oracle lowers the promised position if a new leader makes the node
+// truncate its log, or replaces the log by a snapshot, which may be shorter or
+// of an older term. The node may die before it reports the installation.
 //
 // A wiped disk cancels all promises. A damaged disk cancels them if the node
 // reports a loss, refuses to serve, or cannot detect the loss because no later
@@ -43,7 +42,7 @@ namespace wringer::sim {
 
 class PromiseOracle final : public Oracle, public WorldObserver {
  public:
-  // Returns the state of a node between events; nothing if it is down.
+  // Returns the state of a node between events; nullopt if it is down.
   using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
   // Runs recovery on a copy of the node's disk as a power loss would leave it
@@ -99,28 +98,28 @@ class PromiseOracle final : public Oracle, public WorldObserver {
     // Greatest position promised as written to the page cache.
     LogPosition written;
     Term term;  // the node's term, as last reported
-    // The snapshot that is replacing the log, and the node's term when that
-    // began. {}: none.
+    // Position of the snapshot that is replacing the log, and the node's term
+    // when the installation began. {}: none.
     LogPosition installing;
     Term installing_term;
     std::uint64_t promises = 0;  // so far
     std::uint64_t next_shadow = kFirstShadow;
     std::uint32_t suspect = 0;  // promises that still get check 2
-    bool fresh = false;         // promised in the event that runs now
+    bool fresh = false;         // made a promise in the current event
     bool damaged = false;       // a fault may have destroyed promised data
     bool ever_damaged = false;
     // The disk was damaged during the current boot, maybe after recovery had
     // read the damaged data.
     bool damaged_in_boot = false;
     bool power_lost = false;
-    LogIndex end;             // of its log, as appended last
-    LogIndex base;            // of its log, as last seen
-    std::uint32_t drops = 0;  // times its log was cut at the front
+    LogIndex end;             // index of the last appended entry
+    LogIndex base;            // the log's base index, as last seen
+    std::uint32_t drops = 0;  // truncations at the start of the log
     // Damaged entries that the node's own recovery has reported, and whose
     // effects its state holds. Ascending.
     std::vector<LogIndex> known_damage;
-    // The log was truncated; run check 3 once it is durable up to here. 0: no
-    // check.
+    // Set when the log was truncated: run check 3 once the log is durable up to
+    // this index. 0: no check is pending.
     LogIndex check_at;
   };
 

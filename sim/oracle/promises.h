@@ -31,7 +31,7 @@ struct OraclePromises {
   bool leases = false;
   // Each replica in sync holds a lease, not only the leader.
   bool shared_leases = false;
-  // The node that votes and stores the terms of the log, but no data; 0: none.
+  // The Raft witness: it votes and stores log terms, but no data. 0: none.
   NodeId witness{};
 };
 
@@ -39,13 +39,13 @@ struct OraclePromises {
 struct CopyPromises {
   std::size_t n = 0;         // owners of a key
   std::size_t w = 0;         // copies before a write is acknowledged
-  std::size_t r = 0;         // owners that a read of the workload asks
+  std::size_t r = 0;         // owners that a workload read queries
   bool hints_count = false;  // sloppy: a hint counts as one of the `w` copies
   Nanos hint_ttl = 0;
   bool synced = true;  // a copy survives a power loss
   // Versions are taken from the clocks of the nodes.
   bool clock_versions = false;
-  // Each region accepts writes alone, so that they may conflict.
+  // Each region accepts writes independently, so writes may conflict.
   bool leaders_by_region = false;
   // If two writes are concurrent, both values are kept.
   bool keeps_concurrent = false;

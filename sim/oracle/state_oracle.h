@@ -6,8 +6,8 @@
 //   state  replicas that have executed the same log up to an index hold the
 //          same data; and no snapshot replaces a newer state (unless the
 //          design rebuilds diverged replicas)
-//   fence  along a replica's log terms never decrease, and its applied index
-//          grows by one
+//   fence  along a replica's log, terms never decrease; the applied index
+//          grows in steps of one
 //
 // Memory: 32 bytes for each entry ever executed, shared by all replicas.
 #ifndef WR_SIM_ORACLE_STATE_ORACLE_H_
@@ -47,7 +47,7 @@ class StateOracle final : public Oracle {
     Term term;  // 0: not executed yet
     std::uint64_t payload_hash = 0;
     std::uint64_t state_digest = 0;
-    NodeId node;  // the first to execute it
+    NodeId node;  // the first node that executed the entry
   };
 
   Slot& At(LogIndex index);

@@ -15,7 +15,7 @@ namespace wringer::sim {
 
 class RunWitness : public Oracle, public WorldObserver, public MessageWatcher {
  public:
-  // Returns nothing for a node that is down. Valid while the run lasts.
+  // Returns nullopt for a node that is down. Valid while the run lasts.
   using LookAt = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
   // Called before the first event. A witness must never change the run.

@@ -1,21 +1,22 @@
-// A judged run as the playground shows it: one JSON document, "wringer-film-1".
+// Writes a run and its verdict as one JSON document for the playground, in the
+// format "wringer-film-1":
 //
 //   format, digest, passed, command
-//   load: end of the load      end: of the run, all times in microseconds
-//                              since the load began
+//   load, end: when the load and the run ended. All times are microseconds
+//              since the load began
 //   parties: ["n1", "c1", ..]  as Scene::parties
 //   keys: ["k0", ..]
 //   ops: [[id, client, kind, key, call, duration, outcome, node, seen], ..]
 //        kind: 0 get, 1 put, 2 delete, 3 cas; duration -1: the client still
-//        waited; outcome: 0 ok, 1 failed, 2 unknown; node: name of the one that
+//        waited; outcome: 0 ok, 1 failed, 2 unknown; node: the node that
 //        answered; seen: id of the write that a read returned
 //   messages: [[sent, duration, from, to, kind, first, count, lost], ..]
 //   events: [[at, node, kind, a, b], ..]    kinds as in reports/scene/scene.h
 //   files: [[at, node, path, bytes, bytes on disk], ..]   of a single node, as
 //          in Scene::files
 //   groups, shards: as in reports/render/html_data.h
-//   faults: [{id, kind, target, from, to, effective, effect}, ..]   that fired
-//   lost: ids of the writes that were confirmed and that no node has in the end
+//   faults: [{id, kind, target, from, to, effective, effect}, ..]  only fired
+//   lost: ids of the acknowledged writes that no node has at the end
 //   wrong: [[id of the read, id of the write that it should have seen], ..]
 //   violations: [[id, summary, excused], ..]
 //   checks: [[id, name, status, violations, coverage], ..]
@@ -29,7 +30,8 @@
 
 namespace wringer::playground {
 
-// Returns only the verdict: one line of JSON with `digest` to `checks`.
+// Returns only the verdict: one line of JSON with the fields digest, passed,
+// command, lost, wrong, violations and checks.
 std::string VerdictOf(const cli::PrintedRun& run);
 std::string FilmOf(const cli::PrintedRun& run, const reports::Scene& scene);
 

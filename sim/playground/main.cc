@@ -6,10 +6,11 @@
 // In WebAssembly it is a library. Its function `answer` can be called many
 // times, each time with new arguments and streams.
 //
-// FORMAT is digest, text, json, film (film.h) or page: a line with the verdict
-// (film.h), then the report as HTML. NAME stands for the path of the file in
-// messages; each KEY=VALUE is a setting, as with --set; --no-expect as on the
-// command line. Exit code 2 and messages on stderr: the scenario has a mistake.
+// FORMAT is digest, text, json, film (film.h) or page. "page" prints a line
+// with the verdict (film.h), then the report as HTML. NAME is the file name
+// shown in messages. Each KEY=VALUE is a setting, as with --set. --no-expect
+// works as in `wringer run`. If the scenario has a mistake, the program prints
+// messages to stderr and exits with code 2.
 #include <array>
 #include <cstdio>
 #include <string>
@@ -70,7 +71,7 @@ std::string CommandOf(const Request& request) {
   return line;
 }
 
-// The fault that was set last: "faults.timeline.ID={...}".
+// Returns the ID of the last setting of the form "faults.timeline.ID={...}".
 std::string FaultOf(const std::vector<std::string>& settings) {
   constexpr Slice kPlace = "faults.timeline.";
   for (std::size_t i = settings.size(); i-- > 0;) {

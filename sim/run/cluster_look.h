@@ -15,7 +15,7 @@ namespace wringer::sim {
 
 class ClusterLook : public ClusterState {
  public:
-  // REQUIRES: both outlive this.
+  // REQUIRES: `cluster` and `group` outlive this object.
   ClusterLook(const Cluster* cluster, const client::GroupNodes* group)
       : cluster_(cluster), group_(group) {}
 

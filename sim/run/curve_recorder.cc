@@ -9,7 +9,7 @@
 namespace wringer::sim {
 namespace {
 
-// The run looks every 10 ms, so each bucket gets at least one look.
+// The run calls Look every 10 ms, so each bucket gets at least one sample.
 constexpr Nanos kFirstWidth = 20 * kMillisecond;
 constexpr Nanos kLooksInBucket = 8;
 
@@ -150,7 +150,7 @@ void CurveRecorder::LookAtLag() {
 }
 
 void CurveRecorder::RecordSpells(Nanos now) {
-  if (now != last_look_) LookAtLag();  // else Record has just looked
+  if (now != last_look_) LookAtLag();  // otherwise Record has just done this
   for (Node& node : nodes_) {
     const bool was_behind = std::exchange(node.behind, node.lag > *lag_most_);
     if (!node.behind) continue;
@@ -163,7 +163,7 @@ void CurveRecorder::RecordSpells(Nanos now) {
 
 void CurveRecorder::Record(Nanos now) {
   LookAtLag();
-  // The bucket in which the time since the last look ends.
+  // Returns the bucket of time `at`. A bucket includes its end, not its start.
   const auto bucket_of = [this](Nanos at) {
     return static_cast<std::size_t>(std::max<Nanos>(0, at - start_ - 1) /
                                     width_);

@@ -1,8 +1,8 @@
-// Records the curves of the nodes (node_curves.h).
+// Samples the nodes over time, for the charts in reports (node_curves.h).
 //
 // The run calls Look between events, so recording schedules nothing and does
-// not change the digest. A run of any length has at most kBucketsMost buckets:
-// when all are used, neighbours are merged in pairs.
+// not change the digest. Samples are summed up in time buckets. There are at
+// most kBucketsMost buckets: when all are used, neighbours are merged in pairs.
 #ifndef WR_SIM_RUN_CURVE_RECORDER_H_
 #define WR_SIM_RUN_CURVE_RECORDER_H_
 
@@ -21,11 +21,11 @@ class CurveRecorder {
  public:
   static constexpr std::size_t kBucketsMost = 512;
 
-  // With `lag_most`, it also records when the lag of a node is greater.
-  // REQUIRES: `cluster` outlives this.
+  // If `lag_most` is set, also records the periods in which a node's lag
+  // exceeds it. REQUIRES: `cluster` outlives this object.
   CurveRecorder(const Cluster* cluster, std::optional<std::uint64_t> lag_most);
 
-  // The load begins. Calls of Look before this do nothing.
+  // Call it when the load begins. Until then, Look does nothing.
   void Start(Nanos now);
   void Look(Nanos now) {
     if (now >= next_look_) Record(now);
@@ -38,7 +38,7 @@ class CurveRecorder {
   struct Copy {
     std::size_t node = 0;  // index in nodes_
     LogPosition executed;
-    bool member = true;  // false: it has left the group and gets no new entries
+    bool member = true;  // false: removed from the group; gets no new entries
   };
   struct Group {
     GroupId id;
@@ -62,11 +62,11 @@ class CurveRecorder {
     std::uint64_t lag = 0;      // now
     std::uint64_t backlog = 0;  // now
     std::uint64_t waiting = 0;  // messages, when they were last counted
-    Nanos queue_time = 0;       // of its disk, until the last look
-    NodeWork work;              // since it started, until the last look
+    Nanos queue_time = 0;       // its disk's total, at the last sample
+    NodeWork work;              // total since its start, at the last sample
     std::vector<Point> points;
     std::vector<LagSpell> spells;
-    bool behind = false;  // the last of `spells` goes on
+    bool behind = false;  // the last of `spells` has not ended
   };
 
   void Record(Nanos now);
@@ -82,7 +82,7 @@ class CurveRecorder {
   const Cluster* const cluster_;
   const std::optional<std::uint64_t> lag_most_;
   std::vector<Node> nodes_;
-  std::vector<Group> groups_;    // empty without logs
+  std::vector<Group> groups_;    // empty in models without a log
   std::vector<Nanos> observed_;  // the time that each bucket covers
   Nanos width_;
   Nanos start_ = 0;

@@ -22,8 +22,8 @@ namespace wringer::sim {
 
 class DetectorAgreement {
  public:
-  // Checks the nodes of `core`, whose faults are healed. REQUIRES: they outlive
-  // this.
+  // Checks the nodes of `core`, whose faults are healed. REQUIRES: these nodes
+  // outlive this object.
   DetectorAgreement(const Scenario& scenario,
                     const std::vector<const SimNode*>& core);
 
@@ -32,8 +32,8 @@ class DetectorAgreement {
   // Checks all detectors. Returns true if by now each node has considered each
   // other node alive in at least one call.
   bool Reached();
-  // "n1 considers n3 dead", as of the last call of Reached; empty if that
-  // returned true.
+  // Returns a text like "n1 considers n3 dead", as of the last call of Reached.
+  // Empty if Reached returned true.
   std::string Accusation() const;
 
  private:

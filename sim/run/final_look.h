@@ -1,5 +1,5 @@
-// The last look at a settled cluster: every key is read once more by a client,
-// and every replica's data is dumped from its engine.
+// The final check of a settled cluster: a client reads every key once more, and
+// every replica's data is dumped from its engine.
 #ifndef WR_SIM_RUN_FINAL_LOOK_H_
 #define WR_SIM_RUN_FINAL_LOOK_H_
 
@@ -20,8 +20,8 @@
 
 namespace wringer::sim {
 
-// Ids of operations that do not come from a client of the workload. They are
-// higher than all ids of such clients.
+// Id series for operations that do not come from a workload client. The
+// resulting ids are higher than all ids of workload clients.
 inline constexpr std::uint64_t kPreloadIds = 1;
 inline constexpr std::uint64_t kFinalReadIds = 2;
 inline constexpr std::uint64_t kCoreWriteIds = 3;
@@ -32,7 +32,7 @@ inline OpId ScriptOpId(std::uint64_t series, std::uint64_t number) {
 
 class FinalLook {
  public:
-  // REQUIRES: all outlive this.
+  // REQUIRES: all arguments outlive this object.
   FinalLook(Cluster* cluster, const Recoverability* core,
             reports::History* history)
       : cluster_(cluster),
@@ -53,19 +53,21 @@ class FinalLook {
   // data counts as the data of the cluster; kNoNode in leaderless models.
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
-  // The version of each key of transactions, which the final state leaves out.
-  // A key is missing if no replica of it could be read.
+  // Returns the final version of each key that transactions use; the final
+  // state omits these keys. A key is missing if none of its replicas could be
+  // read.
   std::map<reports::KeyId, reports::Tag> TxnVersions() const;
 
  private:
   void StartDump(SimNode* node, GroupId group, std::size_t place);
-  // The nodes that must hold each key now. Membership may change until Write.
+  // Returns the nodes that must hold each key now. The membership may change
+  // before Write is called.
   std::vector<reports::KeyOwners> FindOwners() const;
 
   struct Dump {
     NodeId node;
     std::uint64_t applied = 0;
-    std::size_t open = 0;     // replicas of the node that are still read
+    std::size_t open = 0;     // replicas whose dump is still running
     bool unreadable = false;  // at least one replica cannot be read
     bool complete = false;
     std::vector<SimNode::StoredItem> items;
@@ -84,7 +86,7 @@ class FinalLook {
   const Recoverability* core_;
   reports::History* history_;
   std::shared_ptr<State> state_;
-  std::vector<reports::KeyOwners> owners_;  // when the dumps began
+  std::vector<reports::KeyOwners> owners_;  // owners when the dumps began
 };
 
 }  // namespace wringer::sim

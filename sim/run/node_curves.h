@@ -12,9 +12,9 @@ namespace wringer::sim {
 
 // What a node did in a part of the run.
 struct NodeWork {
-  Nanos stalled = 0;           // writes waited for the storage engine
-  std::uint64_t flushes = 0;   // memory tables and checkpoints written
-  std::uint64_t merged = 0;    // bytes that merges wrote
+  Nanos stalled = 0;           // time that writes waited for the engine
+  std::uint64_t flushes = 0;   // memtables and checkpoints written
+  std::uint64_t merged = 0;    // bytes that compactions wrote
   std::uint64_t received = 0;  // bytes of replica snapshots
   std::uint64_t executed = 0;  // log entries
 
@@ -28,11 +28,11 @@ struct NodeWork {
   }
 };
 
-// A time in which every look at a node found its lag above expect.lag.max.
+// A period in which every sample of a node's lag exceeded expect.lag.max.
 struct LagSpell {
-  Nanos first = 0;  // of these looks; both count from the start of the load
+  Nanos first = 0;  // time of the first sample, since the load began
   Nanos last = 0;
-  std::uint64_t greatest = 0;  // lag
+  std::uint64_t greatest = 0;  // the greatest lag in the period
 };
 
 struct NodeCurve {
@@ -42,18 +42,18 @@ struct NodeCurve {
   // keys of which another owner has a newer version. The maximum in each
   // bucket.
   std::vector<std::uint64_t> lag;
-  // Not in buckets, because a wide bucket would join separate spells.
+  // Not stored in buckets, because a wide bucket would join separate periods.
   std::vector<LagSpell> lag_spells;
-  // Entries that it had appended as a leader, and not executed yet. The
-  // greatest number of each bucket.
+  // Entries that the node had appended as leader and not executed yet. The
+  // maximum in each bucket.
   std::vector<std::uint64_t> backlog;
   // How many requests waited for the disk or were served by it: the mean of
   // each bucket, in thousandths.
   std::vector<std::uint64_t> disk_queue;
-  // Messages that had arrived and waited for its CPU. The greatest number of
+  // Messages that had arrived and waited for the node's CPU. The maximum in
   // each bucket.
   std::vector<std::uint64_t> waiting;
-  // Bytes of its files. The greatest number of each bucket.
+  // Size of the node's files in bytes. The maximum in each bucket.
   std::vector<std::uint64_t> disk_used;
   // The part of disk_used that the replicated logs take.
   std::vector<std::uint64_t> log;

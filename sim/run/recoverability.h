@@ -29,7 +29,7 @@ namespace wringer::sim {
 
 class Recoverability {
  public:
-  // REQUIRES: both outlive this.
+  // REQUIRES: `scenario` and `cluster` outlive this object.
   Recoverability(const Scenario* scenario, const Cluster* cluster);
 
   // Records which disks the faults in `ledger` have damaged. Call it again
@@ -48,13 +48,14 @@ class Recoverability {
   std::vector<NodeId> Refusing() const;
   // The replicas that are not excused.
   std::vector<const SimNode*> Core() const;
-  // The node is in the core, and has not left the group.
+  // True if the node is in the core and has not left the group.
   bool IsMember(NodeId node, GroupId group) const;
-  // The core agrees, and can serve without the other nodes.
+  // True if the replicas of the core agree and can serve without the other
+  // nodes.
   bool CoreAgrees() const;
-  // Some node leads each group, or the model has no leaders. CoreAgrees is not
-  // enough, because replicas that have all lost their disks agree, too. The
-  // leader may be a node outside the core that can still work in part.
+  // True if every group has a leader, or the model has no leaders. CoreAgrees
+  // is not enough, because replicas that have all lost their disks agree, too.
+  // The leader may be a node outside the core that still works in part.
   bool HasLeader() const;
   bool CoreConverged() const { return CoreAgrees() && HasLeader(); }
   // True if transactions hold locks in the core. Ignores the old locks of a
@@ -81,7 +82,7 @@ class Recoverability {
     Group(const Recoverability* owner, const client::GroupNodes* group)
         : ClusterLook(owner->cluster_, group), owner_(*owner) {}
 
-    // Failed, or left the group.
+    // True if the node has failed or has left the group.
     bool IsLost(NodeId node) const override;
     bool Refuses(NodeId node) const override {
       return owner_.Refuses(node, group());
@@ -92,7 +93,7 @@ class Recoverability {
     const Recoverability& owner_;
   };
 
-  // The replica has stopped because a fault damaged the disk of its node.
+  // True if the replica has halted because a fault damaged its node's disk.
   bool Refuses(NodeId node, GroupId group) const;
   // True if the fault may have destroyed data that `node` had acknowledged.
   bool Damages(const FaultSpec& fault, NodeId node) const;

@@ -33,9 +33,9 @@ namespace {
 // It is not an event, so it does not change the digest.
 constexpr Nanos kLookEvery = 10 * kMillisecond;
 constexpr Nanos kBootLookEvery = 1 * kMillisecond;
-// How often the run reads the real clock, which costs as much as many events.
-// There are two limits, because a busy phase runs many events between two
-// looks, and a quiet phase almost none.
+// How often the run reads the real clock. One read costs as much as many
+// events. There are two limits, because a busy phase runs many events between
+// two looks, and a quiet phase almost none.
 constexpr std::uint64_t kEventsBetweenTimeChecks = 4096;
 constexpr int kLooksBetweenTimeChecks = 16;
 constexpr Nanos kBootLimit = 1 * kSecond;
@@ -46,8 +46,8 @@ constexpr int kSettlesMost = 10;
 // How long disk calls may still fail after the faults ended.
 constexpr Nanos kLastFailures = 2 * kSecond;
 constexpr Nanos kLastLookLimit = 30 * kSecond;
-// Enough for a run of a minute. Memory that is reserved and not used costs
-// nothing, but a vector that grows copies its elements.
+// Capacity reserved for the history; enough for a run of a minute. Unused
+// reserved memory costs nothing, but a growing vector copies its elements.
 constexpr std::size_t kRoomForOperations = 1 << 17;
 
 WorldOptions WorldOptionsOf(const Scenario& scenario, const RunOptions& options,
@@ -135,7 +135,8 @@ class Runner {
   template <typename Done>
   bool RunUntil(Nanos deadline, Done done, Nanos look_every = kLookEvery);
   bool OutOfTime();
-  // A client that calls a node during its boot would wait for a timeout.
+  // Waits until the cluster is ready, because a client's request to a booting
+  // node would time out.
   void AwaitReady(Nanos deadline) {
     RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
@@ -154,8 +155,8 @@ class Runner {
   RunResult result_;
   World world_;
   TraceHub trace_;
-  // One for each group; empty without oracles. Declared before the cluster,
-  // because nodes still report to them while they are destroyed.
+  // One for each group; empty if oracles are off. Declared before the cluster,
+  // because the destructors of nodes still report to the oracles.
   std::vector<std::unique_ptr<RunOracles>> oracles_;
   GroupEvents events_;  // for the oracles
   std::unique_ptr<Cluster> cluster_;
@@ -474,9 +475,9 @@ void Runner::AwaitDetectors() {
   }
 }
 
-// Replicas that agree may still refuse requests, so this tries to write. Uses
-// several clients, one after the other, because each gives up after its
-// retries.
+// Replicas that agree may still refuse requests, so this sends a test write to
+// each shard. It uses several clients in turn, because each client gives up
+// after its retries.
 std::set<GroupId> Runner::GroupsWithoutWrites(bool all) {
   std::set<GroupId> groups;
   const shard::Table table = cluster_->table();  // a copy; it may change
@@ -564,11 +565,12 @@ void Runner::LastLook() {
   if (!oracles_.empty()) look.Audit(oracles_.front().get());
   look.Write(result_.load_ended, result_.converged_after,
              scenario_.expect.converges, ReferenceReplica(core));
-  // With a log, StateOracle has compared the replicas entry by entry already.
   const bool log = cluster_->capabilities().has_log;
   if (result_.converged_after && !oracles_.empty()) CountLost(core);
   if (result_.converged_after) result_.txn_versions = look.TxnVersions();
-  // Writes that tested the core and got no answer may be on some replicas only.
+  // In a stuck run, differing dumps are not used as proof of data loss in two
+  // cases. With a log, StateOracle has already compared the replicas entry by
+  // entry. And an unanswered test write may be on some replicas only.
   if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }

@@ -1,12 +1,11 @@
 // Executes one run of (build, scenario, seed), starting from an empty world.
 // Checks, reports, shrinking and comparison all work on its result.
-//
 //   boot      every replica and config node starts; keys are preloaded if asked
-//   load      faults are active for run.length, clients as soon as the cluster
-//             is ready; times in scenarios and results count from here
-//   settle    faults stop and are undone, dead and halted nodes restart (with
-//             run.core = "smallest": only nodes of the core), clients finish;
-//             ends when all replicas of the core agree, or after run.settle
+//   load      lasts run.length; faults are active, and clients start when the
+//             cluster is ready; times in scenarios and results count from here
+//   settle    faults are healed, dead and halted nodes restart (with run.core =
+//             "smallest": only nodes of the core), clients finish; ends when
+//             all replicas of the core agree, or after run.settle
 //   last look every key is read once more, and every replica's data is dumped
 //
 // Deterministic: equal (build, scenario, seed) give equal digests. Trace
@@ -47,9 +46,9 @@ struct RunOptions {
   // Trace lines that pass the filter go to the sink. No sink: no trace.
   TraceFilter trace_filter;
   TraceHub::Sink trace_sink;
-  // Called for every event. They must not change the run.
+  // Observers are called for every event. They must not change the run.
   std::vector<WorldObserver*> observers;
-  // Like observers, and they may inspect the replicas.
+  // Witnesses are observers that may also inspect the replicas.
   std::vector<RunWitness*> witnesses;
   // Stops the run at this time of the scenario. Until then the run is the same
   // as without the option.
@@ -61,18 +60,19 @@ struct RunOptions {
   // a long run can show how far it is. Must not change the run.
   std::function<void(Nanos elapsed)> on_progress;
   bool oracles = true;
-  // A query for the cluster after it has settled. The run then ends without
-  // the last look.
+  // A query to send after the cluster has settled. If set, the run skips the
+  // "last look" phase.
   std::optional<wringer::query::Query> query;
   // For self-tests: faults of this kind do nothing, and the ledger must show
   // that.
   std::optional<FaultKind> inert;
-  // Printed with a failed check, beside the seed.
+  // Printed together with the seed when a WR_CHECK fails.
   std::string replay_line;
   // Fiber stacks that consecutive runs can reuse. Null: the run allocates its
   // own.
   fiber::StackReserve* stacks = nullptr;
-  // Called on a failed check, after it was printed and before the abort.
+  // Called when a WR_CHECK fails, after its message is printed and before the
+  // abort.
   void (*on_check_failed)(void* object, const std::string& what) = nullptr;
   void* on_check_failed_object = nullptr;
 };
@@ -82,7 +82,7 @@ enum class RunEnd : std::uint8_t {
   kCompleted,   // every phase ran
   kStuck,       // after settling, replicas differ or requests stay unanswered
   kEventLimit,  // run.limits.events: inconclusive
-  kWallLimit,   // RunOptions::out_of_time: inconclusive, and no digest to keep
+  kWallLimit,   // RunOptions::out_of_time: inconclusive; ignore the digest
   kStopped,     // RunOptions::until
 };
 
@@ -126,8 +126,8 @@ struct RunMetrics {
 struct LogForks {
   struct Dropped {
     OpId op;
-    // True if the log was continued by a leader that did not have the entry
-    // when its term began, or by no leader. False if the leader had the entry.
+    // True if the leader that continued the log lacked the entry when its term
+    // began, or if no leader continued the log.
     bool by_failover = false;
     // The remaining log has another entry with this operation, and the dropped
     // entry had no effect.
@@ -156,7 +156,7 @@ struct RunResult {
   std::vector<DigestMark> digest_marks;
   std::uint64_t events = 0;
   RunEnd end = RunEnd::kCompleted;
-  StopReason stop = StopReason::kDeadline;  // of the last phase
+  StopReason stop = StopReason::kDeadline;  // why the last phase stopped
   // Duration of boot and preload. Times in the scenario, the history, the
   // ledger and the findings count from its end.
   Nanos load_began = 0;
@@ -173,12 +173,12 @@ struct RunResult {
   std::vector<NodeId> refusing;
   // Nodes whose damaged disks lost the end of a log in an undetectable way.
   std::vector<NodeId> silent_losers;
-  // RunEnd::kStuck: what did not happen, and how long the run waited for it.
+  // Set for kStuck: what the run waited for in vain, and for how long.
   std::string stuck_on;
   Nanos waited = 0;
-  // RunEnd::kStuck: the cluster still made progress with work from the load.
+  // Set for kStuck: the cluster was still making progress on the load's work.
   bool still_busy = false;
-  // RunEnd::kStuck: the groups that answer no writes any more, ascending.
+  // Set for kStuck: the groups that no longer answer writes, ascending.
   struct DeadGroup {
     GroupId group;
     std::string why{};
@@ -187,8 +187,8 @@ struct RunResult {
   // "n1 considers n3 dead": a failure detector kept suspecting a healthy node.
   // Empty if this did not happen, or if no detector runs.
   std::string false_suspicion;
-  // RunEnd::kStuck: why the design need not recover from these faults. Empty if
-  // it must.
+  // Set for kStuck: why the design need not recover from these faults. Empty if
+  // it must recover.
   std::string stuck_because;
 
   // Acknowledged writes that no replica has at the end: no replica has their
@@ -197,9 +197,9 @@ struct RunResult {
   std::optional<std::vector<reports::OpIndex>> lost_by_logs;
   // Unset if unknown, for example because the run did not settle.
   std::optional<LogForks> forks;
-  // The version that each key of transactions has in the end, if it is known.
+  // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
-  // Leaderless models.
+  // Set only for leaderless models.
   std::optional<CopyCoverage> copies;
   // Statistics of write conflicts, if several leaders accept writes.
   std::optional<WriteConflicts> conflicts;
@@ -216,7 +216,7 @@ struct RunResult {
   // shards.
   std::vector<DatedMembers> members;
 
-  // Contains the faults, the node events and the final state. Sealed.
+  // Includes faults, node events and the final state. Seal() has been called.
   reports::History history;
   Ledger ledger;
   std::vector<Finding> findings;
@@ -230,8 +230,8 @@ struct RunResult {
   std::vector<std::string> halts;    // nodes that halted, and why
 };
 
-// kInvalidArgument if the scenario cannot be built: a model or engine this
-// build does not have. REQUIRES: the scenario passed the parser's checks.
+// Returns kInvalidArgument if the scenario needs a model or engine that this
+// build lacks. REQUIRES: the scenario passed the parser's checks.
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options);
 

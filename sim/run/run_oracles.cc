@@ -185,8 +185,8 @@ void RunOracles::WatchConfigGroup() {
                                       &group_leaders_, &configs_}) {
     cluster_->AddConfigObserver(oracle);
   }
-  // The fence oracle watches the epochs that the group grants, not its
-  // elections.
+  // The fence oracle watches the epochs that the config group grants, not the
+  // elections within that group.
   cluster_->AddViewObserver(&fences_);
 }
 

@@ -50,7 +50,7 @@ namespace wringer::sim {
 class RunOracles final : private WorldObserver {
  public:
   // The oracles get their events from `events`. REQUIRES: all arguments outlive
-  // this, except that the nodes of the cluster are destroyed first, because
+  // this object. Exception: destroy the nodes of the cluster first, because
   // their destructors still report to the oracles.
   RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
              GroupEvents* events, const client::GroupNodes& group);
@@ -112,8 +112,8 @@ class RunOracles final : private WorldObserver {
   void WatchLeases();
   void WatchElections();
   void WatchShards();
-  // Creates the oracles for `nodes`, of which `first_voters` vote at first, and
-  // adds them to `watchers`.
+  // Creates the election oracles for `nodes` and adds them to `watchers`.
+  // `first_voters` are the initial voters.
   Elections NewElections(const std::vector<NodeId>& nodes,
                          const std::vector<NodeId>& first_voters,
                          std::vector<StatusWatcher*>* watchers);
@@ -121,8 +121,8 @@ class RunOracles final : private WorldObserver {
   void Observe(Oracle* oracle) { cluster_->AddObserver(oracle, group_.group); }
   // `observer` gets the events of all nodes that these oracles watch.
   void ObserveEvents(WorldObserver* observer);
-  // The replica of this group on the node, or that of the config group if it is
-  // a config node. Null if there is none.
+  // Returns the node's replica of this group; for a config node, its replica of
+  // the config group. Null if there is none.
   const replica::Replica* ReplicaOn(NodeId id) const;
   std::optional<replica::ReplicaView> Look(NodeId id) const;
   const replication::Status* StatusOf(NodeId id) const;
@@ -153,7 +153,7 @@ class RunOracles final : private WorldObserver {
   DamageOracle damages_;
   LeaseOracle leases_;
   ConfigOracle configs_;
-  VoteOracle votes_;  // of replicas and config nodes
+  VoteOracle votes_;  // checks replicas and config nodes
   // For the config group, which has its own log.
   StateOracle group_states_;
   LogOracle group_logs_;
@@ -165,12 +165,12 @@ class RunOracles final : private WorldObserver {
   std::unique_ptr<ConflictOracle> conflicts_;    // multi-leader
   std::unique_ptr<ClaimOracle> claims_;          // models with a log
   std::unique_ptr<AdmissionOracle> admissions_;  // primary-backup, sync
-  std::unique_ptr<OwnerOracle> owners_;          // of all groups
-  std::unique_ptr<DecisionOracle> decisions_;    // of all groups
-  std::vector<StatusWatcher*> watchers_;         // of replicas
-  std::vector<StatusWatcher*> group_watchers_;   // of the config group
+  std::unique_ptr<OwnerOracle> owners_;          // checks all groups
+  std::unique_ptr<DecisionOracle> decisions_;    // checks all groups
+  std::vector<StatusWatcher*> watchers_;         // watch the replicas
+  std::vector<StatusWatcher*> group_watchers_;   // watch the config group
   Elections elections_;                          // raft
-  Elections group_elections_;                    // of the config group
+  Elections group_elections_;                    // for the config group
   // By node: the replica that the election oracles last saw, and its
   // Replica::changes at that time.
   std::vector<std::pair<const replica::Replica*, std::uint64_t>> shown_;

@@ -35,9 +35,9 @@ std::string LogEndsText(const Recoverability& core) {
   return differ ? "their logs end " + text : "";
 }
 
-// What differs between the replicas: one does not serve, or they executed
+// Describes how the replicas differ: one does not serve, or they executed
 // different numbers of log entries, or their logs end differently. Empty if
-// nothing differs.
+// they do not differ.
 std::string AppliedText(const Recoverability& core) {
   const SimNode* most = nullptr;
   const SimNode* least = nullptr;

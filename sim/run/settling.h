@@ -21,7 +21,7 @@ Nanos RepairTimeOf(const Scenario& scenario);
 // Counts of finished and pending work at one moment.
 struct Backlog {
   std::uint64_t executed = 0;  // log entries, by all replicas together
-  std::uint64_t logged = 0;    // log entries that they hold together
+  std::uint64_t logged = 0;    // log entries that all replicas hold
   std::uint64_t received = 0;  // bytes of replica snapshots
   std::uint64_t repaired = 0;  // newer versions that owners of keys received
   std::uint64_t returned = 0;  // operations with an answer
@@ -43,8 +43,8 @@ bool MadeProgress(const Backlog& before, const Backlog& now);
 // the disks were busy all the time, a little progress is enough.
 bool IsBusy(const Backlog& before, const Backlog& now);
 
-// "replicas differ: n1 executed 154 entries, n3 120; 2 operations wait for an
-// answer".
+// Describes why the cluster has not settled, for example "replicas differ: n1
+// executed 154 entries, n3 120; 2 operations wait for an answer".
 std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster);
 
 }  // namespace wringer::sim

@@ -14,10 +14,10 @@
 
 namespace wringer::sim {
 
-// Opens the log store of `node` in a copy of what is durable on `original`.
-// Sectors that the node failed to read are broken in the copy, too, because the
-// node may have written a new log to replace the log in these sectors. Returns
-// the result or the error of recovery. `stacks` may be null.
+// Opens the log store of `node` on a copy of the durable contents of
+// `original`. Sectors that the node failed to read are also broken in the copy,
+// because the node may have written a new log to replace the damaged one.
+// Returns the result or the error of recovery. `stacks` may be null.
 absl::StatusOr<log_store::Recovery> RecoverShadow(
     NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
     fiber::StackReserve* stacks);

@@ -60,16 +60,16 @@ struct ClusterSpec {
   // Groups of replicas, each with a log and a part of the keys. 1: every node
   // has a replica of all data.
   std::uint32_t groups = 1;
-  std::uint32_t copies = 3;  // with several groups: replicas of each
+  std::uint32_t copies = 3;  // replicas per group, if there are several
   // The initial number of shards, assigned to the groups round-robin. 0: one
   // for each group.
   std::uint32_t shards = 0;
-  shard::Placement placement = shard::Placement::kRange;  // of keys on shards
+  shard::Placement placement = shard::Placement::kRange;  // keys to shards
   shard::BalancerOptions balancer;
   ConfigServiceKind config_service = ConfigServiceKind::kScripted;
   std::uint32_t config_nodes = 3;   // members m1 .. mN of a raft config service
   std::uint32_t sessions = 10'000;  // client sessions that a replica keeps
-  // How long after a node halted a supervisor starts it again; 0: never.
+  // A supervisor restarts a halted node after this delay; 0: never.
   Nanos restart_halted = 1 * kSecond;
   // All nodes begin with the previous version of the program. Each node runs
   // the new version after its next restart.

@@ -67,11 +67,11 @@ struct LagSpec {
 struct ExpectSpec {
   std::optional<Consistency> consistency;
   std::optional<std::uint64_t> lost_acks;  // greatest number tolerated
-  SessionGuarantees sessions;              // beyond `consistency`
+  SessionGuarantees sessions;  // required in addition to `consistency`
   // The required isolation level; unset: workload.levels.isolation.
   std::optional<txn::Isolation> isolation;
   std::optional<Nanos> staleness;  // greatest age of a value read
-  // "class/name", e.g. "safety/lost-ack": this run must show it.
+  // A violation that the run must produce, e.g. "safety/lost-ack".
   std::optional<std::string> violation;
   // Violations that are tolerated besides `violation`; any other fails the run.
   std::vector<std::string> also;
@@ -127,7 +127,7 @@ struct MatrixSpec {
   std::vector<Axis> axes;  // sorted by key
   std::uint64_t seeds = 16;
   std::vector<std::pair<std::string, std::string>> baseline;  // sorted by key
-  std::vector<std::string> where;  // as --where and --best of `compare`
+  std::vector<std::string> where;  // like --where and --best of `compare`
   std::vector<std::string> best;
   bool operator==(const MatrixSpec&) const = default;
 };

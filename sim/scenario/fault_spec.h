@@ -73,7 +73,8 @@ struct PartitionParams {
   bool operator==(const PartitionParams&) const = default;
 };
 
-// These values are added to those of the links. Targets as in LinkSpec.
+// A link fault. Its values are added to the normal values of the links. The
+// targets have the same meaning as in LinkSpec.
 struct LinkParams {
   std::vector<Target> between;
   std::vector<Target> from;
@@ -105,7 +106,7 @@ enum class MembershipAction : std::uint8_t {
   kAddLearner,
   kRemove,
   kTransferLeader,
-  kSetVoters,  // `nodes` and no others; joint, if more than one changes
+  kSetVoters,  // the voters become exactly `nodes`; may use a joint quorum
 };
 
 enum class ConfigAction : std::uint8_t {
@@ -118,7 +119,7 @@ struct FaultSpec {
   FaultTrigger trigger;
   FaultKind kind = FaultKind::kCrash;
   std::vector<Target> nodes;  // targets; empty for partition, link, heal
-  // Unset: until a `heal`, or the start of settling.
+  // Unset: the fault lasts until a `heal` fault, or until settling begins.
   std::optional<NanosRange> duration;
   // The fault repeats at the interval `every`: `times` times in total, or until
   // the load ends.
@@ -127,7 +128,7 @@ struct FaultSpec {
 
   PartitionParams partition;
   LinkParams link;
-  Ppm keep = 500'000;  // power-loss, os-crash: chance an unsynced unit stays
+  Ppm keep = 500'000;  // power-loss, os-crash: chance that unsynced data stays
   std::uint64_t state = 0;   // power-loss: if not 0, replaces `keep`
   Nanos by = 0;              // clock-step
   std::int64_t rate = 0;     // clock-drift, parts per million
@@ -137,7 +138,7 @@ struct FaultSpec {
   std::uint64_t writes = 1;  // lost-write: how many; 0: all until the end
   bool misdirected = false;  // lost-write: the bytes overwrite another page
   std::uint64_t reads = 1;   // misdirected-read: how many; 0: all until the end
-  // misdirected-read: later reads of these places return the wrong bytes, too.
+  // misdirected-read: later reads of the same locations are wrong, too.
   bool sticky = false;
   // old-disk: the whole disk is rolled back, like a snapshot of a virtual
   // machine. Otherwise files are restored from a backup, which a node can
@@ -252,9 +253,9 @@ struct RandomFaultsSpec {
   std::optional<Nanos> until;                       // unset: run.length
   NanosRange gap{200 * kMillisecond, 3 * kSecond};  // between two faults
   FaultLimits at_most;
-  // Share of the faults on a node that hit a member of a raft config service
-  // instead. These have a limit of their own: at most a minority of the group
-  // is down.
+  // Share of the node faults that hit a member of the raft config service
+  // instead of a replica. These faults have their own limit: at most a minority
+  // of the config group is down.
   Ppm config = 0;
   RandomFault crash;
   RandomPowerLoss power_loss;

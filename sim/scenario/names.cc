@@ -179,7 +179,7 @@ std::vector<Slice> WithTransactions(std::vector<Slice> names) {
 const std::vector<Slice>& KnownViolations() {
   static const std::vector<Slice> kAll = WithTransactions(
       {"safety/lost-ack",          // an acknowledged write is lost
-       "safety/stale-read",        // older than the level allows
+       "safety/stale-read",        // a value older than the read level allows
        "safety/dirty-read",        // a value whose write failed
        "safety/phantom",           // a value that no client wrote
        "safety/split-brain",       // two nodes answered as leaders at once
@@ -196,9 +196,9 @@ const std::vector<Slice>& KnownViolations() {
        "safety/stale-holder",  // a former holder of a lock had an effect
        "safety/conflict",      // regions dropped a write that they must keep
        "safety/divergence",    // replicas differ at the end
-       "safety/late-convergence",  // they converged later than allowed
+       "safety/late-convergence",  // replicas converged later than allowed
        "safety/promise",           // a node promised data that is not durable
-       "safety/state",             // nodes executed different commands
+       "safety/state",             // same log, but different data
        "safety/decision",          // one group committed what another aborted
        "safety/log",               // committed entries differ
        "safety/log-matching",      // one index and term, two entries
@@ -214,12 +214,12 @@ const std::vector<Slice>& KnownViolations() {
        "safety/view",          // an invalid change from one epoch to the next
        "safety/quorum",        // two majorities without a common node
        "safety/hint",          // acknowledged with fewer copies than reported
-       "safety/claim",         // as hint, for models with a replicated log
+       "safety/claim",         // like safety/hint, for models with a log
        "safety/damage",        // a replica damaged its own data
        "safety/snapshot",      // a replica sent a snapshot that is damaged
        "safety/scrub",         // a scrub did not report damage that it read
        "safety/overlap",       // a read missed a copy in its quorum
-       "safety/store",         // a replica has data that it never stored
+       "safety/store",         // a store lost a version or went back
        "safety/one-owner",     // two groups own a key, or wrong directory
        "safety/shard-move",    // a range's data changed during its move
        "safety/served",        // a group answered for a key that it did not own
@@ -227,7 +227,7 @@ const std::vector<Slice>& KnownViolations() {
        "safety/voters",        // uses voters that its log does not name
        "safety/departure",     // a member of a group deleted its replica
        "safety/once",          // one request changed the data twice
-       "safety/admission",     // in sync without an acknowledged write
+       "safety/admission",     // joined the in-sync set, lacking a write
        "safety/recovery",      // a truncated log cannot be read back
        "engine/defect",        // a call by a node after its death
        "engine/crash",         // an assertion of the engine

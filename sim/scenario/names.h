@@ -18,8 +18,8 @@ const std::vector<Slice>& KnownViolations();
 
 // "n3", "zone:east", "leader": as scenario files write a target.
 std::string TargetName(const Target& target);
-// Nothing if `text` does not have the form of a target. Existence is not
-// checked.
+// Returns nullopt if `text` does not have the form of a target. Does not check
+// that the target exists.
 std::optional<Target> ParseTarget(Slice text);
 
 }  // namespace wringer::sim

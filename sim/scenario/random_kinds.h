@@ -10,7 +10,8 @@
 
 namespace wringer::sim {
 
-// Pairs of kind and options, which point into `*spec`. `Spec` may be const.
+// Returns pairs of a kind and a pointer to its options in `*spec`. `Spec` may
+// be const.
 template <typename Spec>
 auto RandomKindsOf(Spec* spec) {
   using Options =

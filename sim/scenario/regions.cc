@@ -28,7 +28,8 @@ std::vector<Target> PartiesOf(const Scenario& s, std::size_t region) {
   return parties;
 }
 
-// Half of the round trip. The source has medians only; the tail is a guess.
+// Half of the round trip. The published data (see Topologies) has only medians,
+// so the tail is a guess.
 Delay OneWay(Nanos round_trip) {
   return {round_trip / 2, round_trip / 2 + round_trip / 50, round_trip / 100};
 }

@@ -38,7 +38,8 @@ void SetRegions(const Topology& topology, Scenario* scenario);
 // The topology whose links the scenario has; null if it has none.
 const Topology* TopologyOf(const Scenario& scenario);
 
-// The region of node n1, n2 .. or client c1, c2 .., from 0.
+// Returns the region of node or client `number` (1 for n1 and c1). Regions are
+// numbered from 0.
 inline std::size_t RegionOf(std::uint32_t number) {
   return (number - 1) % kRegions;
 }

@@ -44,7 +44,7 @@ enum class CoreRule : std::uint8_t {
 struct RunSpec {
   // Simulated time during which clients and faults are active.
   Nanos length = 10 * kSecond;
-  // Then faults stop, the core is healed, and liveness is judged.
+  // How long to wait for recovery after the faults stop and the core is healed.
   Nanos settle = 5 * kSecond;
   CoreRule core = CoreRule::kAll;
   RunLimits limits;
@@ -56,7 +56,7 @@ struct Scenario {
   std::string name;
   std::string about;
   std::vector<std::string> tags;
-  std::optional<std::uint64_t> seed;  // unset: a fresh one per run
+  std::optional<std::uint64_t> seed;  // unset: a new seed for each run
   std::vector<Mutant> mutants;        // planted bugs to switch on
 
   RunSpec run;

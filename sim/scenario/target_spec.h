@@ -14,11 +14,10 @@ namespace wringer::sim {
 
 enum class Role : std::uint8_t {
   kLeader,        // leader or primary with the highest term or epoch
-  kOldLeader,     // the leader that the last fault on a leader hit, or,
-                  // without such a fault, the one before the present leader
+  kOldLeader,     // the leader last hit by a fault, else the previous one
   kFollowers,     // every replica except the leader
   kOthers,        // every replica that the fault does not name elsewhere
-  kMinority,      // the largest set of replicas that is not a majority, drawn
+  kMinority,      // (n - 1) / 2 of the n replicas, drawn
   kAny,           // one replica, drawn
   kAll,           // every replica
   kClients,       // every client

@@ -12,8 +12,9 @@
 
 namespace wringer::sim {
 
-// "uniform"; "ascending": each operation uses the key after that of the
-// previous one; or "zipf 0.9": probability of rank i proportional to i^-theta.
+// How keys are picked. "uniform": at random. "ascending": each operation uses
+// the next key. "zipf 0.9": the probability of rank i is proportional to
+// i^-theta.
 struct KeyPick {
   enum class Kind : std::uint8_t { kUniform, kAscending, kZipf };
   Kind kind = Kind::kUniform;
@@ -47,8 +48,9 @@ struct MixSpec {
   bool operator==(const MixSpec&) const = default;
 };
 
-// "closed" (no think time), "closed 1ms..10ms", or "open 500/s" (Poisson, over
-// all clients).
+// "closed": a client sends its next operation as soon as the last one returns.
+// "closed 1ms..10ms": it first waits this think time. "open 500/s": Poisson
+// arrivals at this rate, over all clients.
 struct PaceSpec {
   enum class Kind : std::uint8_t { kClosed, kOpen };
   Kind kind = Kind::kClosed;
@@ -69,7 +71,7 @@ struct LoadChange {
 
 // A daily curve: the full load at noon, less at night.
 struct DaySpec {
-  Nanos length = 0;   // of a day in the run; 0: the load does not follow days
+  Nanos length = 0;   // length of a simulated day; 0: no daily curve
   Ppm low = 200'000;  // load at midnight, when the run begins
   bool operator==(const DaySpec&) const = default;
 };
@@ -155,9 +157,9 @@ inline bool IsTransaction(ScriptKind kind) {
   return kind >= ScriptKind::kTransfer;
 }
 
-// One operation of a script. A client makes its operations in order of `at`:
-// each at its time, or as soon as the previous one has returned if that is
-// later (closed pace). So removing one does not change the times of the others.
+// One operation of a script. A client sends its operations in order of `at`.
+// With a closed pace it also waits until the previous operation has returned.
+// Times are absolute, so removing an operation does not shift the others.
 struct ScriptedOp {
   std::uint64_t id = 1;  // unique in the script; its value has prefix "v<id>:"
   std::uint32_t client = 1;
@@ -177,19 +179,19 @@ struct WorkloadSpec {
   KeysSpec keys;
   SizeRange values{16, 128};  // bytes
   bool records = false;       // puts write records of fields, not strings
-  // When a client creates an index of the records by their color. Afterwards
-  // half of the scans ask for one color. 0: never.
+  // Time at which a client creates an index on the records' color field.
+  // Afterwards half of the scans ask for one color. 0: never.
   Nanos index_at = 0;
   std::uint32_t accounts = 16;  // number of accounts that transfers use
   // If true, a resource refuses writes from a client whose lock has since been
   // taken by another client.
   bool fencing = true;
-  // Transactions write with an operation of the newest format
-  // (engine/base/format.h), where that has the same result.
+  // If true, transactions write with an operation that exists only in the
+  // newest format (engine/base/format.h), whenever it gives the same result.
   bool newest = false;
   MixSpec mix;
   PaceSpec pace;
-  std::vector<LoadChange> changes;  // of the pace
+  std::vector<LoadChange> changes;  // changes of the pace
   DaySpec day;
   LevelsSpec levels;
   ClientRoute route = ClientRoute::kLeader;

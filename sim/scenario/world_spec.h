@@ -98,7 +98,7 @@ struct DiskSpec {
   FileSystemProfile file_system = FileSystemProfile::kExt4Ordered;
   std::uint64_t capacity = 1 * kGiB;
   std::uint64_t sector = 512;       // logical sector
-  std::uint64_t torn_writes = 512;  // unit a power loss can tear at; 0: none
+  std::uint64_t torn_writes = 512;  // bytes written atomically; 0: no tearing
   // Share of the sectors being written at a power loss that become garbage.
   Ppm torn_garbage = 0;
   // A power loss during a write may damage adjacent bytes in the same physical

@@ -73,8 +73,8 @@ bool AnsweredDuringLoad(const RunResult& result, const auto& op) {
          op.outcome == reports::Outcome::kOk;
 }
 
-// Some checks judge what reads return while others write. Says why the check
-// `id` saw no such read; empty if it saw one, or needs none.
+// Some checks need reads that ran during the load. Returns why the check `id`
+// had no such read; empty if it had one, or needs none.
 std::string WhyNoReads(const RunResult& result, const std::string& id) {
   const bool of_age = id == "regular" || id == "staleness";
   const bool of_session = id == "read-your-writes" || id == "monotonic-reads" ||
@@ -133,9 +133,9 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   return faults;
 }
 
-// The kind of fault that the design had to withstand: a power loss or an OS
-// crash that lost nothing on disk counts as a process crash. Nothing if the
-// fault had no effect on the replicas.
+// Returns the kind of fault that the design effectively had to withstand: a
+// power loss or an OS crash that lost nothing on disk counts as a process
+// crash. Returns nullopt if the fault had no effect on the replicas.
 std::optional<FaultKind> Felt(const LedgerEntry& entry) {
   if (entry.verdict() != FaultVerdict::kEffective) return {};
   const FaultKind kind = entry.fault.kind;
@@ -286,13 +286,14 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                        .summary = "no client began a transaction"});
   }
   for (CheckResult& check : *checks) {
-    // The last reads come after the load, when all replicas agree.
+    // Final reads do not count, because they run when all replicas already
+    // agree.
     std::string why = WhyNoReads(result, check.id);
     if (!why.empty() && check.status != CheckStatus::kViolated) {
       check.status = CheckStatus::kNotApplicable;
       check.summary = std::move(why);
     }
-    // Nobody can read what a dead group has kept.
+    // The data of a group that no longer answers cannot be read.
     if (check.id == "lost-acks" && !result.dead.empty()) {
       SetUntested("the cluster did not recover, so its data is not known",
                   &check);

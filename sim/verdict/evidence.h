@@ -16,8 +16,8 @@
 
 namespace wringer::sim {
 
-// Counts the operations called during the load. The writes that create the keys
-// before it, and the last reads after it, do not count.
+// Counts the operations called during the load. Preload writes and final reads
+// do not count.
 struct LoadCount {
   std::uint64_t asked = 0;
   std::uint64_t ok = 0;
@@ -34,17 +34,17 @@ LoadCounts CountLoad(const RunResult& result);
 // bits of Hazard.
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
 // Some faults allow violations that the design must not show without faults.
-// Returns the time of the first such fault, or nothing if there was none.
+// Returns the time of the first such fault, or nullopt if there was none.
 std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result);
 
-// Acknowledged writes that are in no log at the end, although a leader had them
-// when its term began. REQUIRES: result.forks.
+// Returns the acknowledged writes that are in no log at the end, although a
+// leader had them when its term began. REQUIRES: result.forks is set.
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 
-// The check "lost-acks" uses only the answers that clients got. This adds
-// `lost` to it: the acknowledged writes that no log has. If there are none, the
-// check holds even if clients read nothing.
+// The check "lost-acks" uses only the answers that clients got. This function
+// adds `lost`, the acknowledged writes that no log has, to that check. If
+// `lost` is empty, the check holds even if clients read nothing.
 void AddLostByLogs(const reports::History& history,
                    const std::vector<reports::OpIndex>& lost,
                    std::vector<reports::CheckResult>* checks);

@@ -73,9 +73,9 @@ class Excuses {
     bool abandoned = false;
   };
 
-  // Whether the node that answered led a term that was abandoned, or may have
-  // missed a failover: another node became leader after the first one. Before
-  // the first fault that excuses something, no node may miss a failover.
+  // True if the node that answered led a term that was abandoned, or if another
+  // node had replaced it as leader. The second case applies only from
+  // `from_ns_` on: before that, a node must notice every failover.
   bool Outdated(const Operation& read) const {
     for (auto leadership = leaderships_.rbegin();
          leadership != leaderships_.rend(); ++leadership) {

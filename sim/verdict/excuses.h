@@ -5,14 +5,14 @@
 // were. So only these answers are excused:
 //
 //   writes   whose entry the next leader did not have; also compare-and-sets
-//            and deletions that changed nothing, and that the next leader
-//            executed again, with success
-//   reads    that saw such a write, or were answered by a leader of whose term
-//            nothing is left, or after another node had become leader
+//            and deletions that changed nothing at first, but that the next
+//            leader executed again with success
+//   reads    that saw such a write; or were answered by a leader whose term
+//            left no entry in the log, or after another node had become leader
 //
 // All other answers must be as correct as without faults. If the logs do not
-// show what was lost, then after the first fault every violation is excused
-// that the design allows under that fault.
+// show what was lost, every violation that the design allows under a fault is
+// excused from the time of the first such fault.
 #ifndef WR_SIM_VERDICT_EXCUSES_H_
 #define WR_SIM_VERDICT_EXCUSES_H_
 
@@ -35,10 +35,10 @@ struct Coverage {
 // Counts all answers of the run. If `judged`, they all count as judged.
 Coverage CoverageOf(const reports::History& history, bool judged);
 
-// The history without what faults excuse: such writes become writes of unknown
-// outcome, such reads fail. `*coverage` counts what is left.
-// `from_ns`: when the first fault struck that excuses something.
-// REQUIRES: result.forks.
+// Returns the history without the excused answers: an excused write gets an
+// unknown outcome, and an excused read counts as failed. `*coverage` counts the
+// remaining answers. `from_ns` is the time of the first fault that can excuse
+// an answer. REQUIRES: result.forks is set.
 reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
                                 Coverage* coverage);
 

@@ -16,7 +16,7 @@ namespace {
 
 using reports::Violation;
 
-// A message without its numbers, which differ from run to run of one bug.
+// Removes the digits, because numbers differ between runs of the same bug.
 std::string WithoutNumbers(Slice text) {
   std::string out;
   for (const char c : text) {
@@ -35,7 +35,7 @@ std::string DeathLine(const std::string& output) {
   return "";
 }
 
-// "lost-ack" of "safety/lost-ack".
+// Returns "lost-ack" for "safety/lost-ack".
 Slice KindOf(const std::string& id) {
   const std::size_t slash = id.find('/');
   return slash == std::string::npos ? Slice(id) : Slice(id).substr(slash + 1);

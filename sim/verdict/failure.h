@@ -1,5 +1,5 @@
-// The failure of a run, as one value, also for a crash of the engine. A shrunk
-// run must have the same failure, capsules store it, and the folders of
+// Describes the failure of a run, or a crash of the engine, as one value. A
+// shrunk run must have the same failure. Capsules store it, and the folders of
 // findings are named after it.
 #ifndef WR_SIM_VERDICT_FAILURE_H_
 #define WR_SIM_VERDICT_FAILURE_H_
@@ -16,16 +16,16 @@
 
 namespace wringer::sim {
 
-// The scenario expects a violation, and the run has none.
+// The failure id for an expected violation that did not occur.
 inline constexpr Slice kNotSeen = "expectation/not-seen";
 
 struct Failure {
   std::string id;  // "safety/lost-ack", "engine/crash"; empty: none
-  // Names the kind of failure, not the instance: equal for every run of one bug
-  // that breaks the same rule for the same reason. Six hex digits.
+  // Six hex digits that identify the kind of failure. They are equal for all
+  // runs that break the same rule for the same reason.
   std::string fingerprint;
   std::string summary;  // one line
-  bool stuck = false;   // the cluster did not recover either
+  bool stuck = false;   // true if the cluster also failed to recover
   // True if the failure is that the cluster did not recover.
   bool liveness() const { return id.rfind("liveness/", 0) == 0; }
   bool happened() const { return !id.empty(); }
@@ -53,7 +53,7 @@ Sight SightOf(const RunResult& result, const Verdict& verdict,
 CapsuleVerdict CapsuleVerdictOf(const RunResult& result,
                                 const Verdict& verdict);
 
-// "lost-ack-k17-7f3a9c": for a folder.
+// Returns a folder name such as "lost-ack-k17-7f3a9c".
 std::string FindingName(const Verdict& verdict, const Failure& failure);
 
 }  // namespace wringer::sim

@@ -38,8 +38,8 @@ std::string WithoutText(const RunResult& result) {
   return text;
 }
 
-// What its transactions must satisfy; nothing if the scenario states no level
-// and the faults may excuse any order.
+// Returns the isolation level that transactions must satisfy. Returns nullopt
+// if the scenario states no level and linearizability is not required.
 std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
                                             std::uint8_t may) {
   const ExpectSpec& expect = scenario.expect;
@@ -143,7 +143,7 @@ reports::CheckOptions Promises(const Scenario& scenario,
   return options;
 }
 
-// The violation of a check that has no findings.
+// Returns the violation id for a violated check that has no findings.
 std::string IdOf(const CheckResult& check) {
   if (check.id == "lost-acks") return "safety/lost-ack";
   return absl::StrCat("safety/", check.id);
@@ -237,7 +237,8 @@ class Judgement {
     if (copies && coverage.judged < coverage.answers) {
       coverage = {.answers = copies->answers, .judged = copies->judged};
     }
-    // The count does not include what a stated expectation judges.
+    // Report no coverage if the scenario states its own expectations, because
+    // the count does not include the answers that these judge.
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
@@ -370,8 +371,8 @@ class Judgement {
   }
 
   // Two checks may find the same violation. It is excused only if it is excused
-  // for both. If a scenario expects stale reads and also limits their
-  // staleness, the limit still holds.
+  // for both checks. If a scenario expects stale reads and also limits their
+  // staleness, exceeding that limit is not excused.
   void Note(Violation violation, const CheckResult& check,
             std::vector<Violation>* found) const {
     violation.excused =
@@ -393,7 +394,8 @@ class Judgement {
     // Includes the final reads: a cluster that answers them is not dead.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
-      // A leader refuses writes with less free space (Replica::LacksSpace).
+      // A leader refuses writes if less than this is free
+      // (Replica::LacksSpace).
       constexpr std::uint64_t kReserve = 16 << 20;
       const bool too_small = scenario_.disk.capacity < kReserve;
       return Add("liveness/no-answer",
@@ -457,11 +459,13 @@ class Judgement {
     }
   }
 
-  // True if this reports that convergence took longer than the scenario allows.
+  // Reports a violation and returns true if convergence took longer than the
+  // scenario allows.
   bool JudgeConvergence(Nanos took, std::string* text) {
     const auto limit = scenario_.expect.converges;
     if (!limit || took <= *limit) return false;
-    // The check of the final states reports the same delay.
+    // Do not report the delay twice: the convergence check may have reported
+    // it.
     const bool reported =
         std::any_of(verdict_.violations.begin(), verdict_.violations.end(),
                     [this](const Violation& v) {
@@ -534,8 +538,9 @@ class Judgement {
     }
   }
 
-  // Says how long writes waited for the storage engine, if it was more than a
-  // hundredth of the load. This explains slow writes that no fault explains.
+  // Reports how long writes waited for the storage engine, if that was more
+  // than 1% of the load's duration. This explains slow writes that no fault
+  // explains.
   void TellStalls() {
     const NodeMetrics* most = nullptr;
     for (const NodeMetrics& node : result_.metrics.nodes) {
@@ -626,8 +631,9 @@ class Judgement {
          violated ? "SAFETY" : ""});
   }
 
-  // A bug may have shown a violation that the design also allows in some cases.
-  // These cases do not fail its regression, so the reader must know of them.
+  // Warns if the violation named in [regression] appears, but only where the
+  // design allows it. Such a case does not fail the run, so the user must be
+  // told.
   void TellRegression() {
     if (!scenario_.regression) return;
     const std::string& id = scenario_.regression->violation;
@@ -643,8 +649,8 @@ class Judgement {
          ""});
   }
 
-  // A run proves nothing if no check had anything to check. That the cluster
-  // comes to rest counts only if the scenario asks for it.
+  // A run proves nothing if no check had anything to check. Successful settling
+  // counts as a check only if the scenario sets expect.converges.
   void JudgeEvidence() {
     const ExpectSpec& expect = scenario_.expect;
     if (!verdict_.violations.empty() || expect.violation) return;

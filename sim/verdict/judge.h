@@ -21,7 +21,7 @@ struct Verdict {
   // The guarantees that the design may violate under the faults of the run, as
   // bits of Hazard (sim/design/expectation.h).
   std::uint8_t may = 0;
-  // When the first fault struck that may excuse something (excuses.h). Unset:
+  // Time of the first fault that can excuse a violation (excuses.h). Unset if
   // there was none.
   std::optional<Nanos> excused_from;
   // How many answers were judged, which means that an unexplained loss or a
@@ -34,10 +34,10 @@ struct Verdict {
   // The violation that explains the others comes first, excused ones come last.
   std::vector<reports::Violation> violations;
   bool inconclusive = false;
-  // None of the planned faults had an effect, a planted bug was not reached, or
-  // no check had anything to check, for example because the only node lost its
-  // disk. The run alone is then inconclusive; in a sweep another run of the
-  // scenario may be enough.
+  // True if none of the planned faults had an effect, a planted bug was not
+  // reached, or no check had anything to check (for example, because the only
+  // node lost its disk). A single run is then inconclusive; a sweep may still
+  // pass through other runs of the scenario.
   bool untested = false;
   // The run was told to stop early. Only violations up to that time are judged;
   // expectations about the end of the run are not.

@@ -87,12 +87,13 @@ struct TxnWrite {
   reports::KeyId key = 0;
 };
 
-// For each transaction that is proven to be lost, by its id: a lost write.
+// Maps the id of each provably lost transaction to one of its lost writes.
 std::map<reports::Tag, TxnWrite> LostTransactions(const RunResult& result) {
   const Successors successors = SuccessorsOf(result.history);
   std::vector<TxnWrite> open;
   for (const auto& [version, txns] : successors) {
-    // A version is replaced only once, and the final version never.
+    // Without a loss, each version is replaced at most once, and the final
+    // version is never replaced.
     const auto last = result.txn_versions.find(version.first);
     const bool is_final =
         last != result.txn_versions.end() && last->second == version.second;
@@ -108,7 +109,7 @@ std::map<reports::Tag, TxnWrite> LostTransactions(const RunResult& result) {
     open.pop_back();
     if (!visited.emplace(key, txn->op_id).second) continue;
     lost.emplace(txn->op_id, TxnWrite{txn, key});
-    // What replaced a lost version is lost with it.
+    // A write that replaced a lost version is lost, too.
     const auto next = successors.find({key, txn->op_id});
     if (next == successors.end()) continue;
     for (const Transaction* later : next->second) open.push_back({later, key});

@@ -28,15 +28,15 @@ std::uint64_t CountNoticed(const reports::History& history,
 void ExplainByLogs(const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
-// The check "lost-acks" knows only single writes. This adds the transactions
-// that write. One is lost if the version that it replaced was replaced again
-// later, or is still there at the end.
+// The check "lost-acks" covers only single writes. This function adds the
+// transactions that write. A transaction is lost if the version that it
+// replaced was replaced again later, or is still there at the end.
 void AddLostTransactions(const RunResult& result,
                          std::vector<reports::CheckResult>* checks);
 
-// With several leaders, a read may return another one of the values that are
-// kept, so the answers of clients do not show which writes are lost. Replaces
-// what they seem to show by what the stores know at the end.
+// With several leaders, a read may return any of the concurrent values, so the
+// answers to clients do not show which writes are lost. This function replaces
+// the result of "lost-acks" by the losses found in the stores at the end.
 void CorrectByConflicts(const WriteConflicts& conflicts,
                         std::vector<reports::CheckResult>* checks);
 

@@ -114,7 +114,7 @@ RunRecord RunAndJudge(const OneRun& run) {
     verdict.untested = false;
   }
   record.model = std::string(settings::NameOf(run.scenario.replication.model));
-  // Where no check had anything to check, no answer was judged.
+  // If no check had anything to check, no answer was judged.
   const bool tested = std::any_of(record.checks.begin(), record.checks.end(),
                                   [](const auto& c) { return c.second > 0; });
   if (verdict.coverage && tested) {

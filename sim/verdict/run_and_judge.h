@@ -16,16 +16,17 @@ namespace wringer::sim {
 struct OneRun {
   const Scenario& scenario;
   std::uint64_t seed = 0;
-  // The command that repeats the run, printed with a failed check.
+  // The command that repeats the run; printed when a WR_CHECK fails.
   std::string replay;
   // If true, a run that misses a mark does not fail, and a run that tested
-  // nothing is not inconclusive, because other runs of the campaign may do
-  // better. RunRecord::untested says if the run tested nothing.
+  // nothing is not inconclusive, because other runs of the sweep may reach the
+  // mark or test something. RunRecord::untested says if the run tested nothing.
   bool marks_over_all = false;
   fiber::StackReserve* stacks = nullptr;  // reused between runs; may be null
 };
 
-// The caller fills in scenario, identity, seed, build and the environment.
+// Leaves the record's scenario, identity, seed, build and environment for the
+// caller to fill in.
 RunRecord RunAndJudge(const OneRun& run);
 
 // Why a run neither passed nor failed: "settles: still busy after 202 s: ...".

@@ -162,7 +162,7 @@ void JudgeThroughput(const ThroughputSpec& spec, const RunResult& result,
 struct Behind {
   NodeId node;
   reports::Interval time;
-  std::uint64_t greatest = 0;  // lag in that time
+  std::uint64_t greatest = 0;  // the greatest lag in that time
 };
 
 // The parts of the load that no fault touches, ascending like `faults`.
@@ -185,7 +185,7 @@ Behind LongestBehind(const RunResult& result,
   for (const NodeCurve& curve : result.curves.nodes) {
     for (const LagSpell& spell : curve.lag_spells) {
       for (const reports::Interval& time : judged) {
-        // A spell includes its last look, so it is never empty.
+        // Add 1, because a spell includes the time of its last sample.
         const reports::Interval both{std::max(spell.first, time.from_ns),
                                      std::min(spell.last + 1, time.to_ns)};
         if (both.length() <= longest.time.length()) continue;

@@ -13,13 +13,13 @@ namespace wringer::sim {
 // Adds a line for each stated expectation to `*verdict`, and a violation
 // expectation/NAME for each that is not met.
 //
-//   availability  in every window of the load, wherever it begins, the reads
-//                 and the writes of each group are served to at least `min`, by
-//                 operations and by time (reports/stats/availability.h)
-//   throughput    so many operations are answered in every window
-//   lag           no replica is further behind, or only for a short time
-//   space         this share of each disk is free at any time
-//   latency       of all answered operations
+//   availability  in every sliding window of the load, each group serves at
+//                 least the share `min` of its reads and of its writes, both
+//                 by count and by time (reports/stats/availability.h)
+//   throughput    at least `min` operations per second in every window
+//   lag           no replica lags by more than `max` for longer than `catch_up`
+//   space         the share `disk_free` of each disk is always free
+//   latency       the answered operations meet `p50`, `p99` and `max`
 //
 // Windows and operations that touch an effective fault are left out, unless the
 // scenario says otherwise. If nothing is left to measure, the run is

@@ -21,7 +21,8 @@ using reports::ServedStream;
 using reports::ShortDuration;
 using reports::Tally;
 
-// Minimum numbers of operations: with fewer, one fault may have hit them all.
+// Minimum sample sizes for HardlyAny, if none or if some operations succeeded.
+// With fewer operations, one fault may have hit them all.
 constexpr std::uint64_t kEnoughIfNone = 5;
 constexpr std::uint64_t kEnoughIfSome = 20;
 constexpr Nanos kLongEnough = 2 * kSecond;
@@ -38,8 +39,8 @@ bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
          InfoOf(kind).breaks == FaultClass::kDamage;
 }
 
-// The last part of the load in which nothing disturbed the cluster; nothing if
-// a fault was active until the end, or shortly before.
+// Returns the last part of the load in which no fault disturbed the cluster;
+// nullopt if a fault was active until the end, or until shortly before it.
 std::optional<Quiet> QuietTime(const Scenario& scenario,
                                const RunResult& result) {
   Quiet quiet{.time = {0, result.load_ended}, .faults = {}};
@@ -129,8 +130,8 @@ class Serving {
   bool ServedBefore() const {
     if (!quiet_.faults) return false;
     const Interval before{0, quiet_.faults->from_ns};
-    // An overloaded cluster answers until its queue is full; that does not
-    // count.
+    // An overloaded cluster also answers until its queue is full. That does not
+    // count as having served.
     if (HadBacklog(result_, before)) return false;
     return std::any_of(unserved_.begin(), unserved_.end(),
                        [&](const ServedStream* stream) {

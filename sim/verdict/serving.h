@@ -16,16 +16,16 @@
 
 namespace wringer::sim {
 
-// Judges the part of the load after the end of the last fault plus the repair
-// time of the design. If almost no operation of a stream (streams.h) succeeded
-// in that part, adds
+// Judges the part of the load that begins when the last fault has ended and the
+// design's repair time has passed. If almost no operation of a stream
+// (streams.h) succeeded in that part, adds one of these violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
-// or reports the excuse: halted nodes, or more faults than the design survives.
-// If the load was too high from the beginning, the run proves nothing and is
-// inconclusive.
+// If nodes halted, or the faults exceeded what the design survives, it only
+// reports the outage. If the load was too high from the beginning, the run
+// proves nothing and is inconclusive.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

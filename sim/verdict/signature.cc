@@ -29,8 +29,7 @@ Slice RoleName(NodeEventKind kind) {
   }
 }
 
-// Sets role and phase of the verdict: those that `node` had at time `at`,
-// according to its events until then.
+// Sets the verdict's role and phase to those that `node` had at time `at`.
 void Place(const RunResult& result, NodeId node, Nanos at, Verdict* verdict) {
   const std::string name = NodeName(node);
   bool recovering = false;

@@ -18,7 +18,8 @@ class Streams {
   explicit Streams(const RunResult& result);
 
   const std::vector<reports::ServedStream>& all() const { return all_; }
-  // The group that owned the key; 0 if the cluster has one group.
+  // Returns the group that owned `key` at time `ns`; 0 if the cluster has one
+  // group.
   std::uint32_t GroupOf(reports::KeyId key, Nanos ns) const;
   // Whether the operation belongs to the stream.
   bool IsOf(const reports::Operation& op,

@@ -25,8 +25,8 @@ using reports::ServedStream;
 // (requests, in thousandths). Healthy nodes have much shorter queues.
 constexpr std::uint64_t kLongQueue = 100;
 constexpr std::uint64_t kLongDiskQueue = 8'000;
-// A mean queue length of almost 1: a component that issues one request at a
-// time keeps the disk busy without building a queue.
+// A mean queue length of almost 1 (in thousandths). A component that issues one
+// request at a time keeps the disk busy without building a queue.
 constexpr std::uint64_t kDiskNeverIdle = 950;
 
 // Sums up the parts of `time` in which some condition was true.
@@ -98,7 +98,8 @@ std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
   return members;
 }
 
-// "n3 was down"; empty unless a member was away for most of the time.
+// The members that were down or paused for more than half of an interval.
+// `text` is like "n3 was away"; empty if there are none.
 struct Away {
   std::size_t nodes = 0;
   std::string text;
@@ -131,8 +132,8 @@ Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
   return away;
 }
 
-// "the network was split, n1 | n2 | n3"; empty if that lasted for less than
-// half of the time.
+// Returns "the network was split, n1 | n2 | n3"; empty unless a partition
+// covered more than half of `time`.
 std::string SplitText(const RunResult& result, const Interval& time) {
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fault.kind != FaultKind::kPartition || !entry.fired) continue;
@@ -162,7 +163,7 @@ struct Queue {
   std::uint64_t greatest = 0;
 };
 
-// The node with the longest queue in the time.
+// Returns the node with the greatest mean queue length during `time`.
 Queue LongestOf(const NodeCurves& curves,
                 std::vector<std::uint64_t> NodeCurve::* values,
                 const Interval& time) {
@@ -225,8 +226,9 @@ Busy MostOf(const NodeCurves& curves, Amount NodeWork::* kind,
   return most;
 }
 
-// Empty if writes did not wait long for a storage engine. The threshold is low,
-// because a second counts as slow if 1% of its operations are slow.
+// Returns an empty text if writes did not wait long for a storage engine. The
+// threshold is low, because a second counts as slow if 1% of its operations are
+// slow.
 std::string StallText(const NodeCurves& curves, const Interval& time) {
   const Busy busy = MostOf(curves, &NodeWork::stalled, time);
   const Nanos waited = busy.work.stalled;
@@ -237,7 +239,7 @@ std::string StallText(const NodeCurves& curves, const Interval& time) {
                       work.empty() ? "" : ", which ", work);
 }
 
-// Empty if no disk was busy.
+// Returns an empty text if no disk was busy.
 std::string DiskText(const NodeCurves& curves, const Interval& time) {
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   if (disk.mean <= kLongDiskQueue) return "";
@@ -258,8 +260,8 @@ std::string SnapshotText(const NodeCurves& curves, const Interval& time) {
   return absl::StrCat(busy.node, " ", WorkText(busy.work));
 }
 
-// Empty unless writes came faster than a leader could commit them. A leader
-// that commits nothing is not overloaded, but blocked.
+// Returns an empty text unless writes came faster than a leader could commit
+// them. A leader that commits nothing is blocked, not overloaded.
 std::string BacklogText(const NodeCurves& curves, const Interval& time) {
   const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
   if (log.mean <= kLongQueue) return "";
@@ -336,7 +338,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
   const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
-  // A client that gets no answer from the leader in time asks the other nodes.
+  // "not leader" can also mean a slow leader: after a timeout, the client asks
+  // the other nodes.
   const bool late =
       error == "no answer" || (error == "not leader" && disk_busy);
   if (!error.empty() && !late) {

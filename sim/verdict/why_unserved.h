@@ -1,5 +1,5 @@
-// Why clients were not served in a part of a run, as far as the run shows it:
-// no leader, full disks, forgotten sessions, overload.
+// Finds out why clients were not served in a part of a run, for example: no
+// leader, full disks, evicted sessions, overload.
 #ifndef WR_SIM_VERDICT_WHY_UNSERVED_H_
 #define WR_SIM_VERDICT_WHY_UNSERVED_H_
 
@@ -16,16 +16,16 @@ namespace wringer::sim {
 struct Reason {
   enum class Kind : std::uint8_t {
     kNoSpace,
-    kSessions,  // the cluster has forgotten the sessions of its clients
+    kSessions,  // the cluster evicted the sessions of its clients
     kNoLeader,
-    kNodesAway,  // down, paused or cut off, and the operations need them
+    kNodesAway,  // needed nodes are down, paused or cut off
     kOverload,   // messages or writes wait for a busy node
     kBusyDisk,
     kRefused,  // for another reason, given in the error replies
     kNoAnswer,
   };
   Kind kind = Kind::kNoAnswer;
-  // The middle of a sentence: "no node leads group 2".
+  // A phrase to insert into a sentence: "no node leads group 2".
   std::string text;
 };
 

@@ -9,7 +9,7 @@
 namespace wringer::sim {
 namespace {
 
-// Square root of a number below 2^124, rounded down (Newton from above).
+// Square root of a number below 2^124, rounded down (Newton's method).
 constexpr std::uint64_t SquareRoot(unsigned __int128 n) {
   if (n == 0) return 0;
   unsigned __int128 x = static_cast<unsigned __int128>(1) << 63;

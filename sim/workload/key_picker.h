@@ -1,10 +1,10 @@
 // Chooses keys: uniform, in ascending order, or zipf with the probability of
 // rank i proportional to i^-theta.
 //
-// Integers only, so that every machine draws the same keys: the zipf weights
-// come from our own base-2 logarithm and exponential in fixed point (exact to
-// about 2^-28), are summed once into a table, and a draw is a binary search in
-// it. Rank r is key r: the hottest key is the first.
+// Uses only integers, so that every machine draws the same keys. The zipf
+// weights come from our own fixed-point base-2 logarithm and exponential (exact
+// to about 2^-28). A draw is a binary search in a table of cumulative weights.
+// The first key is the most frequent one.
 #ifndef WR_SIM_WORKLOAD_KEY_PICKER_H_
 #define WR_SIM_WORKLOAD_KEY_PICKER_H_
 
@@ -26,7 +26,8 @@ class KeyPicker {
   // REQUIRES: spec.count > 0.
   explicit KeyPicker(const KeysSpec& spec);
 
-  // In [0, count). `operation` counts the operations of all clients from 0.
+  // Returns a key number in [0, count). `operation` numbers the operations of
+  // all clients, starting at 0.
   std::uint64_t Pick(std::uint64_t operation, RandomDraw* draw) const;
   std::uint64_t count() const { return count_; }
 

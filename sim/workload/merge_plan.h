@@ -25,7 +25,7 @@ struct MergePlan {
 };
 
 MergePlan PlanMerge(OpId id);
-// The change, for designs that can merge.
+// Returns the operation that makes the change, for designs that can merge.
 txn::Op ChangeOf(const MergePlan& plan, OpId id);
 // For designs that cannot merge: the new value to write after a client has read
 // `value`, which is empty if the key has no value.

@@ -2,13 +2,13 @@
 //
 // Operation n of client c is a pure function of (seed, c, n): its kind, key,
 // value and pause do not depend on earlier events, so removing a fault does not
-// change the workload. The exception is the tag that a compare-and-set expects:
-// it is the newest tag that any client has seen for the key, so that many of
-// them succeed. A scenario may list the operations instead (workload.script).
+// change the workload. Exception: a compare-and-set expects the newest tag that
+// any client has seen for the key, so that it often succeeds. A scenario may
+// also list the operations explicitly (workload.script).
 //
 // Every value starts with the id of the operation that writes it ("v902:"), so
-// values are unique and a dump of a disk can be read by a person. Records have
-// it in their field `id`.
+// values are unique and a person can read a dump of a disk. Records store the
+// id in their field `id`.
 #ifndef WR_SIM_WORKLOAD_OP_SOURCE_H_
 #define WR_SIM_WORKLOAD_OP_SOURCE_H_
 
@@ -38,11 +38,12 @@ struct PlannedOp {
   bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
   // kQuery: a scan from `key` on.
-  std::uint32_t rows = 0;     // keys that it returns, at most
-  std::uint32_t examine = 0;  // keys that each of its pages looks at
-  std::string color{};        // it returns records of this color only
+  std::uint32_t rows = 0;     // maximum number of keys to return
+  std::uint32_t examine = 0;  // keys examined per page of the answer
+  std::string color{};        // if set: only records of this color
   PlannedTxn txn{};           // kTxn
-  // put: changes a counter or a set. `value` says how, for the history.
+  // Set for a put that changes a counter or a set. `value` then describes the
+  // change, for the history.
   std::optional<MergePlan> merge{};
 };
 
@@ -55,7 +56,8 @@ class OpSource {
   // True if the client has an operation `ordinal`; always true without a
   // script.
   bool Has(std::uint32_t client, std::uint64_t ordinal) const;
-  // Operation `ordinal` (from 0) of client `client` (from 1). REQUIRES: Has().
+  // Returns operation `ordinal` of `client`. Operations are numbered from 0,
+  // clients from 1. REQUIRES: Has().
   PlannedOp Make(std::uint32_t client, std::uint64_t ordinal) const;
   // Operations for preloading and final reads. Their ids lie beyond those of
   // all clients.
@@ -80,11 +82,11 @@ class OpSource {
   void Saw(std::uint64_t key_number, OpId tag);
 
   // Records when the client's next operation is due, on the client's clock. The
-  // client may call it later, or never, if the load ends before.
+  // client may call the operation later, or never if the load ends first.
   void Scheduled(std::uint32_t client, Nanos at) {
     schedule_[client].push_back(at);
   }
-  // By client and ordinal; nothing for client 0.
+  // The due times, indexed by client and ordinal. Index 0 is unused.
   const std::vector<std::vector<Nanos>>& schedule() const { return schedule_; }
 
   // Small, unique, and independent of what other clients do: operation n of

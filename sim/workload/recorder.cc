@@ -117,9 +117,10 @@ std::uint8_t Clamp8(std::uint32_t n) {
   return static_cast<std::uint8_t>(std::min<std::uint32_t>(n, 255));
 }
 
-// Log positions of two groups cannot be compared, but a key is in one log at a
-// time. The upper bits of the result are the number of the key's last move to
-// another group, so everything after a later move is ordered later.
+// Returns a number that orders the operations on one key, even across groups.
+// Log indexes of two groups cannot be compared, but a key is in one group at a
+// time. So the upper bits hold the epoch of the key's last move, and the lower
+// bits the log index.
 std::uint64_t PlaceOf(const wire::ClientReply& reply) {
   constexpr int kIndexBits = 40;
   return reply.since.value() << kIndexBits | reply.position.index.value();
@@ -158,7 +159,7 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
 void Recorder::FillReply(const client::Completion& completion,
                          reports::Operation* op) {
   const wire::ClientReply& reply = completion.reply;
-  // DEL of Redis writes nothing if the key has no value. Then it was a read.
+  // A Redis DEL writes nothing if the key has no value. Record it as a read.
   if (completion.operation.kind == wire::OpKind::kGet) {
     op->kind = reports::OpKind::kGet;
   }
@@ -186,8 +187,9 @@ void Recorder::FillReply(const client::Completion& completion,
                                          : reports::Witness::kAfterAll;
 }
 
-// After a tombstone is removed, a read reports the tag of a key that was never
-// written. Uses only half of tombstones_last_, to allow for clock differences.
+// After a tombstone is removed, a read returns kInitialTag, as if the key had
+// never been written. Uses only half of tombstones_last_, to allow for clock
+// differences.
 bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
   if (op.kind != reports::OpKind::kGet || op.found ||
       op.observed_tag != reports::kInitialTag) {

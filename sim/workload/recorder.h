@@ -22,13 +22,13 @@
 
 namespace wringer::sim {
 
-// Called when a client gets the reply to a write, within the event of that
-// client.
+// Is notified of replies to clients, within the event of the client that got
+// the reply.
 class WorkloadListener {
  public:
   virtual ~WorkloadListener() = default;
   virtual void OnWriteAcked(NodeId by) = 0;
-  // `completion` is ok.
+  // Called only for successful operations.
   virtual void OnAnswered(const client::Completion& /*completion*/) {}
   virtual void OnScanned(const query::Answer& /*answer*/) {}
 };
@@ -46,8 +46,8 @@ struct WorkloadCounts {
 
 class Recorder {
  public:
-  // Both must outlive the recorder; `listener` may be null. `tombstones_last`:
-  // how long replicas keep a tombstone; 0: for ever.
+  // `world` and `history` must outlive the recorder; `listener` may be null.
+  // `tombstones_last`: how long replicas keep a tombstone; 0: for ever.
   Recorder(const World* world, reports::History* history,
            WorkloadListener* listener, Nanos tombstones_last = 0)
       : world_(world),

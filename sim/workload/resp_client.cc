@@ -16,8 +16,8 @@ using wire::OpKind;
 namespace {
 
 constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
-constexpr std::uint32_t kTransaction = 250'000;  // of commands sent together
-constexpr std::uint32_t kWhole = 500'000;  // all bytes arrive in one piece
+constexpr std::uint32_t kTransaction = 250'000;  // ppm: send as MULTI/EXEC
+constexpr std::uint32_t kWhole = 500'000;  // ppm: all bytes arrive at once
 constexpr Nanos kMostBetweenPieces = 300 * kMicrosecond;
 // The timeout of a command. The gateway executes commands one after the other,
 // so a command behind hundreds of others may wait for minutes.
@@ -49,13 +49,14 @@ Fate FateOf(const std::string& error) {
   return Fate::kFailed;
 }
 
-// DEL writes a deletion also if it finds no value: see gateway/single_run.h.
+// True if DEL writes a tombstone even if it finds no value; see
+// gateway/single_run.h.
 bool AlwaysDeletes(const gateway::GatewayOptions& options) {
   return options.leaderless &&
          options.read_level.kind != wire::ReadLevelKind::kStrong;
 }
 
-// Takes the result from a reply that is no error.
+// Fills `result` from a reply that is not an error.
 void ReadResult(const Reply& reply, const gateway::GatewayOptions& options,
                 client::Operation* operation, wire::ClientReply* result) {
   switch (operation->kind) {
@@ -75,8 +76,8 @@ void ReadResult(const Reply& reply, const gateway::GatewayOptions& options,
       operation->kind = OpKind::kGet;
       result->found = false;
       if (options.leaderless) return;
-      // The log entry may contain other writes: the place among them is not
-      // known.
+      // Clear the position: the log entry may contain other writes, and the
+      // order of this read among them is not known.
       result->read_level = {wire::ReadLevelKind::kStrong, 0};
       result->position = {};
   }
@@ -108,8 +109,8 @@ RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
   Connect();
 }
 
-// Completes all running operations, because gateway tasks end only when their
-// operations do.
+// Completes all running operations, because a gateway task ends only when its
+// operations have completed.
 RespClient::~RespClient() {
   connection_.reset();
   for (const auto& [op, running] : running_) {
@@ -286,7 +287,7 @@ OpId RespClient::TakeNumbers(std::size_t count) {
 // Sets the tags of the writes to the ids of the workload's operations, so that
 // histories and oracles can name them. The gateway executes commands in order,
 // so `operation` belongs to the oldest commands that were not executed yet.
-// Returns how many commands it executes.
+// Returns how many commands `operation` executes.
 std::size_t RespClient::Tag(client::Operation* operation) const {
   const auto command = [this](std::size_t i) -> const client::Operation& {
     WR_CHECK(executed_ + i < commands_.size());

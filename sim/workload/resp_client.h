@@ -48,8 +48,8 @@ class RespClient final : private gateway::Cluster,
 
   // Registers as receiver of the bus.
   void Start() { client_.Start(); }
-  // Never calls the sink before it returns. REQUIRES: started; a get, put or
-  // delete.
+  // Never calls the sink before it returns. REQUIRES: Start() was called, and
+  // `operation` is a get, put or delete.
   void Submit(client::Operation operation);
   // True if all groups know the outcomes of this client's transactions.
   bool idle() const { return client_.open() == 0; }
@@ -57,7 +57,7 @@ class RespClient final : private gateway::Cluster,
  private:
   struct Command {
     client::Operation operation;
-    // The answer of the cluster. The outcome and the value come from the reply.
+    // The cluster's answer. Outcome and value are taken from the RESP reply.
     client::Completion done;
   };
   // What the next reply answers.
@@ -78,7 +78,8 @@ class RespClient final : private gateway::Cluster,
   };
 
   void Connect();
-  // The outcome of every write without a reply is unknown.
+  // Breaks the connection and opens a new one. Every write without a reply gets
+  // an unknown outcome.
   void Disconnect();
   void SendFresh();
   void DeliverPiece();
@@ -89,7 +90,7 @@ class RespClient final : private gateway::Cluster,
   std::string* output() override { return &replies_; }
   void OnReplies(bool last) override;
   void Take(const resp::Reply& reply);
-  // Ends the oldest command.
+  // Completes the oldest command with `reply`.
   void Answer(const resp::Reply& reply);
   // True if the oldest command has waited longer than kPatience.
   bool WaitsTooLong() const;
@@ -128,7 +129,7 @@ class RespClient final : private gateway::Cluster,
   absl::btree_map<OpId, Running> running_;
   std::uint64_t connections_ = 0;  // so far
   // The connection for which the gateway submits operations now. It may be a
-  // broken one, because its unfinished command may need a further operation.
+  // broken connection whose unfinished command needs a further operation.
   std::uint64_t origin_ = 0;
   std::optional<gateway::Connection> connection_;
 };

@@ -22,7 +22,7 @@ OpId FirstTxnOf(NodeId client, Incarnation incarnation) {
 // This bit marks the id of the read in a read-modify-write.
 constexpr std::uint64_t kReadFirst = std::uint64_t{1} << 59;
 
-// Cookies of the timer.
+// Values that tell OnTimer which timer has fired.
 constexpr std::uint64_t kNextCall = 0;
 constexpr std::uint64_t kCreateIndex = 1;
 
@@ -201,7 +201,8 @@ void SimClient::Ask(const query::Query& query, OpId op,
   if (!query.explain || !client_.sharded()) {
     return StartQuery(query, op, query::kMostExamined, std::move(done));
   }
-  // EXPLAIN contacts no group, so an outdated table would not be detected.
+  // Refresh the shard table first: EXPLAIN contacts no group, so it would not
+  // detect an outdated table.
   client_.directory().Refresh(
       /*called=*/0,
       [this, query, op, done = std::move(done)](const absl::Status&) mutable {

@@ -34,7 +34,7 @@
 namespace wringer::sim {
 
 struct SimClientOptions {
-  std::uint32_t number = 1;  // c1 ..
+  std::uint32_t number = 1;  // 1 for c1, 2 for c2, ...
   client::ClientOptions client;
   // Only for a cluster with several groups (client::ShardedOptions).
   std::vector<client::GroupNodes> groups;
@@ -49,7 +49,7 @@ struct SimClientOptions {
   // True: the cluster merges changes of counters and sets. False: the client
   // reads the value, changes it and writes it back.
   bool merges = false;
-  std::optional<std::uint64_t> operations;  // of this client; unset: no end
+  std::optional<std::uint64_t> operations;  // per client; unset: no limit
   Nanos index_at = 0;  // when this client creates an index; 0: never
 };
 
@@ -64,8 +64,8 @@ class SimClient final : private client::CompletionSink,
   // Registers with the cluster and begins to take operations from the source.
   // `elapsed` is the time since the scenario's clock started.
   void Start(Nanos elapsed);
-  // Runs `script` instead, `window` calls at a time. `on_done` (may be empty)
-  // is called when all have returned.
+  // Like Start, but runs `script`, `window` calls at a time. `on_done` (may be
+  // empty) is called when all calls have returned.
   void StartScript(std::vector<PlannedOp> script, std::size_t window,
                    std::function<void()> on_done);
   // Asks a query that the history does not record. REQUIRES: started, and no
@@ -74,8 +74,8 @@ class SimClient final : private client::CompletionSink,
   // Starts no new calls; calls under way return as usual.
   void Stop();
 
-  // Every call has returned, and all groups know the outcomes of their
-  // transactions.
+  // True if every call has returned, and all groups know the outcomes of this
+  // client's transactions.
   bool idle() const {
     return in_flight_ == 0 && index_ == nullptr &&
            (resp_ == nullptr || resp_->idle()) &&
@@ -106,7 +106,7 @@ class SimClient final : private client::CompletionSink,
   void CreateIndex();
   void StartQuery(const query::Query& query, OpId op, std::uint32_t examine,
                   client::QueryRunner::Done done);
-  // An operation has returned: there may be another to call.
+  // Called when an operation has returned; starts the next one if needed.
   void AfterReturn();
 
   const SimClientOptions options_;
@@ -136,7 +136,7 @@ class SimClient final : private client::CompletionSink,
   absl::btree_map<OpId, PlannedOp> changes_;
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
-  std::optional<HeldLock> lock_;              // for the next operation `lock`
+  std::optional<HeldLock> lock_;              // held lock, for the next `lock`
 };
 
 }  // namespace wringer::sim

@@ -19,8 +19,8 @@ constexpr std::uint64_t kLocks = 3;
 constexpr std::uint64_t kMostQueried = 1000;
 constexpr Nanos kLease = 20 * kMillisecond;
 
-// "7 1200": token 7, taken until 1200 ns. The value of a resource is the token
-// only.
+// A lock is stored as "7 1200": token 7, held until 1200 ns. A resource stores
+// only the token.
 struct Lock {
   std::int64_t token = 0;
   Nanos until = 0;
@@ -55,8 +55,8 @@ PlannedTxn TxnSource::MakeAudit() const {
 PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   RandomDraw draw(RandomKey(seed_, Purpose("workload.txn")), id.value());
   PlannedTxn planned{.kind = kind};
-  // Not under read committed: a value may grow after it was read, and kPutPart
-  // would then overwrite only a part of it.
+  // Do not use kPutPart under read committed: a value may grow after it was
+  // read, and kPutPart would then overwrite only a part of it.
   planned.newest =
       spec_.newest && spec_.levels.isolation != txn::Isolation::kReadCommitted;
   if (kind == ScriptKind::kPair) {

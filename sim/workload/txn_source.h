@@ -1,18 +1,18 @@
 // What the transactions of the workload do.
 //
-//   transfer  reads two accounts, and moves money from one to the other if it
-//             has enough; one in eight reads all accounts instead, as a
-//             transaction or with a snapshot query. The sum of all accounts
-//             never changes.
+//   transfer  reads two accounts, and moves money from the first to the second
+//             if the first has enough. One transfer in eight reads all accounts
+//             instead, as a transaction or with a snapshot query. The sum of
+//             all accounts never changes.
 //   multi     reads two to four keys, and writes some of them.
-//   pair      reads two registers, and takes from one of them if both together
-//             have enough, or adds to it. So their sum never falls below 0.
+//   pair      reads two registers. Then it adds to one of them, or subtracts
+//             from it if their sum is large enough. So the sum stays >= 0.
 //   lock      takes a lock, unless another client has it; the client's next
 //             `lock` writes to the resource that the lock protects. A lock
-//             expires after 20 ms by the clock of its holder, which may not
-//             notice that. So each lock has a greater number than the one
-//             before, its fencing token, and the resource refuses a token that
-//             is less than the last one it has seen.
+//             expires after 20 ms by its holder's clock, and the holder may not
+//             notice that. So each holder gets a greater number (fencing token)
+//             than the previous one, and the resource refuses a token that is
+//             less than the last one it has seen.
 //
 // The seed and the id of an operation determine the transaction, so a script
 // needs only the id. The keys, such as "k12/account", sort between the keys of
@@ -46,8 +46,9 @@ struct PlannedTxn {
   std::uint32_t writes = 0;  // multi: one bit for each key
   // Set if the transaction reads all accounts: their expected sum.
   std::optional<std::int64_t> expected_sum{};
-  bool by_query = false;  // it reads them with one snapshot query
-  // lock: without a token it takes the lock, else it writes to the resource.
+  bool by_query = false;  // reads all accounts with one snapshot query
+  // For `lock`: if `token` is 0, the transaction takes the lock. Otherwise it
+  // writes to `resource`.
   std::string resource{};
   std::int64_t token = 0;
   bool fencing = true;
@@ -83,7 +84,7 @@ std::vector<txn::Op> DecideWrites(const PlannedTxn& planned,
                                   const std::vector<txn::Version>& read,
                                   OpId id);
 
-// The lock that the transaction has taken; nothing if it took none.
+// Returns the lock that the transaction has taken; nullopt if it took none.
 std::optional<HeldLock> LockTaken(const PlannedTxn& planned,
                                   const std::vector<txn::Op>& writes);
 

@@ -27,7 +27,8 @@ std::string IdOf(NodeId node) {
                       absl::Hex(node.value(), absl::kZeroPad8));
 }
 
-// "127.0.0.1" and 6379. An IPv6 address loses its brackets.
+// Splits "127.0.0.1:6379" into host and port. Removes the brackets of an IPv6
+// address.
 std::pair<std::string, std::int64_t> Parts(Slice address) {
   const std::size_t colon = address.rfind(':');
   if (colon == Slice::npos) return {std::string(address), 0};

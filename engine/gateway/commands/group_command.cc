@@ -1,11 +1,12 @@
-// GROUP: orders of an operator to the replicas. `wringer deploy` gives them.
+// GROUP: commands for operators. `wringer deploy` sends them.
 //
 //   GROUP MEMBERS n1 n2 n4 [LEARNERS n5]   the nodes that vote from now on, and
 //                                          those that only copy the data
-//   GROUP LEADER [n2]                      another node takes the lead
+//   GROUP LEADER [n2]                      transfers the leadership
 //   GROUP BACKUP [place]                   writes all data to files in the
-//                                          folder of the node; with the place
-//                                          of an earlier backup only changes
+//                                          node's folder. With the log position
+//                                          of an earlier backup as `place`, it
+//                                          writes only the later changes
 //
 // Only the leader accepts these commands. It replies when the work has started,
 // not when it is finished.

@@ -1,4 +1,4 @@
-// Users who may use only keys with certain prefixes.
+// Access checks for users who may use only keys with certain prefixes.
 #include <algorithm>
 #include <utility>
 
@@ -49,7 +49,8 @@ bool CoversKeys(const Prefixes& prefixes, const CommandInfo& command,
 
 // An invalid query is allowed here, because it gets a syntax error later.
 bool CoversQuery(const Prefixes& prefixes, Slice text) {
-  // All users share a limited number of indexes, and every reply lists them.
+  // Refuse index commands: all users share a limited number of indexes, and
+  // every reply lists all of them.
   if (query::IsIndexOrder(text)) return false;
   const auto query = query::Parse(text);
   return !query.ok() || Covers(prefixes, query->keys);
@@ -71,7 +72,7 @@ std::string Connection::WhyNoKeys(const CommandInfo& command) const {
   } else if (command.id == CommandId::kQuery) {
     allowed = CoversQuery(prefixes_, parser_[1]);
   } else if (command.access != resp::Access::kKeyspace) {
-    // SLOWLOG shows the keys of other users.
+    // Refuse SLOWLOG, because it shows the keys of other users.
     allowed = command.id != CommandId::kSlowlog && !Changes(command);
   }
   if (allowed) return {};

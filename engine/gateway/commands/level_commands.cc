@@ -1,13 +1,13 @@
 // LEVELS, READONLY, READWRITE: the consistency levels of a connection's reads
 // and writes.
 //
-//   LEVELS                          the levels now: read strong, write quorum
+//   LEVELS                          shows the levels: read strong, write quorum
 //   LEVELS READ session WRITE all   changes them; either may be left out
-//   READONLY                        LEVELS READ session: any node answers, with
-//                                   data not older than the connection has
-//                                   seen. Without a leader, any node always
-//                                   answers, and nothing changes
-//   READWRITE                       reads at the level of a new connection
+//   READONLY                        same as LEVELS READ session: any node may
+//                                   answer, but never with older data than the
+//                                   connection has seen. It has no effect in a
+//                                   leaderless cluster
+//   READWRITE                       restores the default read level
 #include <charconv>
 #include <optional>
 #include <string>
@@ -26,8 +26,8 @@ using wire::ReadLevelKind;
 using wire::WriteLevel;
 using wire::WriteLevelKind;
 
-// Reads the number in "k(2)" or "bounded(50ms)". Nothing if `text` has another
-// form.
+// Reads the number in "k(2)" or "bounded(50ms)". Returns nullopt if `text` has
+// another form.
 std::optional<std::uint32_t> NumberIn(Slice text, Slice begin, Slice end) {
   std::uint32_t number = 0;
   if (!absl::ConsumePrefix(&text, begin) || !absl::ConsumeSuffix(&text, end)) {
@@ -66,8 +66,8 @@ Slice Pattern(WriteLevelKind kind) {
   return kind == WriteLevelKind::kCopies ? "k(2)" : Slice();
 }
 
-// Sets `*level` to the one of `offered` that `text` names. Returns the error if
-// there is none.
+// Sets `*level` to the level that `text` names. Returns an error if that level
+// is not in `offered`, else an empty string.
 template <typename Level, typename Kind, typename Parse>
 std::string Choose(Slice text, const std::vector<Kind>& offered, Parse parse,
                    Level* level) {

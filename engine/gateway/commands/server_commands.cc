@@ -366,7 +366,7 @@ void Connection::KillClients(Writer& out) {
                            : connection->address_ == parser_[2];
     if (!hit) continue;
     if (connection == this) {
-      closing_ = true;  // after the reply was sent
+      closing_ = true;  // close after the reply is sent
     } else {
       connection->Kill();
     }

@@ -1,6 +1,6 @@
-// Wraps a Cluster with two optimizations. Both save operations, because an
-// operation (session, messages, log entry) costs far more than one more key in
-// it.
+// Wraps a Cluster with two optimizations. Both reduce the number of operations,
+// because a new operation (session, messages, log entry) costs far more than
+// one more key in an existing operation.
 //
 //   * A value that the local replica can return immediately needs no operation.
 //   * Single-key gets, and unconditional puts, that arrive in one turn of the
@@ -28,8 +28,8 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   // See Cluster::ReadNow.
   using Read = absl::AnyInvocable<bool(Slice key, NearValue* found)>;
 
-  // `cluster` and `fibers` must outlive this object. `joins`: the cluster
-  // executes batches, and all keys belong to one group.
+  // `cluster` and `fibers` must outlive this object. `joins` turns batching on.
+  // Set it only if the cluster executes batches and has only one group.
   Shortcuts(Cluster* cluster, env::Fibers* fibers, bool joins, Read read);
   ~Shortcuts() override;
 
@@ -53,8 +53,8 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
  private:
   class Joint;
 
-  // The batch that `operation` can join; null if it must be sent alone. Sets
-  // `*puts` to the number of puts in `operation`.
+  // Returns the batch that `operation` can join, or null if it must be sent
+  // alone. Sets `*puts` to the number of puts in `operation`.
   std::unique_ptr<Joint>* JointFor(const client::Operation& operation,
                                    std::size_t* puts);
   // Arms the timer that sends the batches: at the end of this turn if `soon`,

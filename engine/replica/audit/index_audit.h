@@ -10,8 +10,8 @@
 
 namespace wringer::replica {
 
-// kInternal, with the key, if an index lacks a record or has a wrong place;
-// kDataLoss if data cannot be read. May yield.
+// Returns kInternal, with the key, if an index entry is missing or wrong.
+// Returns kDataLoss if data cannot be read. May yield.
 absl::Status AuditIndexes(storage::StorageEngine* engine,
                           const storage::ReadView* view);
 

@@ -12,7 +12,7 @@
 namespace wringer::replica {
 namespace {
 
-// Nothing if the replica did not keep a digest.
+// Returns nullopt if the replica did not keep a digest.
 absl::StatusOr<std::optional<StateDigest>> StoredDigest(
     storage::StorageEngine* engine, const storage::ReadView* view,
     bool has_log) {

@@ -1,4 +1,5 @@
-// What the parts of a replica report to the driver. No call yields.
+// The interface through which the parts of a replica report to the driver. No
+// call yields.
 #ifndef WR_ENGINE_REPLICA_CONTRACT_HOST_H_
 #define WR_ENGINE_REPLICA_CONTRACT_HOST_H_
 
@@ -15,7 +16,7 @@ namespace wringer::replica {
 // The result of a read of one key.
 struct ReadAnswer {
   bool found = false;
-  OpId tag;  // of the value, or of the tombstone
+  OpId tag;  // tag of the value or tombstone
   std::string value;
   bool is_record = false;  // `value` is an encoded record of fields
   LogPosition position;    // the state it was read from
@@ -44,27 +45,28 @@ class Host {
   virtual void OnSnapshotDamaged(const absl::Status& why) = 0;
   // A step of the scrub found no damage.
   virtual void OnScrubbed() = 0;
-  // The log is about to lose all entries and its base.
+  // The log is about to be reset: it loses all entries and its start position.
   virtual void OnLogRestarting() = 0;
 
   // The result of the read that `ticket` asked for.
   virtual void OnRead(replication::Ticket ticket,
                       absl::StatusOr<ReadAnswer> answer) = 0;
-  // A merge is durable: outputs that promise it may be sent.
+  // A merge is durable, so the outputs that waited for it may be sent.
   virtual void OnMerged(replication::StoreOp op,
                         const replication::Version& winner) = 0;
   // See ReplicaObserver::watches_store.
   virtual bool WatchesStore() const = 0;
-  // The store now holds `held` under the stored key; null: no value. The change
+  // The store now holds `held` under `stored_key`; null: no value. The change
   // is as durable as the sync policy makes it.
   virtual void OnStoreChanged(Slice stored_key,
                               const replication::Versioned* held) = 0;
   // `key` was read, and the answer is about to be sent.
   virtual void OnStoreRead(Slice key, const replication::Versioned* held) = 0;
-  // A merge had no effect: outputs that promise it are dropped.
+  // A merge had no effect, so the outputs that waited for it are dropped.
   virtual void OnMergeFailed(replication::StoreOp op) = 0;
 
-  // The disk or the data failed: nothing may be promised until a restart.
+  // The disk failed or data is damaged. The replica stops serving until a
+  // restart.
   virtual void Halt(const absl::Status& why) = 0;
   // Like Halt, after a call of the storage engine failed. If its data is
   // damaged and other replicas can restore it, the damaged files are set aside

@@ -1,6 +1,5 @@
-// What oracles, timelines and tests may see of a replica: a view between
-// events, and calls when something important happens. Observing changes
-// nothing.
+// Lets oracles, timelines and tests observe a replica, through a view of its
+// state between events and through callbacks. Observing changes nothing.
 #ifndef WR_ENGINE_REPLICA_CONTRACT_INTROSPECTION_H_
 #define WR_ENGINE_REPLICA_CONTRACT_INTROSPECTION_H_
 
@@ -25,9 +24,9 @@ enum class ReplicaState : std::uint8_t {
 
 struct ReplicaCounters {
   std::uint64_t frames_sent = 0;
-  std::uint64_t frames_malformed = 0;  // dropped for their contents
+  std::uint64_t frames_malformed = 0;  // dropped as invalid
   std::uint64_t requests = 0;
-  std::uint64_t requests_refused = 0;  // by a limit, or halted
+  std::uint64_t requests_refused = 0;  // over a limit, or halted
   std::uint64_t retries_answered = 0;  // from the session table
   std::uint64_t entries_applied = 0;
   std::uint64_t checkpoints = 0;
@@ -47,7 +46,7 @@ struct ReplicaView {
   // booting.
   const std::vector<LogIndex>* log_damaged = nullptr;
   LogPosition applied;
-  // Of the user data, at `applied` (log models) or now (leaderless).
+  // Digest of the user data, at `applied` (log models) or now (leaderless).
   std::uint64_t state_digest = 0;
   std::uint64_t snapshot_progress = 0;  // see SnapshotReceiver::progress
   std::size_t open_requests = 0;
@@ -72,8 +71,8 @@ struct EntriesAppended {
   const std::vector<replication::LogEntry>* entries = nullptr;  // not empty
 };
 
-// One log entry was executed: its effects, its session record and the cursor
-// are in the engine.
+// One log entry was executed. Its effects, its session record and the applied
+// position are in the engine.
 struct EntryApplied {
   NodeId node;
   Incarnation incarnation;
@@ -81,9 +80,9 @@ struct EntryApplied {
   replication::EntryKind kind = replication::EntryKind::kNoop;
   Slice payload;  // valid during the call
   std::uint64_t payload_hash = 0;
-  std::uint64_t state_digest = 0;  // after it
-  // Valid during the call. A retry was not executed: it has the result of the
-  // first attempt, with the position of that entry.
+  std::uint64_t state_digest = 0;  // after this entry
+  // Valid during the call. A retry is not executed again: it has the result and
+  // the log position of the first attempt.
   const session::Result* result = nullptr;
 };
 
@@ -94,7 +93,7 @@ struct EntryApplied {
 struct StoreChanged {
   NodeId node;
   replication::StoreSpace space = replication::StoreSpace::kData;
-  NodeId owner;  // kHint: the node for which it is kept
+  NodeId owner;  // kHint: the node the hint is for
   Slice key;
   const replication::Versioned* held = nullptr;  // null: removed
 };
@@ -103,7 +102,7 @@ struct StoreChanged {
 struct StoreRead {
   NodeId node;
   Slice key;
-  const replication::Versioned* held = nullptr;  // null: nothing
+  const replication::Versioned* held = nullptr;  // null: not found
 };
 
 // A coordinator or leader acknowledges a write.
@@ -127,7 +126,7 @@ struct RoleChanged {
 };
 
 // A replica snapshot is about to replace the state and the log. A node that
-// dies before it reports SnapshotInstalledAt may come back with or without it.
+// dies before it reports SnapshotInstalledAt may restart with either state.
 struct SnapshotInstalling {
   NodeId node;
   Incarnation incarnation;
@@ -167,8 +166,8 @@ struct ReplicaHalted {
   bool wants_crash = false;  // OnFailure::kCrash
 };
 
-// The node is no member of the group any more, and deletes its replica. If it
-// becomes a member again, it begins with an empty one.
+// The node has left the group and deletes its replica. If the node becomes a
+// member again, it starts with an empty replica.
 struct ReplicaDeleted {
   NodeId node;
   GroupId group;

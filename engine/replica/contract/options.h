@@ -28,7 +28,7 @@ struct CpuCosts {
   Nanos per_kib = 500;                   // of a message, or of an entry applied
   Nanos per_apply = 2 * kMicrosecond;    // an entry, or a merge
   Nanos per_read = 1 * kMicrosecond;
-  Nanos per_scanned = 100;  // a key that a query looks at
+  Nanos per_scanned = 100;  // per key that a query examines
 };
 
 struct ReplicaLimits {
@@ -41,21 +41,21 @@ struct ReplicaLimits {
   // requests").
   std::size_t backlog_entries = 512;
   std::size_t apply_page_bytes = 256 << 10;
-  // After this many executed entries, other work of the node gets its turn.
+  // The applier yields after this many executed entries.
   std::size_t apply_slice_entries = 64;
   std::size_t read_fibers = 2;
-  std::size_t query_fibers = 4;  // pages of queries that are read at once
-  // Keys read before other work gets its turn.
+  std::size_t query_fibers = 4;  // query pages read concurrently
+  // A query yields after reading this many keys.
   std::size_t query_slice_keys = 256;
-  std::size_t query_views = 64;  // kept for the next pages of queries
+  std::size_t query_views = 64;  // read views kept for later pages
   // Maximum size of one record in a replica snapshot; a longer one is treated
   // as damage.
   std::size_t snapshot_record_bytes = std::size_t{1} << 30;
 };
 
 struct ReplicaOptions {
-  // What the node does when its disk fails. In both cases it promises nothing
-  // more until it is restarted.
+  // What the node does when its disk fails. In both cases it acknowledges
+  // nothing more until it is restarted.
   enum class OnFailure : std::uint8_t {
     kStopServing,  // stays up and refuses requests
     kCrash,        // asks its observer to crash it
@@ -66,9 +66,9 @@ struct ReplicaOptions {
   GroupId group = kFirstDataGroup;
   // How many replicas of the group this node had before, and deleted.
   std::uint32_t former = 0;
-  // In a cluster with shards: the keys that the group owns until its log
-  // changes that. All replicas of a group have the same ranges here. Unset:
-  // there are no shards, and the group always owns all keys.
+  // In a cluster with shards: the key ranges that the group owns initially.
+  // They are equal on all replicas of the group. Unset if there are no shards;
+  // the group then always owns all keys.
   std::optional<std::vector<shard::KeyRange>> born_with;
   // A log position known to be committed, if the creator of the replica has
   // one. The replica can then execute the log up to it without asking a leader.
@@ -87,8 +87,8 @@ struct ReplicaOptions {
   // The members of the config service; empty: there is none.
   std::vector<NodeId> config_nodes;
   Nanos config_heartbeat = 50 * kMillisecond;
-  // Set at a member of the config group: it executes config commands, serves
-  // replicas and refuses clients.
+  // Set if this replica is a member of the config group. Such a replica
+  // executes config commands, serves other replicas and refuses clients.
   std::optional<config_service::ConfigServiceOptions> config_group;
   failure_detector::DetectorOptions detector;
   OnFailure on_failure = OnFailure::kStopServing;
@@ -96,16 +96,16 @@ struct ReplicaOptions {
   // snapshots and audits. Each write must then read the version that it
   // replaces. State that was once written without a digest never gets one.
   bool keeps_digest = true;
-  // Applied bytes after which a checkpoint is made, if the engine does not ask
-  // for one before.
+  // A checkpoint is made after this many applied bytes, or earlier if the
+  // engine asks for one.
   std::uint64_t checkpoint_bytes = 4 << 20;
   // With less free space than this, the disk counts as nearly full.
   std::uint64_t reserve_bytes() const { return 4 * checkpoint_bytes; }
   std::uint64_t checkpoint_entries = 0;  // as above, in entries; 0: no limit
-  // A checkpoint truncates the log before it, but keeps this many bytes. A
-  // replica that was away can then catch up from the log instead of a snapshot.
-  // All replicas keep these bytes, because each may become leader. They are
-  // freed if the disk is full.
+  // When a checkpoint truncates the log, this many bytes of log are kept. A
+  // replica that was down can then catch up from the log instead of a snapshot.
+  // All replicas keep these bytes, because each may become leader. The bytes
+  // are freed if the disk is full.
   std::uint64_t keep_log = 0;
   // Pause after a checkpoint that failed because the disk was full.
   Nanos checkpoint_retry = 1 * kSecond;
@@ -116,7 +116,7 @@ struct ReplicaOptions {
   ReplicaLimits limits;
 };
 
-// kInvalidArgument with the name of the first invalid field.
+// Returns kInvalidArgument with the name of the first invalid field.
 absl::Status Validate(const ReplicaOptions& options);
 
 // True if this policy syncs a write before it counts as durable.

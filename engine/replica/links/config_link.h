@@ -33,7 +33,8 @@ class ConfigLink : private env::TimerTarget {
   // Sends the first heartbeat. Does nothing if there is no config service.
   void Start();
   void Stop() { stopped_ = true; }
-  // No call yields. A later proposal replaces one that is unanswered.
+  // Replaces any earlier proposal that is still unanswered. No method of this
+  // class yields.
   void Propose(replication::ConfigPropose propose);
   // False if the body is malformed.
   bool OnReply(NodeId from, Slice body);
@@ -45,8 +46,8 @@ class ConfigLink : private env::TimerTarget {
   void OnTimer(std::uint64_t cookie) override;
   void SendRequest();
   void FollowRedirect(NodeId leader);
-  // When the lease ends on this node's clock; 0 if it was granted to an earlier
-  // incarnation.
+  // Returns when the lease ends on this node's clock, or 0 if the lease was
+  // granted to an earlier incarnation.
   Nanos LeaseUntil(const config_service::LeaseGrant& lease) const;
   Nanos LeaseClock() const;
 

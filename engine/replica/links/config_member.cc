@@ -114,7 +114,7 @@ wire::ClientRequest ConfigMember::OwnRequest(OpKind kind) {
   request.command.seq = seq_;
   request.command.kind = kind;
   request.command.key = kViewKey;
-  // The level that means "durable" under the sync policy of its WAL.
+  // The default level means "durable" under the WAL's sync policy.
   request.write_level = replicator_->capabilities().default_write;
   request.read_level = {wire::ReadLevelKind::kStrong, 0};
   return request;
@@ -138,8 +138,8 @@ void ConfigMember::OnAnswer(const wire::ClientReply& reply) {
   if (stopped_) return;
   if (reply.seq == proposed_) {
     proposed_ = RequestSeq{0};
-    // The command may still take effect. Begin again like a new leader, which
-    // waits long enough to see its effect.
+    // A command that failed may still take effect. So start again like a new
+    // leader, which waits long enough to see that effect.
     if (reply.outcome != Outcome::kOk) judging_term_ = Term{0};
     return;
   }

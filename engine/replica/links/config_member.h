@@ -7,10 +7,11 @@
 // of the leader.
 //
 // Two rules make a deposed leader harmless. First, a command names the epoch
-// that it replaces, and commands are executed in log order. Second, a lease is
-// granted only after a read round of the group that began after the request. So
-// the next leader was elected after the request, and it waits for the length of
-// a lease before it appoints another primary.
+// that it replaces, and commands are executed in log order. Second, after a
+// lease request the leader does a strong read in the group (a "read round") to
+// confirm that it still leads, and only then grants the lease. So any later
+// leader was elected after the request, and waits for the length of a lease
+// before it appoints another primary.
 //
 // A leader decides only after it has executed the first entry of its own term,
 // because then it has executed all commands of earlier leaders. Nothing here
@@ -53,13 +54,13 @@ class ConfigMember : private env::TimerTarget {
   void Start();
   void Stop() { stopped_ = true; }
 
-  // A replica's heartbeat. False if the body is malformed.
+  // Handles a replica's heartbeat. False if the body is malformed.
   bool OnRequest(NodeId from, Incarnation incarnation, Slice body);
-  // The answer to one of this member's own requests.
+  // Handles the answer to a request that this member submitted itself.
   void OnAnswer(const wire::ClientReply& reply);
-  // An operator appoints `primary`, as soon as no lease forbids it. If
-  // `in_sync` is empty, the judge decides who is in sync. False if the rules
-  // forbid it, or if another member leads.
+  // Makes `primary` the primary at an operator's request, as soon as no lease
+  // forbids it. If `in_sync` is empty, ConfigJudge decides which replicas are
+  // in sync. False if ConfigJudge refuses, or if another member leads.
   bool Appoint(NodeId primary, std::vector<NodeId> in_sync);
 
   const replication::ClusterView& view() const { return machine_->view(); }
@@ -92,7 +93,7 @@ class ConfigMember : private env::TimerTarget {
 
   config_service::ConfigJudge judge_;
   Term judging_term_;  // the term in which this member decides; 0: none
-  RequestSeq seq_;     // of own requests
+  RequestSeq seq_;     // number of this member's last request
   // The command that is in the log but not executed yet; 0: none. Until it is
   // executed, no other command is proposed, and no lease is granted that it
   // might break.

@@ -1,5 +1,5 @@
-// Runs the node's failure detector: its ticks, its messages, and its reports to
-// the replication model, which treats them as hints.
+// Runs the node's failure detector: calls its timer, passes its messages, and
+// forwards its reports to the replication model, which treats them as advice.
 #ifndef WR_ENGINE_REPLICA_LINKS_DETECTOR_LINK_H_
 #define WR_ENGINE_REPLICA_LINKS_DETECTOR_LINK_H_
 

@@ -19,7 +19,7 @@ class Outbox {
          ReplicaCounters* counters)
       : options_(options), env_(env), counters_(counters) {}
 
-  // Recovery sets it after it has counted this boot.
+  // Called by recovery, once it has counted this boot.
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
   Incarnation incarnation() const { return incarnation_; }
 

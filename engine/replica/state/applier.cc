@@ -147,8 +147,8 @@ absl::Status Applier::ApplyPage() {
     WR_CHECK(entry.index == applied_.index.next());
     WR_RETURN_IF_ERROR(ApplyEntry(entry));
     if (++slice % options_.limits.apply_slice_entries == 0) {
-      // A page may take long. Report progress, or the model would conclude that
-      // the disk hangs.
+      // Executing all of `page_` may take long. Report progress, or the model
+      // would conclude that the disk hangs.
       host_->OnAppliedUpTo(applied_);
       env_->fibers->Sleep(0);
     }
@@ -231,8 +231,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
         "log entry ", entry.index.value(), " is a ",
         wire::OpKindName(command.kind), ", which this version cannot execute"));
   }
-  // Build the key early. The lookup loads it in wider words than were stored,
-  // and such loads are slow directly after the stores.
+  // Build the key early, for speed: the lookup reads it in wider words than it
+  // was written, and the CPU does that slowly right after the writes.
   MakeDataKey(command.key, &key_);
   if (command.kind == OpKind::kRegisterSession) {
     const bool open =
@@ -339,9 +339,9 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
     case SessionTable::Verdict::kNew:
       break;
   }
-  // Check ownership only now: a retry of a command that was executed before the
-  // group gave the key away gets its result. A refusal is not remembered: it
-  // had no effect, so a retry may be executed.
+  // Check ownership only after the session lookup, so that a retry gets its
+  // result even if the key has since moved to another group. A refusal is not
+  // stored in the session: it had no effect, so a retry may be executed.
   StateDigest* const delta = keeps_digest_ ? &delta_ : nullptr;
   if (command.kind == OpKind::kShard) {
     if (WR_PLANTED(kShardDropsOnLeader) && IsDrop(command.value) &&
@@ -456,8 +456,9 @@ absl::Status Applier::RunInstall(ArrivedSnapshot snapshot) {
   }
   absl::Status status = snapshot.contents->Prepare();
   if (status.ok()) host_->OnSnapshotInstalling(at);
-  // Restart the log first: after a crash in between, the state is ahead of its
-  // log, and recovery can join them again.
+  // If the snapshot is not newer than the log's base, restart the log first.
+  // After a crash in between, the state is ahead of its log, and recovery can
+  // repair that.
   const bool restarts = before_base && status.ok();
   if (restarts) RestartLog(at);
   if (stopped_) return absl::OkStatus();

@@ -1,14 +1,15 @@
 // Executes the committed log, in order, on a fiber of its own.
 //
-// Each entry is one engine batch: its effects, the session record that prevents
-// a second execution, and the applied cursor with the digest of the data, if
-// the replica keeps one. So state, sessions and cursor always agree after a
-// recovery, and a boot reads the cursor instead of all data.
+// Each entry is written as one engine batch. The batch has the entry's effects,
+// the session record that prevents a second execution, and the cursor: the last
+// applied position, plus the digest of the data if the replica keeps one. So
+// state, sessions and cursor always agree after a recovery, and a boot reads
+// the cursor instead of all data.
 //
-// Each log index has two sequence numbers of the engine, so that the engine's
+// Each log index maps to two sequence numbers of the engine, so the engine's
 // durable sequence number tells which entries a checkpoint covers. The offset
 // between the two numberings changes only when a replica snapshot replaces the
-// contents, and Load computes it again.
+// contents; Load then computes it again.
 #ifndef WR_ENGINE_REPLICA_STATE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_APPLIER_H_
 
@@ -33,8 +34,8 @@
 
 namespace wringer::replica {
 
-// A replica snapshot that has fully arrived: the sender's contents at `at`,
-// cursor included, stored and checked but not committed.
+// A replica snapshot that has fully arrived. It holds the sender's contents at
+// `at`, including the cursor. It is stored and checked, but not installed yet.
 struct ArrivedSnapshot {
   LogPosition at;
   std::unique_ptr<storage::Replacement> contents;
@@ -43,20 +44,20 @@ struct ArrivedSnapshot {
 
 class Applier {
  public:
-  // All pointers must outlive the applier. With a `machine`, entries hold its
-  // commands, and there is no user data.
+  // All pointers must outlive the applier. If `machine` is set, the log holds
+  // config commands, and there is no user data.
   Applier(const ReplicaOptions& options, env::Env* env,
           storage::StorageEngine* engine, log_store::LogStore* log, Host* host,
           ConfigMachine* machine = nullptr);
 
   // Reads cursor, sessions and digest from the opened engine. May yield.
   absl::Status Load();
-  // Starts the fiber. REQUIRES: loaded.
+  // Starts the fiber. REQUIRES: Load() has succeeded.
   void Start();
   // Entries up to `upto` may be executed. Does not yield.
   void Commit(LogIndex upto);
-  // Replaces the contents after the entry that is being executed. Does not
-  // yield; Host::OnSnapshotInstalled reports the result.
+  // Installs `snapshot` once the current entry is executed. Does not yield;
+  // Host::OnSnapshotInstalled reports the result.
   void Install(ArrivedSnapshot snapshot);
   // Call when more of the log is durable.
   void OnDurable() {
@@ -84,7 +85,8 @@ class Applier {
   // The format of the group at applied().
   Format format() const { return format_; }
   const IndexState::Indexes& indexes() const { return indexes_.indexes(); }
-  // The change by the last executed entry; null if there was none.
+  // The ownership change made by the last executed entry; null if there was
+  // none.
   const shard::Change* owned_changed() const {
     return owned_changed_ ? &shards_.changed() : nullptr;
   }
@@ -104,9 +106,9 @@ class Applier {
   std::uint64_t expiries() const { return expiries_; }
 
   // A replica snapshot replaces the engine's contents first, and then Load
-  // reads ownership, locks and indexes from them. In between they do not match.
-  // So a read notes installs() before it begins, and is invalid if
-  // ReplacedSince(installs) is true after it.
+  // reads ownership, locks and indexes from the engine. In between, these do
+  // not match the engine. So a read saves installs() before it begins, and is
+  // invalid if ReplacedSince(installs) is true afterwards.
   std::uint64_t installs() const { return installs_; }
   bool ReplacedSince(std::uint64_t installs) const {
     return installs != installs_ ||
@@ -116,7 +118,7 @@ class Applier {
   // The position whose effects are in the engine at `sequence`.
   // REQUIRES: `sequence` is the engine's last sequence number now.
   LogPosition PositionAt(SequenceNumber sequence) const;
-  // The greatest index whose batch is within `sequence`; at most applied().
+  // The greatest index that is fully written at `sequence`; at most applied().
   LogIndex IndexAt(SequenceNumber sequence) const;
 
  private:
@@ -132,8 +134,8 @@ class Applier {
   absl::Status ExecuteOnce(const wire::CommandView& command,
                            session::Result* result);
   void NoteEnds(const wire::CommandView& command);
-  // True if the group does not own the key, or got it only after the client
-  // chose the group, or if a transaction has locked it.
+  // True if the command must be refused: the group does not own the key, or got
+  // it only after the client chose the group, or a transaction has locked it.
   bool Refuses(const wire::CommandView& command, session::Result* result) const;
   // REQUIRES: `key_` is the data key of the command.
   absl::Status ExecuteWrite(const wire::CommandView& command,

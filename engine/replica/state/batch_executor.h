@@ -1,5 +1,5 @@
-// Executes a batch of the log on the state. engine/txn defines what a batch
-// means; this file reads and writes its values.
+// Executes a batch from the log on the storage engine. engine/txn defines what
+// a batch means; this file reads and writes its values.
 #ifndef WR_ENGINE_REPLICA_STATE_BATCH_EXECUTOR_H_
 #define WR_ENGINE_REPLICA_STATE_BATCH_EXECUTOR_H_
 
@@ -30,8 +30,8 @@ namespace wringer::replica {
 // digest of the data up to date.
 class BatchState {
  public:
-  // `position`: of the log entry that writes. `delta` is null if the replica
-  // keeps no digest.
+  // `position` is that of the log entry being executed. `delta` is null if the
+  // replica keeps no digest.
   BatchState(storage::StorageEngine* engine, LogPosition position,
              storage::WriteBatch* effects, StateDigest* delta)
       : engine_(engine),
@@ -62,7 +62,7 @@ class BatchState {
     return version;
   }
 
-  // REQUIRES: with a digest, the key was read before, if it has a version.
+  // REQUIRES: if `delta` is set and `key` exists, Read(key) was called before.
   void Write(Slice key, const txn::Version& version) {
     std::string data_key;
     MakeDataKey(key, &data_key);
@@ -138,7 +138,7 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
 // An entry may come late or twice, so a value is deleted only if it still has
 // the expiry time in the entry. The deletion gets the tag wire::ExpiredTag.
 //
-//   value of the command: count, values: end varint · key bytes
+//   value of the command: count, then per value: expiry varint · key bytes
 struct EndedValue {
   std::int64_t end = 0;  // ms since 1970
   std::string key;

@@ -24,7 +24,8 @@ inline constexpr char kViewKey[] = "view";
 
 class ConfigMachine {
  public:
-  // Called for every command that changed the view, executed since the boot.
+  // Called for every command that is executed after the boot and changes the
+  // view.
   using Installed =
       std::function<void(const config_service::ConfigCommand& command)>;
 
@@ -32,12 +33,12 @@ class ConfigMachine {
       : options_(options) {}
   void set_on_installed(Installed hook) { on_installed_ = std::move(hook); }
 
-  // Reads the view, or starts with the first one. May yield. kDataLoss if it
-  // cannot be read.
+  // Reads the stored view, or uses the initial view if none is stored. May
+  // yield. kDataLoss if the view cannot be read.
   absl::Status Load(storage::StorageEngine* engine);
   // Executes one entry: its effect goes into `*batch`, the change of the state
-  // digest into `*delta`. kDataLoss if the payload is no command. A command
-  // that comes too late has no effect, and Result::cas_applied is false.
+  // digest into `*delta`. kDataLoss if the payload is not a command. A command
+  // for an old epoch has no effect, and Result::cas_applied is false.
   absl::StatusOr<session::Result> Execute(Slice payload, LogPosition at,
                                           storage::WriteBatch* batch,
                                           StateDigest* delta);

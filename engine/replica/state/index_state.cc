@@ -18,8 +18,8 @@ using query::Index;
 using query::IndexAnswer;
 using query::IndexOrder;
 
-// The index key (place) of a stored value; nothing if the value is not a record
-// that this index covers.
+// Returns the key of a stored value in the index (its "place"), or nullopt if
+// the value is not a record that this index covers.
 absl::StatusOr<std::optional<std::string>> PlaceOf(const Index& index,
                                                    Slice data_key,
                                                    Slice stored) {
@@ -138,7 +138,7 @@ absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
 absl::Status IndexState::Follow(storage::StorageEngine* engine,
                                 storage::WriteBatch* effects) const {
   if (indexes_.empty()) return absl::OkStatus();
-  // The last write of each key counts.
+  // Keep only the last write of each key.
   absl::btree_map<std::string, std::optional<std::string>> after;
   for (const storage::Write& write : effects->writes()) {
     if (!IsDataKey(write.key)) continue;

@@ -24,7 +24,7 @@ class IndexState {
  public:
   using Indexes = std::vector<query::Index>;
 
-  // Reads which indexes there are. May yield.
+  // Reads the definitions of the indexes. May yield.
   absl::Status Load(storage::StorageEngine* engine);
   const Indexes& indexes() const { return indexes_; }
 
@@ -52,8 +52,8 @@ class IndexState {
   std::optional<Indexes> next_;  // becomes `indexes_` in Commit
 };
 
-// Uses an index to find the candidate routing keys for `page`, ascending.
-// Returns nothing if no index helps, or if it finds too many keys. `at` is the
+// Uses an index to find the routing keys that may match `page`, ascending.
+// Returns nullopt if no index helps, or if it finds too many keys. `at` is the
 // log index of the state that is read. Sets `*name` to the index's name. May
 // yield.
 absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(

@@ -118,9 +118,9 @@ absl::Status NotOwned() {
 
 }  // namespace
 
-// The group may lose or get a range while a read waits for the disk. If it owns
-// the keys before and after the read under the epoch of the request, it owned
-// them all the time: a range that came back would have a later epoch.
+// The group may lose or gain a range while a read waits for the disk. So check
+// ownership before and after the read, with the epoch of the request. This is
+// enough: a range that left and came back would have a later epoch.
 absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
   txn::MultiRead many;
   if (job.kind == wire::OpKind::kRead) {

@@ -27,9 +27,10 @@ struct ReadJob {
   std::string key;  // kGet
   // kRead: the encoded txn::MultiRead; kQuery: the encoded query::Page.
   std::string read;
-  ShardEpoch epoch;  // of the shard table that the client used
-  // Whether to refuse keys that a transaction has locked: it may have been
-  // committed already. Reads of level `local` may be stale, and need not wait.
+  ShardEpoch epoch;  // epoch of the client's shard table
+  // Whether to refuse keys that a transaction has locked, because the
+  // transaction may have committed already. Reads of level `local` may be
+  // stale, so they ignore locks.
   bool refuses_locked = true;
 };
 
@@ -39,10 +40,9 @@ class KeyReader {
             storage::StorageEngine* engine, const Applier* applier, Host* host,
             const shard::LoadMeter* meter);
 
-  // Starts the fibers.
   void Start();
-  // Neither yields. The answer comes through Host::OnRead, never during the
-  // call.
+  // These two calls do not yield. The answer comes through Host::OnRead, never
+  // during the call.
   void Submit(ReadJob job);
   void OnApplied(LogIndex applied);
   // Reads the newest version without yielding. False if it is not in memory.
@@ -74,7 +74,7 @@ class KeyReader {
   Host* const host_;
   const shard::LoadMeter* const meter_;
   bool stopped_ = false;
-  std::deque<ReadJob> waiting_;  // by at_least
+  std::deque<ReadJob> waiting_;  // sorted by at_least
   env::Mailbox<ReadJob> ready_;
   std::deque<ReadJob> measures_;  // a fiber works on the first one
   QueryReader queries_;

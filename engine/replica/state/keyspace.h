@@ -3,20 +3,20 @@
 //
 //   \0 c                    the applied cursor, or the summary of a leaderless
 //                           store (stored_value.h)
-//   \0 f                    the format of the group (engine/base/format.h):
-//                           varint; missing: the one with which it began
-//   \0 h owner(4, BE) key   a hint: a versioned value kept for another owner
-//   \0 i name               an index (engine/query/index.h)
+//   \0 f                    the format of the group (engine/base/format.h), a
+//                           varint; if missing, the group's initial format
+//   \0 h owner(4, BE) key   a hint: a versioned value kept for another node
+//   \0 i name               the definition of an index (engine/query/index.h)
 //   \0 m                    payload of the last kConfig entry executed
 //   \0 o first key          an interval of keys, and whether the group owns it
 //                           (engine/shard/ownership.h)
 //   \0 s client(8, BE)      a session record (engine/session)
 //   \0 t txn(8, BE)         a transaction over several groups
 //                           (engine/txn/participant.h)
-//   \0 u time(8, BE) key    the value of the key may end at this time, in ms
-//                           since 1970. If the value was replaced, this stays
-//                           until then
-//   \0 x length(1) name place    the place of a record in that index
+//   \0 u time(8, BE) key    an expiry time of the key, in ms since 1970. If the
+//                           value is replaced, this record stays until then
+//   \0 x length(1) name place    an entry of index `name`; `place` is the
+//                                key of a record in that index
 //   \1 key                  user data
 //
 // The cursor sorts first, so a replica snapshot begins with it.
@@ -55,7 +55,7 @@ inline void MakeDataKey(Slice key, std::string* out) {
   out->append(key.data(), key.size());
 }
 
-// `key` may be empty: the prefix of all hints kept for `owner`.
+// With an empty `key`, builds the prefix of all hints kept for `owner`.
 inline void MakeHintKey(NodeId owner, Slice key, std::string* out) {
   out->assign(kHintPrefix.data(), kHintPrefix.size());
   for (int shift = 24; shift >= 0; shift -= 8) {
@@ -121,7 +121,7 @@ inline bool IsIndexKey(Slice stored_key) {
   return stored_key.substr(0, kIndexPrefix.size()) == kIndexPrefix;
 }
 
-// `place` may be empty: the prefix of all places in the index.
+// With an empty `place`, builds the prefix of all entries of the index.
 inline void MakePlaceKey(Slice name, Slice place, std::string* out) {
   out->assign(kPlacePrefix.data(), kPlacePrefix.size());
   out->push_back(static_cast<char>(name.size()));

@@ -12,8 +12,8 @@
 
 namespace wringer::replica {
 
-// Reads every record of the ranges, in steps, between which the replica does
-// its other work. May yield.
+// Reads every record of the ranges. Yields regularly, so that the replica can
+// do other work.
 absl::StatusOr<std::vector<shard::Load>> MeasureLoads(
     const std::vector<shard::KeyRange>& ranges, const shard::LoadMeter& meter,
     const ReplicaOptions& options, env::Env* env,

@@ -19,8 +19,8 @@ using replication::StoreSpace;
 using replication::Version;
 using replication::Versioned;
 
-// A scan ends after this many bytes, so that the network accepts what is sent
-// of it. A page of data travels in one message. Hints travel one by one, and
+// A scan stops after this many bytes, so that its result fits the network's
+// limits. A page of data is sent in one message. Hints are sent one by one, and
 // only one page of them per `hint_replay`, so their pages are larger.
 constexpr std::size_t kDataPageBytes = 1 << 20;
 constexpr std::size_t kHintPageBytes = 8 << 20;
@@ -100,7 +100,7 @@ void MergeApplier::RunWriter() {
     group.swap(waiting_);
     const absl::Status status = WriteGroup(group);
     EndGroup(status.ok());
-    // On a full disk nothing was applied, and messages that promise the merges
+    // On a full disk nothing was applied. The acknowledgements of the merges
     // are dropped, so no coordinator counts this replica. After other errors
     // the outcome is unknown.
     if (absl::IsResourceExhausted(status)) {
@@ -134,7 +134,7 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
 // again, each following group could delay them again, forever.
 void MergeApplier::EndGroup(bool stored) {
   std::string key;
-  // By index, because the reader may add to the list during a reply.
+  // Iterate by index, because the reader may add to the list during a reply.
   for (std::size_t i = 0; i < after_group_.size(); ++i) {
     replication::StoreRead read = std::move(after_group_[i]);
     if (!stored) {
@@ -236,9 +236,8 @@ absl::Status MergeApplier::ApplyPending() {
 
 // Reports removed tombstones before the write, because a crash during the write
 // could prevent a later report. The observer must know of the removal:
-// afterwards, this group or a later one may store an older value of the key
-// from another owner, which would look like a merge that lost the newer
-// version.
+// afterwards, this replica may store an older value of the key from another
+// node. Without the report, that would look like a lost newer version.
 void MergeApplier::ReportCollected() {
   for (const auto& [key, pending] : writing_) {
     if (pending.collected == nullptr) continue;
@@ -285,8 +284,9 @@ void MergeApplier::RunReader() {
 
 void MergeApplier::RunScanner() {
   while (!stopped_) {
-    // The answer to a page asks for the next one, and cached data is read
-    // without waiting. So yield here, or a long scan would stop the whole node.
+    // Each finished page starts the scan of the next one, and cached data is
+    // read without waiting. So yield here, or a long scan would block the whole
+    // node.
     if (!scans_.empty()) env_->fibers->Sleep(0);
     const StoreScan scan = scans_.Pop();
     env_->cpu->Charge(options_.cpu.per_read);

@@ -2,11 +2,11 @@
 // by a log. A merge keeps the greater version, so merges may be repeated and
 // reordered. A merge is answered when it is durable.
 //
-// One fiber writes: it takes all waiting merges, makes one batch of them and
-// applies it durably, so that they share one sync. Another fiber reads. If a
-// merge of a key is being written, a read of the key waits for it. So a read
-// never shows a value that a power loss could still remove. A third fiber
-// scans, so that the reads of clients do not wait behind anti-entropy.
+// One fiber writes: it takes all waiting merges (a "group"), makes one batch of
+// them and applies it durably, so that they share one sync. Another fiber
+// reads. If a merge of a key is being written, a read of the key waits for it.
+// So a read never shows a value that a power loss could still remove. A third
+// fiber scans, so that the reads of clients do not wait behind anti-entropy.
 //
 // A read that has waited beyond its deadline is dropped. Otherwise a slow disk
 // would collect reads whose coordinators have given up, and new reads would
@@ -52,7 +52,8 @@ class MergeApplier {
   std::uint64_t newest() const { return summary_.newest; }
 
  private:
-  // A key after the merges of the group being written. No value: it is removed.
+  // The state of a key after the merges of the current group. No `value` means
+  // that the key is removed.
   struct Pending {
     std::optional<replication::Versioned> value;
     std::optional<std::string> before;  // the bytes the engine held

@@ -89,8 +89,8 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
   return result;
 }
 
-// Counts all records of a range, but returns only those written after the index
-// `moving_after`.
+// Reads a range that moves to another group. Counts all its records, but
+// returns only those written after the log index `moving_after`.
 absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
                                            storage::StorageEngine* engine,
                                            const storage::ReadView& view,

@@ -9,8 +9,8 @@
 
 namespace wringer::replica {
 
-// May yield. kDataLoss if a stored value cannot be read. `clock` limits the
-// time for one part of a range that moves.
+// May yield. kDataLoss if a stored value cannot be read. For a range that moves
+// to another group, `clock` limits the time spent on reading one part.
 absl::StatusOr<txn::MultiReadResult> ReadMany(const env::Clock& clock,
                                               storage::StorageEngine* engine,
                                               const storage::ReadView& view,

@@ -14,7 +14,7 @@
 namespace wringer::replica {
 namespace {
 
-// How long a view is kept for a query without a limit of its own.
+// How long a view is kept if the query has no time limit.
 constexpr Nanos kKeptFor = 10 * kSecond;
 
 bool OwnsAll(const shard::Ownership& owned, const query::Page& page,
@@ -32,7 +32,7 @@ bool MeetsLock(const txn::LockTable& locks, const query::Page& page) {
                      });
 }
 
-// Goes to the first key of `range`; backward, to the last one.
+// Seeks to the first key of `range`, or to the last one if `backward`.
 void Enter(const shard::KeyRange& range, bool backward,
            storage::Iterator* keys) {
   std::string bound;
@@ -40,7 +40,7 @@ void Enter(const shard::KeyRange& range, bool backward,
     MakeDataKey(range.begin, &bound);
     keys->Seek(bound);
   } else if (range.end.empty()) {
-    keys->SeekToLast();  // the engine has nothing after the data
+    keys->SeekToLast();  // user data sorts last in the engine
   } else {
     MakeDataKey(range.end, &bound);
     keys->SeekBefore(bound);
@@ -234,7 +234,7 @@ void QueryReader::Keep(LogPosition at, View view, Nanos until) {
   kept.view = std::move(view);
   kept.until = std::max(kept.until, until);
   if (views_.size() > options_.limits.query_views) {
-    views_.erase(views_.begin());  // of the oldest state
+    views_.erase(views_.begin());  // drop the oldest view
   }
   Expire();
 }

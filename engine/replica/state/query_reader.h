@@ -1,8 +1,7 @@
 // Carries out pages of queries (engine/query/page.h) on the state of a replica.
 //
-// A page is read from one read view, on a fiber of its own, in steps. After
-// each step the replica does its other work. So a query over a million keys
-// does not delay other requests.
+// A page is read from one read view, on its own fiber. The fiber yields
+// regularly, so a query over a million keys does not delay other requests.
 //
 // If more pages follow, the replica keeps the view, keyed by its log position,
 // until the query's deadline or until it has too many views. A page whose view
@@ -34,8 +33,8 @@ namespace wringer::replica {
 
 struct QueryJob {
   replication::Ticket ticket;
-  std::string page;            // encoded
-  ShardEpoch epoch;            // of the client's shard table
+  std::string page;            // encoded query::Page
+  ShardEpoch epoch;            // epoch of the client's shard table
   bool refuses_locked = true;  // see ReadJob
 };
 
@@ -105,7 +104,7 @@ class QueryReader final : private env::TimerTarget {
   Host* const host_;
   bool stopped_ = false;
   std::deque<QueryJob> waiting_;
-  std::size_t running_ = 0;  // fibers
+  std::size_t running_ = 0;  // running fibers
   absl::btree_map<LogPosition, Kept> views_;
   env::TimerId timer_;
 };

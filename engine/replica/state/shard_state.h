@@ -24,16 +24,16 @@ namespace wringer::replica {
 
 class ShardState {
  public:
-  // Without `born` there are no shards: the group owns all keys, nothing is
-  // read, and changes are refused.
-  // `watched`: an observer wants to know the contents of moving ranges.
+  // If `born` is unset, there are no shards: the group owns all keys, nothing
+  // is read, and changes are refused. Set `watched` if an observer needs the
+  // contents of moving ranges.
   ShardState(const std::optional<std::vector<shard::KeyRange>>& born,
              bool watched)
       : born_(born),
         watched_(watched),
         owned_(born ? shard::Ownership(*born) : shard::Ownership()) {}
 
-  // Reads what is stored. May yield.
+  // Reads the stored ranges. May yield.
   absl::Status Load(storage::StorageEngine* engine);
   const shard::Ownership& owned() const { return owned_; }
 
@@ -46,8 +46,8 @@ class ShardState {
                        const txn::LockTable& locks,
                        storage::StorageEngine* engine, session::Result* result,
                        storage::WriteBatch* effects, StateDigest* delta);
-  // Call when the effects of the last entry are in the engine: from now on
-  // owned() includes its change. False if there was none.
+  // Call when the effects of the last entry are in the engine; owned() then
+  // includes its change. Returns false if the entry did not change ownership.
   bool Commit();
   // The last change, without its records.
   const shard::Change& changed() const { return changed_; }

@@ -43,7 +43,7 @@ void SnapshotReceiver::Run() {
 absl::Status SnapshotReceiver::Store(const SnapshotWrite& part) {
   if (part.offset == 0) {
     if (arriving_.has_value()) WR_MARK(kSnapshotInterrupted);
-    arriving_.reset();  // the engine takes one replacement at a time
+    arriving_.reset();  // the engine allows only one Replacement at a time
     arriving_.emplace(Arriving{
         .at = part.at,
         .stored = 0,

@@ -53,7 +53,7 @@ class SnapshotReceiver {
 
   void Run();
   // An error means that the engine failed, and halts the replica. A full disk
-  // is no error: the snapshot is refused, and the sender tries again later.
+  // is not an error: the snapshot is refused, and the sender tries again later.
   absl::Status Store(const replication::SnapshotWrite& part);
   void NoteStored();
   void Refuse(LogPosition at, const absl::Status& why);
@@ -69,7 +69,7 @@ class SnapshotReceiver {
   std::optional<Arriving> arriving_;
   storage::WriteBatch run_;  // a member to reuse its memory
   std::uint64_t progress_ = 0;
-  // The newest snapshot of which a part was stored, and how far it got.
+  // The newest snapshot that began to arrive, and how many bytes were stored.
   LogPosition newest_;
   std::uint64_t newest_stored_ = 0;
 };

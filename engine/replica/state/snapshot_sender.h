@@ -1,8 +1,8 @@
 // Sends replica snapshots: reads the parts that the replication model asks for.
 //
-// A snapshot is one point in time, chosen at its first part. So its parts fit
-// together however long the transfer takes, and a part may be read again. The
-// engine must keep that point in time, which takes space. So a snapshot is
+// All parts of a snapshot come from one read view, which is created for the
+// first part. So the parts are consistent however long the transfer takes, and
+// a part may be read again. The view takes space in the engine, so it is
 // released if no part was requested for a while.
 #ifndef WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
 #define WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
@@ -39,8 +39,8 @@ class SnapshotSender : private env::TimerTarget {
     std::unique_ptr<storage::ReadView> view;
     std::unique_ptr<storage::Iterator> records;
     SnapshotWriter writer;
-    std::string bytes;         // from `offset` on, not all of the stream
-    std::uint64_t offset = 0;  // of bytes[0] in the stream
+    std::string bytes;         // buffered part of the stream
+    std::uint64_t offset = 0;  // position of bytes[0] in the stream
     Nanos last_asked = 0;
   };
 

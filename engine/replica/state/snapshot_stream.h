@@ -25,7 +25,7 @@
 
 namespace wringer::replica {
 
-// Produces the stream from an iterator over one point in time.
+// Produces the stream from an iterator over a read view.
 class SnapshotWriter {
  public:
   // `without_data`: leaves out sessions and user data, for a witness.
@@ -49,8 +49,8 @@ class SnapshotWriter {
 // no data from the stream may be used.
 class SnapshotReader {
  public:
-  // The snapshot must be of the state at `at`. A record that needs more than
-  // `record_bytes` is treated as damage.
+  // `at` is the log position that the snapshot must have. A record that needs
+  // more than `record_bytes` is treated as damage.
   SnapshotReader(LogPosition at, std::size_t record_bytes)
       : at_(at), record_bytes_(record_bytes) {}
 
@@ -68,7 +68,7 @@ class SnapshotReader {
   std::string rest_;      // an incomplete record, or the end marker
   std::string last_key_;  // key of the last record read
   std::uint64_t count_ = 0;
-  std::uint32_t crc_ = 0;  // of everything before `rest_`
+  std::uint32_t crc_ = 0;  // CRC of all bytes before `rest_`
   bool at_end_ = false;    // `rest_` begins with the end marker
   AppliedCursor cursor_;
   StateDigest digest_;

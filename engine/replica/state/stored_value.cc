@@ -7,8 +7,8 @@ namespace {
 
 constexpr std::uint8_t kTombstone = 1;
 constexpr std::uint8_t kEnds = 2;
-constexpr std::uint8_t kDots = 2;           // of a versioned value
-constexpr std::uint8_t kVersionedEnds = 8;  // of a versioned value
+constexpr std::uint8_t kDots = 2;           // only for leaderless models
+constexpr std::uint8_t kVersionedEnds = 8;  // only for leaderless models
 constexpr std::uint8_t kRecord = 4;
 
 }  // namespace

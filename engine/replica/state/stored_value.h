@@ -1,9 +1,10 @@
 // The bytes stored under a user key.
 //
-// Log models: flags u8 · tag varint · term varint · index varint · value to the
-// end. A deletion stores a tombstone with its tag, so that a read that finds
-// nothing can still name the operation that removed the value. Tombstones of
-// log models are never collected: each costs its key and about ten bytes.
+// Log models: flags u8 · tag varint · term varint · index varint · value (all
+// remaining bytes). A deletion stores a tombstone with its tag, so that a read
+// that finds nothing can still name the operation that removed the value.
+// Tombstones of log models are never removed: each costs its key and about ten
+// bytes.
 //
 // Leaderless models: flags u8 · time varint · node varint · op varint · dots
 // bytes (flag 2) · expiry time varint (flag 8) · value. The model decides when
@@ -50,8 +51,8 @@ bool DecodeStored(Slice bytes, StoredValue* stored);
 void EncodeVersioned(const replication::Versioned& v, std::string* out);
 bool DecodeVersioned(Slice bytes, replication::Versioned* v);
 
-// A digest of a set of (key, stored bytes) that does not depend on the order
-// in which they came, kept up to date as they change.
+// A digest of a set of (key, stored bytes) pairs. It does not depend on their
+// order, so it can be updated with each change.
 class StateDigest {
  public:
   void Add(Slice key, Slice stored) { sum_ += Item(key, stored); }

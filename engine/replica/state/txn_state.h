@@ -52,7 +52,7 @@ class TxnState {
   void Store(storage::WriteBatch* effects) const;
 
   txn::Participant participant_;
-  txn::Participant::Changes changes_;  // by the last step
+  txn::Participant::Changes changes_;  // made by the last step
 };
 
 }  // namespace wringer::replica

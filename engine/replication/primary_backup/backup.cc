@@ -11,7 +11,7 @@ namespace wringer::replication::primary_backup {
 void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   if (leads() || latched_) return;
   if (view_.primary == kNoNode) view_.primary = from;
-  // An epoch has one primary, so ignore any other node that claims to be it.
+  // An epoch has only one primary, so ignore messages from any other node.
   if (view_.primary != from) return;
   HearPrimary(ready);
   if (intake_.installing()) return;
@@ -74,8 +74,8 @@ bool PrimaryBackup::Agrees(NodeId from, const Append& append, Ready& ready) {
 }
 
 // The primary may lack entries that this backup has executed and dropped from
-// its log. They count as matching only if that was shown earlier in this epoch,
-// or if the primary has the entry at the base of this log.
+// its log. So the dropped entries count as matching only if they were matched
+// earlier in this epoch, or if the primary has the entry at this log's base.
 bool PrimaryBackup::AgreesAtBase(const Append& append) const {
   const LogPosition base = log_.base();
   if (agreed_ >= base.index) return true;
@@ -99,8 +99,8 @@ bool PrimaryBackup::Accept(NodeId from, const Append& append, Ready& ready) {
       WR_MARK(kPrimaryBackupTruncates);
       log_.TruncateAfter(entry.index.prev());
       durable_ = std::min(durable_, entry.index.prev());
-      // Truncation comes first in a step, so it removes none of this step's
-      // entries.
+      // The driver truncates before it appends, so this step must not have
+      // appended entries yet.
       WR_CHECK(ready.append.empty());
       ready.truncate_after = entry.index.prev();
     }
@@ -150,10 +150,9 @@ void PrimaryBackup::SendReject(NodeId to, Reject reject, Ready& ready) {
   Send(to, {epoch(), reject}, {{}, meta_version_, {}}, ready);
 }
 
-// Do not replace newer state by older. Do not replace a log that contains the
-// snapshot's last entry either, because later entries may have been
-// acknowledged. If this state itself has diverged, the snapshot is always
-// needed.
+// True if the snapshot at `at` is not needed. It must not replace newer state.
+// It must not replace a log that contains its last entry either, because later
+// entries may have been acknowledged. But a diverged backup always needs it.
 bool PrimaryBackup::AlreadyHolds(LogPosition at) {
   if (wants_snapshot_) return false;
   if (at.index <= safe_) return true;
@@ -175,9 +174,9 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   // the message is outdated.
   const bool agrees = agreed_ >= std::max(safe_, applied_);
   if (chunk.diverged && !agrees) wants_snapshot_ = true;
-  // Damage has truncated the log to before the applied state. Only a snapshot
-  // gives the log a new base. Accept this one, because the primary may be
-  // unable to make a newer one without this node.
+  // Damage may have truncated the log to before the applied state. Then only a
+  // snapshot gives the log a new base. Accept this snapshot although it is old,
+  // because the primary may be unable to make a newer one without this node.
   if (log_.last().index < chunk.at.index && chunk.at.index <= safe_) {
     wants_snapshot_ = true;
   }
@@ -228,7 +227,8 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   safe_ = installed.at.index;
   idle_log_ = 0;
   idle_state_ = 0;
-  // The snapshot holds the state of the primary of that epoch.
+  // The snapshot agrees with the primary's log only if the epoch has not
+  // changed.
   const bool current = install_epoch_ == view_.epoch;
   agreed_ = current ? installed.at.index : LogIndex{0};
   primary_safe_ = std::max(primary_safe_, safe_);

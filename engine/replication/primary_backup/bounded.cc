@@ -1,11 +1,11 @@
 // Bounded reads at a backup: the state that is read has a maximum age.
 //
-// The backup asks the primary up to which log index it must have executed to
-// be as fresh as the primary is now. The primary answers after it has proved,
-// by its lease or by a round, that it is still primary. The backup's state up
-// to that index then counts as fresh as of the time when the backup asked, on
-// its own clock. So no two clocks are compared, and a slow message cannot make
-// old state look fresh.
+// The backup asks the primary up to which log index it must execute to be as
+// fresh as the primary is now (a "question"). The primary first proves that it
+// is still primary, by its lease or by a round of heartbeats, and then answers.
+// The backup's state at that index counts as fresh at the time when the backup
+// asked, on the backup's own clock. So no two clocks are compared, and a slow
+// message cannot make old state look fresh.
 #include <algorithm>
 
 #include "engine/base/check.h"

@@ -18,7 +18,7 @@
 // it from the set before the lease expires. A replica asks the primary if it
 // has no lease, or if it restarted and may have lost unsynced entries.
 //
-// A replica that has fallen out of step with the chain gets its entries
+// A replica whose log position differs from that of the chain gets its entries
 // directly from the primary, as with kStar, and acknowledges them itself.
 #include <algorithm>
 #include <utility>
@@ -112,9 +112,10 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
   AskFor(ticket, level, end, ready);
 }
 
-// Asks the primary for an index to compare with. The commit index in its
-// messages is not enough: the end of the chain commits first, and reads may
-// already have returned such entries. The answer includes them (CommittedMost).
+// Checks whether a restart has lost acknowledged entries, by asking the primary
+// for an index. The commit index in the primary's messages is not enough: the
+// end of the chain commits first, and reads may already have returned such
+// entries. The primary's answer includes them (CommittedMost).
 void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
   WR_CHECK(!leads());
   if (fresh_at_ >= 0) {
@@ -125,7 +126,7 @@ void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
 }
 
 LogIndex PrimaryBackup::AcknowledgedMost() const {
-  // The others may hold entries that this primary has not synced yet.
+  // The backups may hold entries that this primary has not synced yet.
   const bool all = leads() || pb_.acked_by == AckedBy::kRemoteWrite;
   return all ? log_.last().index : durable_;
 }

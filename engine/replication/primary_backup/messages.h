@@ -15,8 +15,8 @@
 
 namespace wringer::replication::primary_backup {
 
-// Primary to backup: ships log entries, and serves as heartbeat and as the
-// question of a read round.
+// Primary to backup: carries log entries. Also serves as the heartbeat, and as
+// the request of a read round, which confirms that the sender is still primary.
 struct Append {
   LogPosition prev;         // the entry before the first of `entries`
   LogIndex safe;            // entries up to here may be executed
@@ -68,7 +68,7 @@ struct SnapshotAck {
 // Backup to primary, for bounded reads: asks up to which index the backup must
 // have executed to be as fresh as the primary is now.
 struct FreshAsk {
-  std::uint64_t id = 0;  // not used again after a restart: see FirstId
+  std::uint64_t id = 0;  // unique across restarts: see FirstId
 };
 // The answer, sent after the primary has proved that it is still primary.
 struct FreshAnswer {
@@ -79,7 +79,7 @@ struct FreshAnswer {
 // An Append for the receiver and for the backups after it.
 struct Relay {
   NodeId origin;             // the primary
-  std::vector<NodeId> rest;  // the receivers after this one, in order
+  std::vector<NodeId> rest;  // the next receivers, in order
   std::string append;        // an encoded Append
   // Chain replication: the backups before the receiver, which hold the entries
   // durably.

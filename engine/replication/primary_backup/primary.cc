@@ -135,7 +135,7 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
 void PrimaryBackup::OnAck(NodeId from, const Ack& ack, Ready& ready) {
   const auto it = progress_.find(from);
   if (it == progress_.end()) return;
-  // Invalid: this primary has sent no index beyond the end of its log.
+  // Ignore an invalid Ack that names an index beyond the end of this log.
   if (std::max({ack.written, ack.durable, ack.applied}) > log_.last().index) {
     return;
   }
@@ -160,7 +160,7 @@ void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
   if (reject.needs_snapshot || diverged) {
     progress.diverged |= diverged;
     ForgetAcks(progress);
-    // The backup refused the snapshot. The next heartbeat starts a new one.
+    // If the backup refused the snapshot, the next heartbeat starts a new one.
     if (reject.rejected == LogIndex{0}) {
       progress.snapshot_at = {};
       progress.snapshot_offset = 0;
@@ -201,16 +201,17 @@ LogIndex PrimaryBackup::AckedIn(const std::vector<NodeId>& in_sync,
   for (const auto& [node, progress] : progress_) {
     if (Contains(in_sync, node)) acked.push_back(progress.*position);
   }
-  // Sync waits for every node in sync, but for at least one backup: losing the
-  // primary must not lose an acknowledged write. Only the shrink rule allows
-  // the primary to answer alone.
+  // kSync waits for every node in sync, and for at least one backup: losing the
+  // primary must not lose an acknowledged write. Only DegradeRule::kShrink
+  // allows the primary to answer alone.
   std::size_t needed = pb_.ack == AckRule::kSync
                            ? std::max<std::size_t>(acked.size(), 1)
                            : pb_.k;
   if (pb_.degrade == DegradeRule::kShrink)
     needed = std::min(needed, acked.size());
   if (needed > acked.size()) {
-    // Writes that are visible early are safe without any backup.
+    // Too few backups are in sync. With kBeforeAck, `safe_` does not show what
+    // the backups have acknowledged, so return 0.
     return pb_.visible == Visibility::kBeforeAck ? LogIndex{0} : safe_;
   }
   if (needed == 0) return durable_;
@@ -238,7 +239,7 @@ void PrimaryBackup::RaiseSafe(Ready& ready) {
   const LogIndex target = early ? std::max(acked, durable_) : acked;
   const LogIndex before = safe_;
   // As in Raft (section 5.4.2), entries of earlier epochs become safe only
-  // together with the first entry of this epoch, never by counting alone.
+  // together with the first entry of this epoch, never just by counting copies.
   if (target >= epoch_start_) SetSafe(target, ready);
   if (safe_ > before && pb_.acked_by == AckedBy::kRemoteApply) {
     for (auto& [node, progress] : progress_) {
@@ -345,8 +346,8 @@ void PrimaryBackup::MaybeOpenAlone(Ready& ready) {
   StopWaiting(epoch_start_, ready);
 }
 
-// Which progress a backup must report before `index` counts. Entries are
-// executed only after they are safe, so `applied` matters only from then on.
+// Returns the field of Progress that must reach `index`. Entries are executed
+// only after they are safe, so `applied` matters only for safe entries.
 auto PrimaryBackup::AwaitedFor(LogIndex index) const -> LogIndex Progress::* {
   if (index <= safe_ && pb_.acked_by == AckedBy::kRemoteApply) {
     return &Progress::applied;

@@ -180,7 +180,7 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   }
   // A damaged entry may have been acknowledged, and its content is lost. Keep
   // the entries before it, truncate the rest and set `forgot_`, as after a disk
-  // loss. If the state that the log builds on is lost, drop all entries.
+  // loss. If the state before the log is lost, drop all entries.
   if (start.log.state_lost) {
     log_.Reset(RecoveredLog{});
     ready.truncate_after = LogIndex{0};
@@ -196,8 +196,8 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
       pb_.acked_by == AckedBy::kRemoteWrite ||
       options_.durable_means != wire::WriteLevelKind::kLocal;
   may_lack_acked_ = acks_unsynced && start.incarnation != Incarnation{1};
-  // The first entry of an epoch is on disk, but the epoch is not yet. Adopt
-  // the epoch, so that no leader of an older one is followed.
+  // The log may have an entry of a newer epoch than the stored one. Adopt that
+  // epoch, so that this node follows no primary of an older one.
   if (log_.last().term.value() > view_.epoch.value()) {
     view_.epoch = Epoch(log_.last().term.value());
     view_.primary = kNoNode;
@@ -212,8 +212,8 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   const bool first = options_.self == pb_.primary;
   switch (pb_.failover) {
     case FailoverRule::kNone:
-      // The only primary takes a new epoch at every boot (rule 2). It is the
-      // configured one, or the one that an operator has promoted since.
+      // The primary takes a new epoch at every boot (rule 2). The primary is
+      // the configured node, or the node that an operator has promoted since.
       if (MayPromoteItself() && (view_.primary == options_.self ||
                                  (first && view_.primary == kNoNode))) {
         AdoptView({OwnNextEpoch(), options_.self, view_.members, view_.members},
@@ -340,8 +340,8 @@ void PrimaryBackup::OnSilence(Ready& ready) {
     BecomeBackup(ready);
     return;
   }
-  // The detector says that the primary is alive. It may be alive and still not
-  // lead, so this advice is ignored after a while.
+  // Wait longer if the detector says that the primary is alive. But a live node
+  // may no longer lead, so wait only kPatience times.
   constexpr std::uint32_t kPatience = 4;
   const bool lives = view_.primary != kNoNode &&
                      view_.primary != options_.self &&
@@ -479,8 +479,8 @@ void PrimaryBackup::BecomeBackup(Ready& ready) {
   primary_safe_ = safe_;
   round_seen_ = 0;
   wants_snapshot_ = false;
-  // Keep a partly received snapshot if the primary is the same: it gets a new
-  // epoch whenever its in-sync set changes.
+  // Keep a partly received snapshot if the primary is the same, because the
+  // epoch also changes whenever the in-sync set changes.
   if (!intake_.installing() && intake_.from() != view_.primary) intake_.Reset();
   Disarm(kHeartbeat, ready);
   Disarm(kDegrade, ready);
@@ -505,8 +505,8 @@ void PrimaryBackup::PersistView(Ready& ready) {
   ready.meta = Meta{meta_version_, EncodeMeta(view_, forgot_)};
 }
 
-// Stored on disk, because after the next boot the loss may not be visible: the
-// disk is no longer empty, or the damaged entries were removed.
+// The flag is stored on disk, because after the next boot the loss may not be
+// visible: the disk is no longer empty, or the damaged entries were removed.
 void PrimaryBackup::SetForgot(bool forgot, Ready& ready) {
   if (forgot_ == forgot) return;
   forgot_ = forgot;

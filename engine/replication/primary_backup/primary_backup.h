@@ -2,26 +2,27 @@
 // ships its log to the backups.
 //
 // Its rules, the most important first:
-//  1. A node accepts nothing from an epoch older than the greatest it has
-//     stored, and stores an epoch before it acknowledges anything in it.
-//  2. A primary never resumes an epoch after a restart. Entries that it had
-//     accepted but not synced are lost, and new entries at the same index
-//     would give one (epoch, index) two contents. It asks for a new epoch
-//     (fenced), or takes one.
+//  1. A node accepts no message from an epoch older than the greatest one it
+//     has stored. It stores an epoch before it acknowledges anything in that
+//     epoch.
+//  2. A primary never resumes an epoch after a restart. It has lost its
+//     unsynced entries, and new entries at the same index would give one
+//     (epoch, index) two contents. So it asks the config service for a new
+//     epoch (fenced), or chooses one itself.
 //  3. A backup acknowledges as durable only entries that agree with the
 //     primary's log of that epoch: (epoch, index) of the entry before must
 //     match, as in Raft's log matching. Kafka does the same with leader epochs
 //     (KIP-101).
-//  4. Entries become visible (`safe`) when the ack rule is met (visible after
-//     ack), or when the primary has synced them (before ack, and async).
-//  5. A backup whose executed state differs from the primary's log cannot undo
-//     it. It is rebuilt from a replica snapshot.
+//  4. Entries become visible (`safe`) when the ack rule (AckRule) is met. With
+//     kBeforeAck or kAsync they become visible when the primary has synced
+//     them.
+//  5. A backup cannot undo executed entries. If they differ from the primary's
+//     log, the backup is rebuilt from a replica snapshot.
 //  6. A node with an empty disk, except at the first start of the cluster, may
 //     have lost data that it acknowledged. It does not lead until a primary
 //     has brought it up to date.
-//  7. A primary whose disk hangs gives up its leadership, because its
-//     heartbeats would prevent a failover forever. It is no candidate until the
-//     disk works again.
+//  7. A primary whose disk hangs steps down, because its heartbeats would
+//     prevent a failover forever. It may not lead again until the disk works.
 //  8. A lease read relies on the config service, which appoints no other
 //     primary before the lease has expired. The lease is checked again after
 //     reading.
@@ -31,10 +32,10 @@
 // acknowledges for all, and backups also answer reads (chain.cc).
 //
 // Failover: kNone (only by an operator), kUnfenced (a backup that gets no
-// messages promotes itself; this can cause split brain), kFenced (the config
-// service grants epochs; see engine/config_service/config_service.h). With
-// each of them an operator may promote a replica by hand, which does not fence
-// the old primary.
+// messages promotes itself; this can cause two primaries at once), kFenced (the
+// config service grants epochs; see engine/config_service/config_service.h). In
+// all modes an operator may promote a replica by hand, which does not stop the
+// old primary.
 #ifndef WR_ENGINE_REPLICATION_PRIMARY_BACKUP_PRIMARY_BACKUP_H_
 #define WR_ENGINE_REPLICATION_PRIMARY_BACKUP_PRIMARY_BACKUP_H_
 
@@ -83,12 +84,13 @@ class PrimaryBackup : public Replicator {
     wire::WriteLevel asked;
     Nanos since = 0;  // monotonic time of submission
   };
-  // A read that waits for a round. It comes from a client, or from a backup
-  // that serves a bounded read.
+  // A read that waits for a read round: an exchange with all in-sync backups
+  // that confirms the leadership. The read comes from a client, or from a
+  // backup that serves a bounded read.
   struct PendingRead {
     Ticket ticket;  // 0: asked by `backup`
     LogIndex at_least;
-    std::uint64_t round = 0;  // waits for this round of every in-sync backup
+    std::uint64_t round = 0;  // all in-sync backups must answer this round
     Nanos since = 0;          // monotonic time of submission
     NodeId backup{};
     std::uint64_t id = 0;  // id of the backup's question
@@ -102,7 +104,7 @@ class PrimaryBackup : public Replicator {
     bool answered = false;
     LogIndex index;
     std::vector<std::pair<Ticket, wire::ReadLevel>> reads;
-    bool to_chain_end = false;  // chain.cc
+    bool to_chain_end = false;  // sent to the last backup (chain.cc)
   };
   enum TimerId : std::uint8_t {
     kHeartbeat = 0,
@@ -117,7 +119,7 @@ class PrimaryBackup : public Replicator {
   void OnMessage(NodeId from, const Message& message, Ready& ready);
   void OnTimer(const Timer& timer, Ready& ready);
   void OnConfig(const ConfigChanged& change, Ready& ready);
-  // An operator orders this replica to lead. Other replicas are not told.
+  // An operator makes this replica the primary. Other replicas are not told.
   void OnPromotion(Ready& ready);
   void OnView(const ClusterView& view, Ready& ready);
   void OnPeerChanged(const PeerChanged& change, Ready& ready);
@@ -126,8 +128,8 @@ class PrimaryBackup : public Replicator {
   // gives up leadership after too many.
   void CheckDisk(Ready& ready);
   bool DiskHangs() const;
-  // The delay depends on the node's rank, so that usually only one backup
-  // promotes itself.
+  // Arms the failover timer. The delay depends on the node's position in the
+  // member list, so that usually only one backup promotes itself.
   void ArmSilence(Nanos silence, Ready& ready) const;
   // Adopts a greater epoch: stores it and drops the state of the old
   // leadership.
@@ -199,11 +201,11 @@ class PrimaryBackup : public Replicator {
   bool chained() const { return IsChain(pb_.ship); }
   // The last backup that is in sync; the primary if there is none.
   NodeId ChainEnd() const;
-  // Entries up to `end` arrived with relayed_ and were accepted.
+  // Forwards or acknowledges the accepted entries of `relayed_`, up to `end`.
   void PassOn(LogPosition end, Ready& ready);
   void OnChainAck(const ChainAck& ack, Ready& ready);
   void SubmitChainRead(const Submit& submit, Ready& ready);
-  // No write after this entry can have been acknowledged.
+  // The highest index that may have been acknowledged.
   LogIndex AcknowledgedMost() const;
   // True if an entry that may be acknowledged, but is not known to be
   // committed, changes the data that `command` reads.
@@ -222,7 +224,7 @@ class PrimaryBackup : public Replicator {
   // The newest entry that may be committed. If `command` is given, only entries
   // that change the data it reads count. REQUIRES: leads().
   LogIndex CommittedMost(const wire::Command* command) const;
-  // While this holds, no other primary can have been appointed.
+  // While this is true, no other primary can have been appointed.
   bool LeaseHolds() const;
   void OnReadDone(const ReadDone& done, Ready& ready);
 
@@ -243,7 +245,8 @@ class PrimaryBackup : public Replicator {
   void HearPrimary(Ready& ready);
   bool Agrees(NodeId from, const Append& append, Ready& ready);
   bool Accept(NodeId from, const Append& append, Ready& ready);
-  // Entries that agree with the primary's log and are durable may be executed.
+  // Commits the entries that are safe, durable and agree with the primary's
+  // log.
   void AdvanceBackup(Ready& ready);
   void Acknowledge(NodeId to, LogIndex written, LogIndex durable,
                    Promise promise, Ready& ready);
@@ -282,7 +285,7 @@ class PrimaryBackup : public Replicator {
   ClusterView view_;  // of the greatest epoch seen
   MetaVersion meta_version_;
   LogView log_;
-  LogIndex durable_;  // of the own log
+  LogIndex durable_;  // durable end of this node's log
   LogIndex applied_;
   LogIndex safe_;
   // The disk was lost or damaged. This node may not lead until it has been
@@ -304,7 +307,7 @@ class PrimaryBackup : public Replicator {
   Broadcast broadcast_;
   std::deque<PendingWrite> writes_;  // by index
   std::deque<PendingRead> reads_;
-  Term primary_since_;     // the epoch in which it became primary
+  Term primary_since_;     // the epoch in which this node became primary
   LogIndex epoch_start_;   // the no-op that opened this epoch
   Nanos epoch_began_ = 0;  // monotonic time when this epoch began
   std::uint64_t round_ = 0;
@@ -321,9 +324,9 @@ class PrimaryBackup : public Replicator {
   // may use either set, so acknowledged writes satisfy the ack rule in both
   // (like Kafka's maximal ISR).
   std::vector<NodeId> proposed_in_sync_;
-  // Chain replication. The last entry that the end of the chain may commit
-  // before this primary learns of the commit. A replica that joins must hold
-  // it.
+  // Chain replication: the last entry that the end of the chain may commit
+  // before this primary learns of the commit. A replica that joins the chain
+  // must hold this entry.
   LogIndex chain_most_;
   // True if a replica could join, except that it lacks entries up to
   // `chain_most_`. Until it has them, the end of the chain may not commit
@@ -338,7 +341,7 @@ class PrimaryBackup : public Replicator {
   std::set<NodeId> suspected_;  // by the failure detector
   // How often the failure detector's advice has postponed a promotion.
   std::uint32_t patience_ = 0;
-  const Relay* relayed_ = nullptr;  // chain replication: the current message
+  const Relay* relayed_ = nullptr;  // chains: the message being handled
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;
   // The state up to `fresh_index_` was the primary's at time `fresh_at_` or

@@ -1,9 +1,10 @@
 // Strong reads and lease reads.
 //
-// For a strong read the primary asks every in-sync backup, after the read was
-// submitted, whether it still serves this epoch. A newer primary would be one
-// of them and would refuse. So no clock is needed, but one dead backup blocks
-// strong reads until the configuration changes.
+// For a strong read the primary runs a read round: after the read was
+// submitted, it asks every in-sync backup whether the backup is still in this
+// epoch. A newer primary would be one of these backups and would refuse. So no
+// clock is needed, but one dead backup blocks strong reads until the
+// configuration changes.
 //
 // A lease read needs no messages, but depends on clocks: the config service
 // appoints no other primary until the lease has expired.
@@ -63,7 +64,7 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
         {submit.ticket, at_least, {ReadLevelKind::kStrong, 0}, false});
     return;
   }
-  // Without a lease, prove the leadership by a round.
+  // Without a lease, confirm the leadership by a read round.
   reads_.push_back({submit.ticket, at_least, round_ + 1, now_.monotonic});
   // Only one round runs at a time. Reads that arrive meanwhile share the next
   // one.

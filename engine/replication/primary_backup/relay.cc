@@ -4,10 +4,10 @@
 // once, for any number of backups.
 //
 // Chain replication sends entries the same way, but differs otherwise (see
-// chain.cc). With ship = "relay" everything else works as in a star: each
+// chain.cc). With ship = "relay" everything else works as with kStar: each
 // backup acknowledges directly to the primary. So the primary knows which
 // backup is late, a write needs fewer hops than if the ack went back along the
-// chain, and the config service handles failed nodes as in a star. A backup
+// chain, and the config service handles failed nodes as with kStar. A backup
 // reads locally after it has asked the primary for the newest index
 // (bounded.cc), as in CRAQ (Terrace, Freedman: Object Storage on CRAQ, section
 // 2.3).

@@ -24,7 +24,8 @@ namespace {
 constexpr std::size_t kMaxExchanges = 16;
 constexpr std::size_t kWindowBytes = 1 << 20;
 
-// Includes a fixed amount, which also limits the number of items in a window.
+// Each item counts kPerItem extra bytes, which limits the number of items in a
+// window.
 std::size_t BytesOf(const Item& item) {
   constexpr std::size_t kPerItem = 256;
   return kPerItem + item.first.size() + item.second.value.size() +
@@ -66,10 +67,9 @@ void QuorumReplicator::StartExchange(Ready& ready) {
        std::string(), ready);
 }
 
-// Returns every other member once per round, in a new random order for each
-// round. If there are fewer owners than nodes, only one peer may hold the items
-// that this node lacks, and fully random choices could miss that peer for a
-// long time.
+// Cycles through all other members, in a new random order for each cycle. If
+// there are fewer owners than nodes, only one peer may hold the items that this
+// node lacks, and fully random choices could miss that peer for a long time.
 NodeId QuorumReplicator::NextPeer() {
   if (round_.empty()) {
     for (const NodeId node : options_.members) {
@@ -179,9 +179,9 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
   if (exchange == nullptr) return;
   Items items;
   for (const Item& item : done.items) {
-    // ScanTree() is removing this tombstone. If it were sent, the peer would
-    // store it in place of an older value and send that value here: the two
-    // nodes would exchange their contents in every round and never agree.
+    // Skip a tombstone that ScanTree() is removing. If it were sent, the two
+    // nodes could swap the tombstone and an older value in every exchange, and
+    // never agree.
     if (MayCollect(item)) continue;
     const bool wanted = exchange->leaves.contains(MerkleLeaf(item.first)) &&
                         ring_.Owns(options_.self, item.first) &&
@@ -253,8 +253,8 @@ void QuorumReplicator::OnItems(Items items, Ready& ready) {
 
 bool QuorumReplicator::MayCollect(const Item& item) const {
   // As in Cassandra, a tombstone is dropped once it is older than the grace
-  // period by the node's clock. An owner that was away for longer brings the
-  // deleted value back. 0 keeps tombstones for ever.
+  // period by the node's clock. An owner that was down for longer brings the
+  // deleted value back. With gc_grace = 0, tombstones are kept forever.
   if (!item.second.tombstone || q_.gc_grace == 0 || abd()) return false;
   if (!OtherValues(item.second).empty()) return false;
   const auto written = static_cast<Nanos>(item.second.version.time);

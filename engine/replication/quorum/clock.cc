@@ -1,6 +1,6 @@
-// The hybrid logical clock of last-writer-wins versions. It never returns less
-// than this node has seen or issued; otherwise it stays as close to the wall
-// clock as possible.
+// The hybrid logical clock for last-writer-wins versions. It never returns less
+// than a time that this node has seen or issued; otherwise it stays as close to
+// the wall clock as possible.
 #include <algorithm>
 #include <utility>
 

@@ -21,8 +21,8 @@ bool QuorumReplicator::Supported(const Submit& submit) const {
   };
   const OpKind kind = submit.request.command.kind;
   if (!has(capabilities_.operations, kind)) return false;
-  // No time to live with dots: concurrent values would expire at different
-  // times.
+  // Refuse a time to live if concurrent values are kept (dotted.h), because
+  // they would expire at different times.
   if (submit.request.command.time.has_value() && keeps_dots()) return false;
   if (kind == OpKind::kRegisterSession) return true;
   return kind == OpKind::kGet
@@ -268,7 +268,7 @@ bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
   auto stored = std::size_t(std::count_if(
       op.stored.begin(), op.stored.end(),
       [&](NodeId owner) { return everywhere || InScope(owner); }));
-  // Copies on other nodes count only if the design allows it (rule 6).
+  // Hints count only if the options or the write level allow it (rule 6).
   const bool strangers =
       !op.read && (q_.sloppy || op.write_level.kind == WriteLevelKind::kAny ||
                    WR_MUTANT(kQuorumHintsCount));
@@ -316,7 +316,7 @@ void QuorumReplicator::Answer(std::uint64_t id, Ready& ready) {
   r.outcome = Outcome::kOk;
   r.read_level = op.read_level;
   r.write_level = op.write_level;
-  // The level was reached only by counting hints, so claim no more than `any`.
+  // If the level was reached only by counting hints, report only level `any`.
   if (!op.read && op.stored.size() < op.need) {
     r.write_level = {WriteLevelKind::kAny, 0};
   }
@@ -361,7 +361,7 @@ void QuorumReplicator::SetDeadline(std::uint64_t id, Operation* op) {
 
 void QuorumReplicator::Expire(Ready& ready) {
   // Every operation ends at its deadline. A write first stores hints for the
-  // owners that did not answer, and may then get one more period.
+  // owners that did not answer, and its deadline may then be extended once.
   std::vector<std::uint64_t> due;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now_.monotonic) {
     due.push_back(deadlines_.begin()->second);
@@ -375,7 +375,7 @@ void QuorumReplicator::Expire(Ready& ready) {
     const bool storing = !op.read && op.value.version.time != 0;
     if (storing && op.hinted.empty() && op.hinting.empty()) {
       KeepHints(id, op, ready);
-      // Hints may still complete the write, so wait one more period.
+      // Hints may still complete the write, so extend the deadline.
       if (op.phase != Operation::Phase::kDone && !op.hinting.empty()) {
         SetDeadline(id, &op);
         continue;

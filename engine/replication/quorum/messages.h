@@ -18,8 +18,9 @@ namespace wringer::replication::quorum {
 
 using Item = std::pair<std::string, Versioned>;
 
-// Coordinator to owner: store this version unless you hold a greater one. The
-// owner answers with a WriteAck once it is durable. `id` 0: no answer needed.
+// Coordinator to owner: stores this version, unless the owner holds a greater
+// one. The owner answers with a WriteAck once it is durable. `id` 0: no answer
+// is needed.
 struct WriteRequest {
   std::uint64_t id = 0;
   std::string key;
@@ -64,7 +65,7 @@ struct RebuildReply {
   std::uint64_t rebuild_id = 0;
   std::vector<Item> items;
   bool more = false;
-  bool old_copy = false;  // the sender has an old copy and may lack items
+  bool old_copy = false;  // the sender's disk is an old copy
 };
 
 using Message =

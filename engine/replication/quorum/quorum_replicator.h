@@ -10,22 +10,23 @@
 //     al. 2014). An upper bound of the clock is durable before a version below
 //     it is issued, so the clock does not go back after a restart.
 //  4. ABD: a write first reads the greatest time from R owners; a read first
-//     writes the value that it will return to W owners. With R + W > N that is
-//     an atomic register, also with wrong clocks. Compare-and-set is not
-//     possible, because it needs consensus per key.
+//     writes the value that it will return to W owners. With R + W > N each key
+//     is linearizable, even with wrong clocks. Compare-and-set is not possible,
+//     because it needs consensus per key.
 //  5. With repair = blocking a read answers only after its value is on W
 //     owners, so later quorum reads never return an older value.
-//  6. A hint keeps a version for an owner that did not answer. It counts
-//     toward W only if the design says so (sloppy), or the level is `any`.
-//  7. A node that has lost its disk, or has an old copy of it, does not answer
-//     reads until it has read everything back from enough other nodes. It may
-//     read from another old copy, but then needs the data of all other nodes.
-//  8. A region can be a leader (scope = region): W and R count owners in the
-//     region of the coordinator, and the other regions get a write afterwards.
-//     Regions may write a key at the same time. With versions = keep or merge,
-//     a write replaces only the values that its region had seen (dotted.h). So
-//     a coordinator that owns the key reads its own store before it writes, and
-//     acknowledges the write only when it has stored it.
+//  6. A hint keeps a version for an owner that did not answer. It counts toward
+//     W only with the option `sloppy`, or if the write level is `any`.
+//  7. A node that has lost its disk, or runs on an old copy of its disk,
+//     answers no reads until it has read everything back from enough other
+//     nodes (a rebuild). If one of those nodes also has an old copy, the data
+//     of all other nodes is needed.
+//  8. With scope = region, W and R count only owners in the coordinator's
+//     region, and the other regions get a write afterwards. Regions may write a
+//     key at the same time. With versions = keep or merge, a write replaces
+//     only the values that its region had seen (dotted.h). So a coordinator
+//     that owns the key reads its own store before it writes, and acknowledges
+//     only after its own store has the write.
 //  9. A write without enough answers may still take effect later, so the
 //     coordinator reports kUnknown, never a failure.
 #ifndef WR_ENGINE_REPLICATION_QUORUM_QUORUM_REPLICATOR_H_
@@ -55,16 +56,16 @@ Capabilities QuorumCapabilities(const ReplicationOptions& options);
 
 // State of a node that reads all its data back after its disk was lost.
 struct Rebuild {
-  std::uint64_t rebuild_id = 0;        // an even number means an old copy
-  bool needs_all = false;              // an old copy has answered
+  std::uint64_t rebuild_id = 0;        // even if this disk is an old copy
+  bool needs_all = false;              // a peer with an old copy answered
   std::map<NodeId, std::string> next;  // next key to ask for, by member
   std::set<NodeId> complete;
   std::uint64_t merging = 0;
-  // Some item could not be stored because the disk was full, so read
-  // everything again.
+  // True if an item could not be stored because the disk was full. Then
+  // everything is read again.
   bool again = false;
   std::uint64_t rounds = 0;
-  // Identifies one round in requests and answers.
+  // Identifies the current attempt in requests and answers.
   std::uint64_t question() const { return rebuild_id + rounds; }
 };
 
@@ -93,10 +94,10 @@ class QuorumReplicator : public Replicator {
     wire::Command command;
     std::vector<NodeId> owners;
     std::map<NodeId, std::optional<Versioned>> replies;  // answers in kCollect
-    std::optional<Versioned> held;  // with dots: the values before a write
+    std::optional<Versioned> held;  // with dots: the value before a write
     bool reads_own = false;         // this node reads its own store too
-    std::optional<txn::Op> change;  // of a counter or a set
-    txn::OpResult result;           // of the change
+    std::optional<txn::Op> change;  // change to a counter or a set
+    txn::OpResult result;           // result of `change`
     Versioned value;                // the value to store, or to return
     bool found = false;
     std::set<NodeId> stored;   // owners that hold `value` durably
@@ -105,8 +106,8 @@ class QuorumReplicator : public Replicator {
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
   };
-  // With dots: a key with writes in progress at this node. The local store may
-  // not have the newest value yet.
+  // With dots (dotted.h): a key with writes in progress at this node. The local
+  // store may not have the newest value yet.
   struct Writing {
     std::optional<Versioned> newest;
     std::size_t operations = 0;
@@ -144,14 +145,14 @@ class QuorumReplicator : public Replicator {
     Nanos active_at = 0;  // when it started, or last read a page to send
     // Flow control: see anti_entropy.cc.
     std::size_t unconfirmed = 0;  // bytes sent since the last confirmation
-    std::optional<std::uint64_t> awaited;  // id of the WriteAck it waits for
-    std::string next;                      // the key at which it then continues
+    std::optional<std::uint64_t> awaited;  // id of the awaited WriteAck
+    std::string next;                      // key to continue at after the ack
     bool confirmed = false;  // the peer has confirmed at least one window
   };
   // The scan of the hints for one owner.
   struct HintScan {
     StoreOp op;             // 0: none is running
-    bool outdated = false;  // a hint was stored since it started
+    bool outdated = false;  // a hint was stored since the scan started
   };
   enum TimerId : std::uint8_t {
     kDeadline = 0,
@@ -234,7 +235,7 @@ class QuorumReplicator : public Replicator {
                 const StoreScanDone& done, Ready& ready);
   void TreeDone(Exchange& exchange, Ready& ready);
   Exchange* FindExchange(NodeId peer, std::uint64_t id);
-  // A tombstone that is older than the grace period.
+  // True for a tombstone that is older than the grace period.
   bool MayCollect(const Item& item) const;
   // Removes the item if it may be collected; true if it was removed.
   bool CollectTombstone(const Item& item, Ready& ready);
@@ -257,7 +258,7 @@ class QuorumReplicator : public Replicator {
     return q_.versions == VersionScheme::kKeep ||
            q_.versions == VersionScheme::kMerge;
   }
-  // An answer of this owner counts toward `w` and `r`.
+  // True if an answer of this owner counts toward `w` and `r`.
   bool InScope(NodeId owner) const;
   bool rebuilding() const { return rebuild_.has_value(); }
   bool has_old_copy() const {
@@ -275,7 +276,8 @@ class QuorumReplicator : public Replicator {
 
   // Clock.
   std::uint64_t last_time_ = 0;
-  // Written to the meta cell, perhaps not durable yet.
+  // Upper bound of the clock. It was written to the meta cell, but may not be
+  // durable yet.
   std::uint64_t bound_ = 0;
   std::uint64_t durable_bound_ = 0;  // versions up to here may be issued
   MetaVersion meta_version_;
@@ -306,9 +308,9 @@ class QuorumReplicator : public Replicator {
   std::map<NodeId, HintScan> hint_owners_;
   std::deque<Exchange> exchanges_;
   Nanos scan_time_ = 0;  // duration of the last scan for an exchange
-  // Peers left in this anti-entropy round; the last is next.
+  // Peers left in this anti-entropy cycle, taken from the back.
   std::vector<NodeId> round_;
-  std::set<NodeId> rebuild_scans_;  // nodes for whose rebuild a scan is running
+  std::set<NodeId> rebuild_scans_;  // peers whose rebuild scan runs here
   std::optional<Rebuild> rebuild_;
   bool deadline_armed_ = false;
 };

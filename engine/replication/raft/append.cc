@@ -68,7 +68,8 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   ShipLimits limits{raft_.max_inflight, raft_.max_batch,
                     raft_.max_batch_entries};
   if (to == witness_) {
-    // A heartbeat can be the first to notice that a voter is late.
+    // Check even for a heartbeat, which may be the first to notice a late
+    // voter.
     const bool needed = NeedsWitness();
     if (!needed && !probe) return;
     limits.last = WitnessEnd();
@@ -77,7 +78,8 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   const bool has_all = progress.next > std::min(log_.last().index, limits.last);
   if (progress.snapshotting && probe) {
     // One snapshot part may take longer than an election timeout, so send a
-    // heartbeat. Every log agrees with position 0, so it is always answered.
+    // heartbeat. It names position 0, which every log agrees with, so it is
+    // always answered.
     Send(to, {term_, Append{{}, commit_, round_, {}}}, MetaPromise(), ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
@@ -137,7 +139,8 @@ void Raft::OnHeartbeat(Ready& ready) {
     progress.OnHeartbeat(node, last, raft_.snapshot_chunk, ready);
     Ship(node, progress, /*probe=*/true, ready);
   }
-  // These writes are committed, and wait for more copies than a quorum.
+  // Abandon old writes that are committed but still wait for more copies than a
+  // quorum.
   while (IsAbandoned(writes_, now_.monotonic) &&
          writes_.front().at.index <= commit_) {
     Refuse(writes_.front().ticket, Outcome::kUnknown, ready);
@@ -163,7 +166,7 @@ void Raft::OnAppendReply(NodeId from, const AppendReply& reply, Ready& ready) {
     }
     return;
   }
-  // Invalid: this leader has sent no index beyond the end of its log.
+  // Ignore an invalid reply that names an index beyond the end of this log.
   if (reply.match > log_.last().index) return;
   progress.OnAccepted(reply.match, reply.match);
   if (progress.forgot && reply.match >= term_start_ &&
@@ -208,8 +211,8 @@ LogIndex Raft::MatchOf(NodeId node) const {
 void Raft::AdvanceCommit(Ready& ready) {
   const LogIndex agreed = AgreedIndex();
   if (agreed > commit_) {
-    // Only entries of the current term commit by counting; older ones commit
-    // with them (section 5.4.2, Figure 8).
+    // Only entries of the current term commit by counting copies; older ones
+    // commit with them (section 5.4.2, Figure 8).
     if (log_.TermAt(agreed) == term_ || WR_MUTANT(kRaftCommitsOldTerm)) {
       SetCommit(agreed, ready);
       AfterCommit(ready);

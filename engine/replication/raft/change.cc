@@ -78,8 +78,8 @@ Membership Raft::Asked(const ChangeMembers& change) const {
   for (NodeId node : Sorted(change.voters)) {
     const auto demoted = now.demoted.find(node);
     const auto progress = progress_.find(node);
-    // Rule 7: a demoted node votes again when it has caught up, not by an
-    // operator's order.
+    // Rule 7: a demoted node votes again only when it has caught up. An
+    // operator cannot force that.
     if (demoted != now.demoted.end()) {
       next.learners.push_back(node);
       next.demoted.insert(*demoted);
@@ -289,7 +289,7 @@ void Raft::OnTransfer(const TransferLeadership& transfer, Ready& ready) {
   NodeId best = transfer.to;
   if (best == kNoNode) {
     for (const auto& [node, progress] : progress_) {
-      // Of two equal logs, take the node that has answered last.
+      // If two logs are equal, take the node that answered most recently.
       const bool better =
           best == kNoNode ||
           std::tie(progress.match, progress.round) >

@@ -10,11 +10,11 @@ namespace wringer::replication::raft {
 namespace {
 
 // A leader that executes or stores nothing for this many election timeouts
-// assumes that its disk hangs. Only time tells a hung disk from a slow one: a
-// sync, or a merge of tables that a write waits for, may take seconds. Ten
-// limits the cost of both cases. If the disk was only slow, the group has
-// already waited ten timeouts, and an election adds about one. If the disk
-// hangs, clients wait ten timeouts (3 s by default), not forever.
+// assumes that its disk hangs. Only waiting can distinguish a hung disk from a
+// slow one: a sync or a compaction may take seconds. Ten is a compromise. If
+// the disk was only slow, the group has already waited ten timeouts, and an
+// election adds about one. If the disk hangs, clients wait ten timeouts (3 s by
+// default), not forever.
 constexpr int kMostIdleChecks = 10;
 
 }  // namespace
@@ -63,13 +63,13 @@ void Raft::ArmElection(Ready& ready) {
 
 void Raft::OnElectionTimeout(Ready& ready) {
   ArmElection(ready);
-  // A node that cannot campaign must stop reporting a silent leader. But while
-  // it installs a snapshot it keeps the leader, to which it must report the
-  // result.
+  // A node that cannot campaign forgets the silent leader, so that it stops
+  // reporting that leader. Exception: while the node installs a snapshot, it
+  // needs the leader to report the result to.
   if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
-  // A node that is being removed, or has an old copy, always uses PreVote, so
-  // that it does not disturb the group.
+  // A node that is being removed, or whose disk is an old copy, always uses
+  // PreVote, so that it does not disturb the group.
   const bool pre =
       raft_.pre_vote || forgot_ != 0 || !voters().Includes(options_.self);
   Campaign(pre, /*transfer=*/false, ready);
@@ -177,8 +177,8 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
     return;
   }
   const bool free = voted_for_ == kNoNode || voted_for_ == from;
-  // This node may have learned the term from another message, while a lease
-  // that it has granted still lasts.
+  // Check the lease here too: this node may have learned the new term from
+  // another message while a lease that it granted is still valid.
   const bool leased =
       raft_.lease_reads && !request.transfer && HeardLeaderRecently();
   const bool granted = log_ok && may_vote && free && !leads() && !leased;

@@ -65,7 +65,7 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
   return false;
 }
 
-// This cannot happen unless a disk loses synced data. Once it has happened, the
+// A contradiction is possible only if a disk loses synced data. After that the
 // two logs never agree again, so the replica needs a new copy of the state.
 bool Raft::Contradicts(const Append& append) const {
   const LogIndex executed = std::min(commit_, log_.last().index);

@@ -20,8 +20,8 @@ struct Membership {
   // Learners that were demoted because they had lost their disk, with the
   // number that identifies this loss (rule 7 in raft.h).
   std::map<NodeId, std::uint64_t> demoted;
-  // Voters that leave the group when demoted members have taken their places
-  // (rule 8 in raft.h).
+  // Voters that leave the group once demoted members have replaced them (rule 8
+  // in raft.h).
   std::vector<NodeId> leaving;
 
   // All nodes that receive the log: voters of both sets and learners.

@@ -25,7 +25,8 @@ struct VoteRequest {
 struct VoteReply {
   bool pre = false;
   bool granted = false;
-  // Not 0: a marked vote: the voter's disk is an old copy (rule 9 in raft.h).
+  // Not 0 for a marked vote, from a voter whose disk is an old copy (rule 9 in
+  // raft.h).
   std::uint64_t forgot = 0;
 };
 
@@ -64,9 +65,9 @@ struct SnapshotReply {
 
 struct TimeoutNow {};  // start an election at once
 
-// The sender was elected by all voters, so no disk has entries that the
-// receiver's log lacks. The receiver may vote without a mark again (rule 9 in
-// raft.h).
+// Lets the receiver vote without a mark again (rule 9 in raft.h). This is safe
+// because all voters elected the sender, so no disk has entries that the
+// receiver's log lacks.
 struct Pardon {
   std::uint64_t forgot = 0;  // the mark of the receiver's vote
 };

@@ -11,9 +11,9 @@ namespace wringer::replication::raft {
 struct Progress : Shipping {
   std::uint64_t round = 0;  // newest round answered
   bool heard = false;       // answered since the last quorum check
-  bool answered = false;    // at least once
-  bool forgot = false;      // it has lost its disk; its answers do not count
-  bool spare = false;       // a thrifty leader does not need it for a quorum
+  bool answered = false;    // has answered at least once
+  bool forgot = false;      // lost its disk; its answers do not count
+  bool spare = false;       // not needed for a quorum (raft.h, rule 11)
   // Identifies the loss that the member reported.
   std::uint64_t loss_id = 0;
 };

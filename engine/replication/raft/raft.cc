@@ -202,8 +202,8 @@ bool Raft::RecoverMembers(const Start& start) {
   return !stale;
 }
 
-// The last entry that this node may have acknowledged. If it is damaged, its
-// term is not known, but it is not greater than the stored one.
+// The last entry that this node may have acknowledged. If that entry is
+// damaged, its term is unknown; use `term_`, which is an upper bound.
 LogPosition Raft::LastHeld(const Start& start) const {
   LogPosition last = log_.last();
   const auto& damaged = start.log.damaged;
@@ -225,7 +225,8 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
     WR_MARK(kRaftForgot);
     forgot_ = start.entropy | 1;
   }
-  // No entry must be removed: the stored state includes the damaged entries.
+  // If the stored state covers all damaged entries, nothing needs to be
+  // removed.
   if (start.log.damaged.empty()) return;
   const LogIndex good = start.log.damaged.front().prev();
   if (!careless) {
@@ -240,8 +241,8 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
   members_.TruncateAfter(good);
 }
 
-// Rule 6, for the whole log: the state that the log builds on is lost, so this
-// node needs a replica snapshot. It keeps its vote and how far it had promised.
+// Rule 6, for the whole log: the state before the log is lost, so this node
+// needs a replica snapshot. It keeps its vote and `promised_`.
 void Raft::RecoverLostState(const Start& start) {
   promised_ = std::max(promised_, LastHeld(start));
   cut_after_ = LogIndex{0};
@@ -340,8 +341,8 @@ bool Raft::SettleTerm(NodeId from, const Message& message, Ready& ready) {
   // A pre-vote and its granted answer name a term that may never begin.
   if (request != nullptr && request->pre) return true;
   if (reply != nullptr && reply->pre && reply->granted) return true;
-  // A node that still hears from a leader does not help to replace it (rule
-  // 4). Leases depend on this, too.
+  // A node that recently got a message from a leader ignores vote requests
+  // (rule 4). Leases depend on this, too.
   if (request != nullptr && !request->transfer && HeardLeaderRecently()) {
     return false;
   }
@@ -429,8 +430,8 @@ void Raft::BecomeLeader(Ready& ready) {
   AppendEntry(EntryKind::kNoop, {}, ready);
   term_start_ = log_.last().index;
   if (forgot_ != 0) {
-    // This node leads, so its log is the valid one, whatever it had lost
-    // before.
+    // This node leads, so its log is now the valid one, even if it had lost
+    // data.
     forgot_ = 0;
     PersistMeta(ready);
   }

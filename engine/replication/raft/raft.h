@@ -2,34 +2,35 @@
 // (Ongaro, Ousterhout 2014; "dissertation" below is Ongaro 2014).
 //
 // Rules that go beyond Figure 2 of the paper, or make it more precise:
-//  1. Votes, terms and matches are promises: they are sent only after they are
-//     durable. This includes the candidate's vote for itself and the leader's
-//     own entries.
-//  2. Only entries of the current term commit by counting (section 5.4.2).
-//  3. A read is answered only after an entry of the current term has
-//     committed, and after a round of answers that was started later than the
-//     read (section 8), or within a lease that counts from the start of an
-//     answered round.
+//  1. Votes, terms and acknowledgements of entries are promises: they are sent
+//     only after they are durable. This includes the candidate's vote for
+//     itself and the leader's own entries.
+//  2. Only entries of the current term commit by counting copies (section
+//     5.4.2).
+//  3. A read is answered only after an entry of the current term has committed.
+//     It also needs a "round": heartbeats that were sent after the read arrived
+//     and that a quorum has answered (section 8). Or it needs a lease, which
+//     counts from the start of an answered round.
 //  4. PreVote and CheckQuorum (dissertation, 9.6 and 6.2): a node that was cut
 //     off does not disturb the group when it returns, and a leader that is cut
 //     off stops leading.
-//     A leader that stops executing entries also steps down: its disk hangs.
+//     A leader also steps down if its disk hangs, so that it executes nothing.
 //  5. A membership change is in force when appended. No change begins before
 //     an entry of the leader's own term has committed. Joint consensus is used
 //     when more than one voter changes (dissertation, 4.1 to 4.3).
 //  6. A damaged entry may have been acknowledged. The node stores how far it
 //     had acknowledged (`promised_`), and votes only for logs that reach at
-//     least as far (FAST'18 protocol-aware recovery). Until it is repaired, its
-//     vote for itself does not count either: it needs a majority of the others.
-//     This matters if the others are an older copy and a witness.
+//     least as far (FAST'18 protocol-aware recovery). Until its log is
+//     repaired, its vote for itself does not count: it needs a majority of the
+//     others. This matters if the others are an outdated replica and a witness.
 //  7. A node that has lost its disk does not vote. It draws a random number
 //     that identifies this loss, and asks to be demoted to a learner. Once that
 //     is committed, it follows the log like any learner, and becomes a voter
 //     again when it has caught up.
 //  8. A change that replaces voters never reduces fault tolerance. Old voters
-//     leave one by one, each in the change that gives a vote to a new member
-//     that has caught up. Until then even an unreachable voter stays: it may
-//     return with data that another voter has lost meanwhile.
+//     leave one by one. Each leaves in the same change that gives a vote to a
+//     new member that has caught up. Until then even an unreachable voter
+//     stays: it may return with data that another voter has lost meanwhile.
 //  9. Rule 7 also holds for a node whose disk is an old copy. But if most of
 //     the voters have old copies, no majority can demote them. So such a voter
 //     still votes, but marks its vote. Marked votes count only if all voters
@@ -42,10 +43,10 @@
 //     each other voter that is "in step". A voter that still lacks an entry
 //     after an election timeout is not in step. Then the leader's disk may be
 //     the only one with the data.
-// 11. A thrifty leader sends each entry at once only to the voters that it
+// 11. A "thrifty" leader sends each entry at once only to the voters that it
 //     needs for a quorum (Moraru et al., SOSP 2013, section 6.2). The others
-//     are spare: they get all new entries at the end of a short period. The
-//     voters with the longest logs are the needed ones of the next period, so a
+//     are "spare": they get all new entries at the end of a short period. For
+//     the next period the leader picks the voters with the longest logs, so a
 //     spare voter replaces a voter that has become slow.
 #ifndef WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 #define WR_ENGINE_REPLICATION_RAFT_RAFT_H_
@@ -71,8 +72,8 @@
 
 namespace wringer::replication::raft {
 
-// Rule 9: whether this number stands for an old copy, and not for an empty
-// disk.
+// Rule 9: true if the loss id `forgot` means an old copy of the disk, and not
+// an empty disk.
 constexpr bool IsOldCopy(std::uint64_t forgot) {
   return forgot != 0 && forgot % 2 == 0;
 }
@@ -134,7 +135,7 @@ class Raft : public Replicator {
   void RecoverMeta(const Start& start);
   void RecoverOldCopy(std::uint64_t entropy);
   // Restores the membership at the log's base and the changes in the log.
-  // False if the meta cell has no membership.
+  // Returns false if the membership in the meta cell was out of date.
   bool RecoverMembers(const Start& start);
   void RecoverDamage(const Start& start, Ready& ready);
   void RecoverLostState(const Start& start);
@@ -276,13 +277,13 @@ class Raft : public Replicator {
   // Hard state.
   Term term_;
   NodeId voted_for_;
-  LogPosition promised_;  // rule 6: acknowledged once, but perhaps lost
+  LogPosition promised_;  // rule 6: acknowledged, but perhaps lost since
   // Rules 7 and 9: identifies the loss of the disk, or its old copy; 0: nothing
   // was lost.
   std::uint64_t forgot_ = 0;
   MetaVersion meta_version_;
   MetaVersion durable_meta_;
-  // The first version of the meta cell that holds the current term and vote.
+  // The last stored term and vote, and the first meta version that holds them.
   std::pair<Term, NodeId> kept_vote_;
   MetaVersion vote_version_;
 
@@ -296,7 +297,7 @@ class Raft : public Replicator {
   LogIndex committed_at_start_;
   bool latched_ = false;  // the log store failed
   bool halted_ = false;   // damage was found, and the options say to halt
-  // The damaged tail is removed once `promised_` is durable.
+  // Index after which the damaged log is truncated once `promised_` is durable.
   std::optional<LogIndex> cut_after_;
   MetaVersion cut_version_;
 
@@ -323,9 +324,9 @@ class Raft : public Replicator {
   // Rule 10: durable_ at the heartbeats of the last election timeout. Empty
   // without a witness.
   std::deque<LogIndex> beats_;
-  // Rule 11: spare voters get entries up to here. Unset: no period runs.
+  // Rule 11: spare voters get entries up to here. Unset outside a period.
   std::optional<LogIndex> spare_end_;
-  std::map<NodeId, std::uint64_t> pardoned_;  // marked_votes_, if all voted
+  std::map<NodeId, std::uint64_t> pardoned_;  // rule 9: voters to pardon
   std::deque<PendingWrite> writes_;
   std::deque<PendingRead> reads_;
   std::uint64_t round_ = 0;

@@ -1,5 +1,5 @@
-// Linearizable reads: the leader proves that it still leads by a round of
-// answers or by a lease; a follower asks the leader.
+// Linearizable reads. The leader proves that it still leads by a round of
+// heartbeats or by a lease (rule 3 in raft.h). A follower asks the leader.
 #include <algorithm>
 #include <utility>
 
@@ -47,7 +47,8 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
         return;
       }
       // A new leader does not know yet how far the log is committed (section
-      // 8). Until it does, use a round, which waits for that.
+      // 8). Until then use a round, which waits for the first commit of the
+      // term.
       if (!CommittedInTerm()) break;
       ready.reads.push_back({ticket, commit_, level, false});
       return;
@@ -126,8 +127,7 @@ bool Raft::LeaseHolds() const {
 }
 
 void Raft::ReleaseReads(Ready& ready) {
-  // No read is waiting, and every round was answered, so the lease cannot be
-  // renewed further.
+  // Nothing to do if no read is waiting and all rounds were answered.
   if (reads_.empty() && round_sent_at_.empty()) return;
   const std::uint64_t answered = AnsweredRound();
   RenewLease(answered);
@@ -168,8 +168,8 @@ void Raft::AskLeader(Ticket ticket, ReadLevel level, Ready& ready) {
   question.asked_at = now_.monotonic;
   question.reads.push_back({ticket, level});
   Send(status_.leader, {term_, ReadIndexRequest{question.id}}, {}, ready);
-  // If a question or its answer is lost, its reads are refused and the client
-  // asks again.
+  // Questions or answers may be lost, so limit the queue. The oldest reads are
+  // refused, and their clients retry.
   constexpr std::size_t kMaxQuestions = 1024;
   if (questions_.size() > kMaxQuestions) {
     for (const auto& read : questions_.front().reads) {

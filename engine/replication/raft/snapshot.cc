@@ -21,7 +21,7 @@ void Raft::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   const auto it = progress_.find(part.peer);
   if (!leads() || it == progress_.end() || !it->second.snapshotting) return;
   Progress& progress = it->second;
-  // This leader no longer knows the membership at the snapshot's position.
+  // True if this leader no longer knows the membership at `part.at`.
   const bool too_old = part.at.index < members_.changes().begin()->first;
   if (!progress.OnPart(part) || too_old) {
     // The snapshot is too old or no longer exists, so start again with a new
@@ -55,10 +55,10 @@ void Raft::OnSnapshotReply(NodeId from, const SnapshotReply& reply,
   Ship(from, progress, /*probe=*/true, ready);
 }
 
-// Do not replace newer state by older. If the log contains the snapshot's last
-// entry, keep the entries after it (section 7: "retain log entries following
-// it"), because they may have been acknowledged. Then the snapshot only shows
-// which entries are committed.
+// True if the snapshot at `at` is not needed. It must not replace newer state.
+// If the log contains the snapshot's last entry, keep the entries after it
+// (section 7: "retain log entries following it"), because they may have been
+// acknowledged. Then the snapshot only shows which entries are committed.
 bool Raft::AlreadyHolds(LogPosition at, Ready& ready) {
   if (WR_MUTANT(kRaftInstallsOlderSnapshot)) return false;
   if (WR_MUTANT(kInstallsOlderSnapshot)) return false;

@@ -9,7 +9,8 @@
 namespace wringer::replication::raft {
 
 void Raft::BeginPeriod(Ready& ready) {
-  // Not with a witness: rule 10 already delays its entries, and is stricter.
+  // Skip this if there is a witness: rule 10 already delays entries, and is
+  // stricter.
   if (witness_ != kNoNode) return;
   std::vector<NodeId> longest;
   for (const auto& [node, progress] : progress_) {

@@ -19,7 +19,7 @@ LogIndex Raft::WitnessEnd() const {
 }
 
 bool Raft::NeedsWitness() const {
-  if (!voters().Includes(witness_)) return true;  // it must catch up
+  if (!voters().Includes(witness_)) return true;  // the witness must catch up
   std::set<NodeId> in_step = {options_.self};
   for (const auto& [node, progress] : progress_) {
     const bool counts = !progress.forgot && InStep(progress);

@@ -213,7 +213,8 @@ absl::Status BtreeEngine::Vacuum() {
   const std::uint32_t pages = options_.btree.vacuum_pages;
   if (!vacuum_.has_value()) {
     const PageMap& map = store_->map();
-    // Leave room for the nodes that are written again because a child moved.
+    // Add `pages` of room for parent nodes, which are rewritten when a child
+    // moves.
     vacuum_ = {.limit = map.end() - map.free_pages() + pages};
     vacuum_allowed_ = false;
   }
@@ -226,7 +227,7 @@ absl::Status BtreeEngine::Vacuum() {
     vacuum_->next = *step.next();
     return absl::OkStatus();
   }
-  // The old copies become free once a newer head is durable.
+  // Make a checkpoint, because the old pages become free only after that.
   vacuum_.reset();
   publish_ = true;
   return absl::OkStatus();

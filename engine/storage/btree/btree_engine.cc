@@ -237,7 +237,7 @@ absl::StatusOr<bool> BtreeEngine::ReadTree(Pointer at, std::uint64_t version,
   return false;
 }
 
-// Pins the version: a newer one may replace it while this waits for the disk.
+// Pins the version, because a newer one may replace it during the disk read.
 absl::StatusOr<bool> BtreeEngine::ReadTreeFromFile(Pointer at,
                                                    std::uint64_t version,
                                                    Slice key,

@@ -5,12 +5,12 @@
 // full, a new list begins, and the old one is merged into the tree in steps:
 // each step writes new pages and makes a new version of the tree in memory. So
 // memory is freed without a checkpoint. A checkpoint merges everything, syncs,
-// and records the newest version in the head of the file, where a boot finds
-// it.
+// and records the newest version in the header of the file (Head), where a boot
+// finds it.
 //
 // Invariants:
 //   1. A page that a boot or a read view may need is not written again.
-//   2. The head names a version that holds all batches up to some sequence
+//   2. The header names a version that holds all batches up to some sequence
 //      number, and no later ones.
 //   3. Every page that is read is checked against the checksum in its parent.
 #ifndef WR_ENGINE_STORAGE_BTREE_BTREE_ENGINE_H_
@@ -76,7 +76,7 @@ class BtreeEngine : public StorageEngine {
   struct MergeState {
     std::vector<RangeDelete> ranges;
     std::vector<KeyChange> keys;
-    std::size_t next = 0;  // of `keys`
+    std::size_t next = 0;  // index into `keys`
     SequenceNumber sequence{};
     Lsn covers;
   };
@@ -110,7 +110,7 @@ class BtreeEngine : public StorageEngine {
   void Install(Edit* edit, const Pointer& root);
   absl::Status ReplaceBy(Edit* edit, const Pointer& root, SequenceNumber seq);
 
-  // False if the trace is off: then no text must be built for it.
+  // False if tracing is off; callers then skip building the trace text.
   bool Traced() const { return env_->trace->on(env::Component::kStorage); }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -137,9 +137,9 @@ class BtreeEngine : public StorageEngine {
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed
   std::optional<VacuumState> vacuum_;
   bool publish_ = false;         // write a new head after merging and freeing
-  bool vacuum_allowed_ = false;  // once after every checkpoint of new batches
+  bool vacuum_allowed_ = false;  // allowed once per checkpoint of new batches
   std::uint64_t bytes_since_checkpoint_ = 0;
-  // The key where the next Verify begins; unset: it begins a new round.
+  // The key where the next Verify begins; unset: it begins a new pass.
   std::optional<std::string> verify_from_;
 
   SequenceNumber checkpoint_sequence_;

@@ -16,7 +16,8 @@ Changes::Changes() : filter_(kFilterWords) {
 char* Changes::Allocate(std::size_t bytes) {
   bytes = (bytes + 7) & ~std::size_t{7};
   if (bytes > free_bytes_) {
-    // Blocks grow with the list: most lists of a simulated node are short.
+    // Start with small blocks, because most lists of a simulated node are
+    // short.
     const std::size_t block =
         std::max(bytes, std::clamp<std::size_t>(bytes_, 1 << 10, kBlockBytes));
     blocks_.push_back(std::make_unique<char[]>(block));
@@ -118,7 +119,8 @@ void Changes::AddRange(Slice begin, Slice end) {
   bytes_ += kRangeBytes + begin.size() + end.size();
 }
 
-// Adds a part. Cuts or removes the parts that it overlaps.
+// Adds [begin, end) to `parts_`. Shortens or removes the parts that it
+// overlaps.
 void Changes::Cover(Slice begin, Slice end) {
   auto part = parts_.lower_bound(begin);
   if (part != parts_.begin()) --part;

@@ -1,9 +1,9 @@
 // Batches that are not in the tree yet: a skip list of versions in an arena.
 //
+// Writes are numbered 1, 2, 3 ... in order; this number is their "stamp".
 // Entries are never removed, so later writes do not disturb a reader: it
-// ignores all writes with a stamp above the one that it started with. Writes
-// are stamped 1, 2, 3 ... in the order of their batches. An entry of a key is
-// hidden by a newer entry of the key and by a later range delete.
+// ignores all writes with a stamp above the one that it started with. An entry
+// is overridden by a newer entry of its key, or by a later range delete.
 #ifndef WR_ENGINE_STORAGE_BTREE_CHANGES_H_
 #define WR_ENGINE_STORAGE_BTREE_CHANGES_H_
 
@@ -49,9 +49,9 @@ class Changes {
     if (empty() || (ranges_.empty() && !MayHold(key))) return Found::kNothing;
     return Search(key, at, value);
   }
-  // The last range delete up to `at` that contains `key`, or a part of that
-  // range that contains `key`. It hides all older changes of its keys. Valid
-  // until the next batch.
+  // Returns the last range delete up to stamp `at` that contains `key`, or a
+  // part of that range that contains `key`. It overrides all older changes of
+  // its keys. Valid until the next batch.
   std::optional<RangeDelete> HiddenBy(Slice key, Stamp at) const {
     const Deleted deleted = LastDelete(key, at);
     return deleted.stamp == 0 ? std::nullopt
@@ -65,8 +65,8 @@ class Changes {
   // Keys that these changes put and did not delete.
   std::uint64_t live_keys() const { return live_keys_; }
 
-  // All changes, ascending. Apply the ranges first, which do not overlap, and
-  // then the keys.
+  // These list all changes in key order. Apply the ranges first, which do not
+  // overlap, and then the keys.
   std::vector<RangeDelete> Ranges() const;
   std::vector<KeyChange> Keys() const;
 
@@ -139,8 +139,8 @@ class Changes {
     std::string end;
     Stamp stamp;
   };
-  absl::btree_map<std::string, Part> parts_;  // by begin
-  std::vector<std::uint64_t> filter_;         // of hashes of keys
+  absl::btree_map<std::string, Part> parts_;  // by first key
+  std::vector<std::uint64_t> filter_;         // Bloom filter of the keys
   std::vector<std::unique_ptr<char[]>> blocks_;
   char* free_ = nullptr;
   std::size_t free_bytes_ = 0;

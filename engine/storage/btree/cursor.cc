@@ -14,9 +14,9 @@ void TreeCursor::Reset() {
   path_.clear();
 }
 
-// Goes down from `pointer`. `choose` names the child to take in each inner
-// node, and the place in the leaf. A place outside of the leaf makes the cursor
-// invalid.
+// Goes down from `pointer`. `choose` returns the index of the child to take in
+// each inner node, and of the entry in the leaf. An index outside the leaf
+// makes the cursor invalid.
 template <typename Choose>
 absl::Status TreeCursor::Descend(Pointer pointer, const Choose& choose) {
   while (true) {
@@ -66,7 +66,8 @@ absl::Status TreeCursor::SeekBefore(const Slice* key) {
   if (root_.none()) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Descend(root_, [key](const Node& node) {
     if (key == nullptr) return node.size() - 1;
-    // If all keys are greater, this is a place outside of the leaf.
+    // If no key in the leaf is smaller, the index wraps and is outside the
+    // leaf.
     return node.level() == 0 ? node.LowerBound(*key) - 1 : node.ChildOf(*key);
   }));
   return valid_ ? absl::OkStatus() : PrevLeaf();

@@ -1,5 +1,5 @@
-// Visits the keys of one version of the tree. The longer it walks, the more
-// leaves it reads at once, because each read may cost a seek of the disk.
+// Visits the keys of one version of the tree. The longer a scan runs, the more
+// leaves it reads at once, because each read may cost a disk seek.
 #ifndef WR_ENGINE_STORAGE_BTREE_CURSOR_H_
 #define WR_ENGINE_STORAGE_BTREE_CURSOR_H_
 
@@ -45,7 +45,8 @@ class TreeCursor {
   }
   bool valid() const { return valid_; }
   Slice key() const { return {key_.data(), key_bytes_}; }
-  // As stored in the leaf. A large value must still be read from its own pages.
+  // The value as stored in the leaf. A large value must still be read from its
+  // own pages.
   const Value& value() const { return value_; }
 
  private:
@@ -75,7 +76,7 @@ class TreeCursor {
 
   PageStore* const store_;
   const Pointer root_;
-  std::size_t leaves_ = 0;  // since the last Seek
+  std::size_t leaves_ = 0;  // leaves entered since the last Seek
   std::size_t ahead_bytes_ = 0;
   std::vector<Step> path_;  // inner nodes, from the root down
   NodeRef leaf_;

@@ -1,5 +1,5 @@
-// The parts of the B-tree engine's file other than nodes: pointers and the
-// head.
+// The format of the B-tree engine's file, except for nodes: pointers and the
+// file header ("head").
 //
 // The file is an array of pages. A pointer names the pages of a node, and holds
 // their checksum. So a read of a node detects a page that was never written, or
@@ -39,21 +39,22 @@ inline constexpr std::size_t kPointerBytes = 16;
 inline constexpr int kMaxLevel = 31;
 inline constexpr std::uint32_t kMaxNodePages = (1u << 18) - 1;
 
-// The place of a node. `page` 0 means no node, since the file's head is there.
+// The location of a node. `page` 0 means no node, since the file's head is
+// there.
 struct Pointer {
   std::uint32_t page = 0;
   std::uint32_t crc = 0;
   std::uint32_t pages = 0;
   int level = 0;              // 0: a leaf
-  bool values = false;        // some value below is stored in separate pages
-  std::uint64_t entries = 0;  // keys below
+  bool values = false;        // the subtree has values in separate pages
+  std::uint64_t entries = 0;  // keys in the subtree
 
   bool none() const { return page == 0; }
   Extent extent() const { return {page, pages}; }
   friend bool operator==(const Pointer&, const Pointer&) = default;
 };
 
-// Writes and reads kPointerBytes.
+// Both use kPointerBytes bytes.
 void EncodePointer(const Pointer& pointer, char* out);
 Pointer DecodePointer(const char* bytes);
 
@@ -64,18 +65,18 @@ inline constexpr std::size_t kSlots = 2;
 struct Head {
   std::uint32_t page_bytes = 0;
   std::uint64_t transaction = 0;  // counts the heads written
-  std::uint64_t generation = 0;   // of the journal
+  std::uint64_t generation = 0;   // generation of the journal
   SequenceNumber sequence{};      // the last batch in the tree
-  std::uint64_t journal = 0;      // its id; 0: none
+  std::uint64_t journal = 0;      // id of the journal; 0: none
   Pointer root{};
   std::uint64_t live_bytes = 0;
-  std::uint32_t chunks = 0;  // of the page map
+  std::uint32_t chunks = 0;  // chunks of the page map
   std::uint32_t directory = 0;
   std::uint32_t directory_crc = 0;
   friend bool operator==(const Head&, const Head&) = default;
 };
 
-// kSlotBytes long.
+// Returns kSlotBytes bytes.
 std::string EncodeHead(const Head& head);
 // False for anything that EncodeHead did not write.
 bool DecodeHead(Slice slot, Head* head);

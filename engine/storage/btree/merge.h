@@ -36,7 +36,7 @@ class Merge {
   absl::StatusOr<Pointer> Run(const Pointer& root);
 
  private:
-  using Bound = std::optional<Slice>;  // none: above all keys
+  using Bound = std::optional<Slice>;  // nullopt: above all keys
 
   // The subtree holds the keys from `begin` up to `end`, excluded.
   absl::Status Visit(const Pointer& tree, Slice begin, Bound end);

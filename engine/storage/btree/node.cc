@@ -45,8 +45,8 @@ std::size_t VarintBytes(std::uint64_t v) {
   return bytes;
 }
 
-// How `key` compares with all keys that have the prefix: below them (-1), above
-// them (1), or among them (0).
+// Returns a negative number if `key` is below all keys with `prefix`, a
+// positive one if it is above them, and 0 if it has the prefix.
 int CompareWithPrefix(Slice key, Slice prefix) {
   const std::size_t shared = std::min(prefix.size(), key.size());
   const int order =
@@ -88,8 +88,8 @@ bool Node::Parse(Slice image, Node* node) {
   return node->CheckCells(used);
 }
 
-// Runs for every page that is read, so it compares keys only where their heads
-// do not tell the order.
+// Runs for every page that is read, so for speed it compares whole keys only if
+// their first four bytes (heads) are equal.
 bool Node::CheckCells(std::size_t used) const {
   const std::size_t begin = kNodeHeaderBytes + prefix_bytes_ +
                             size_ * (level_ == 0 ? 8 : 8 + kPointerBytes);
@@ -141,7 +141,7 @@ std::size_t Node::ValueOffset(std::size_t i) const {
 std::size_t Node::LowerBoundOfSuffix(Slice suffix, std::size_t from) const {
   const std::uint32_t head = HeadOf(suffix);
   std::size_t at = from;
-  // No branch depends on the keys, since the processor would mispredict it.
+  // Binary search without branches on the keys, which the CPU would mispredict.
   for (std::size_t n = size_ - from; n > 0;) {
     const std::size_t half = n / 2;
     const bool below = Word(heads(), at + half) < head;

@@ -7,13 +7,13 @@
 //   u8 level (0: a leaf)   u8 x 3 zero   u32 entries   u32 prefix bytes
 //   u32 bytes in use   the prefix
 //   u32 x entries   head: the first four bytes after the prefix, big-endian
-//   u32 x entries   where the cell begins
+//   u32 x entries   offset of the cell, which holds the entry's key and value
 //   pointer x entries   inner nodes: the children
 //   the cells, then zeros up to a whole number of pages
 //
 //   cell of a leaf:  varint key bytes after the prefix,
 //                    varint value bytes * 2 + apart, the key,
-//                    then the value, or u32 page and u32 CRC of a value apart
+//                    then the value, or (if apart) u32 page and u32 CRC
 //   inner cell:      varint key bytes after the prefix, the key
 //
 // `apart` is 1 if the value is large and is stored in separate pages.
@@ -40,11 +40,11 @@ inline constexpr std::size_t kNodeHeaderBytes = 16;
 
 // A value of a leaf, or where to read it.
 struct Value {
-  Slice bytes{};             // unless apart
-  std::uint64_t length = 0;  // of the value, wherever it is
+  Slice bytes{};             // the value, unless `apart`
+  std::uint64_t length = 0;  // set even if `apart`
   bool apart = false;        // stored in separate pages
   std::uint32_t page = 0;
-  std::uint32_t crc = 0;  // of its `length` bytes
+  std::uint32_t crc = 0;  // CRC of the value's bytes
 };
 
 struct Entry {
@@ -55,7 +55,7 @@ struct Entry {
 
 class Node {
  public:
-  // A view of `image`. False if these bytes are not a node.
+  // Makes `*node` a view of `image`. False if these bytes are not a node.
   static bool Parse(Slice image, Node* node);
 
   int level() const { return level_; }
@@ -101,8 +101,8 @@ class Node {
     return DecodePointer(children() + i * kPointerBytes);
   }
 
-  // Where the image holds the page number of child `i`, or of value `i` if that
-  // has pages of its own.
+  // The offset in the image of the page number of child `i`, or of value `i` if
+  // that value is stored in separate pages.
   std::size_t ChildOffset(std::size_t i) const {
     return std::size_t(children() - image_) + i * kPointerBytes;
   }
@@ -154,7 +154,7 @@ std::size_t SharedPrefix(Slice a, Slice b);
 // Upper bound of an entry's size in a node; assumes no shared key prefix.
 std::size_t EntryBytes(int level, const Entry& entry);
 
-// The image of a node, a whole number of pages. REQUIRES: keys ascend.
+// Returns the bytes of a node, padded to whole pages. REQUIRES: keys ascend.
 std::string EncodeNode(int level, absl::Span<const Entry> entries,
                        std::size_t page_bytes);
 

@@ -93,7 +93,7 @@ void NodeCache::Recycle(Frame* frame) {
 }
 
 void NodeCache::Shrink() {
-  // At most two rounds: the first clears `used`, the second drops.
+  // At most two turns of the hand: the first clears `used`, the second evicts.
   for (std::size_t steps = 2 * clock_.size(); bytes_ > budget_ && steps > 0;
        --steps) {
     if (hand_ >= clock_.size()) hand_ = 0;

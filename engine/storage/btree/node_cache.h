@@ -27,11 +27,11 @@ struct alignas(64) Frame {
   Node node;  // a view of `image`
   std::uint32_t page = 0;
   std::uint32_t crc = 0;
-  Frame* next = nullptr;  // in its bucket
+  Frame* next = nullptr;  // next frame in the hash bucket
   std::uint32_t pins = 0;
   bool used = false;      // used since the CLOCK hand passed
   bool cached = true;     // false: lives until it is unpinned
-  std::size_t place = 0;  // its index in the clock
+  std::size_t place = 0;  // index in `clock_`
   std::string image;
   NodeCache* home = nullptr;
 };
@@ -75,17 +75,17 @@ class NodeCache {
     frame->used = true;
     return frame;
   }
-  // Caches a node instead of the former node of its page. Returns an empty
+  // Caches a node, replacing the former node of its page. Returns an empty
   // reference if `image` is not a node. With `used` false the node is among the
-  // first to be dropped.
+  // first to be evicted.
   NodeRef Insert(const Pointer& pointer, std::string image, bool used);
   // Like Insert for a leaf that was just read, but a full cache may not admit
   // the leaf. Then it lives only as long as the returned reference.
   NodeRef Offer(const Pointer& pointer, std::string image);
   // Frees a frame that is neither cached nor pinned, or keeps it for reuse.
   void Recycle(Frame* frame);
-  // The buffer of an evicted node, for reading the next node into. Its contents
-  // are unspecified.
+  // Returns the buffer of an evicted node, to read the next node into. Its
+  // contents are unspecified.
   std::string SpareImage() {
     return spares_.empty() ? std::string() : std::move(spares_.back()->image);
   }
@@ -108,12 +108,12 @@ class NodeCache {
   void Shrink();
 
   const std::size_t budget_;
-  std::vector<Frame*> buckets_;  // a power of two
+  std::vector<Frame*> buckets_;  // the size is a power of two
   std::vector<Frame*> clock_;
   std::size_t hand_ = 0;
   std::size_t bytes_ = 0;
   RecentMisses missed_;
-  std::vector<std::unique_ptr<Frame>> spares_;  // of dropped nodes
+  std::vector<std::unique_ptr<Frame>> spares_;  // for reuse
 };
 
 inline NodeRef::~NodeRef() {

@@ -8,7 +8,7 @@ namespace wringer::storage::btree {
 
 struct Options {
   std::uint64_t page_bytes = 4 << 10;   // a power of two, 1 KiB to 64 KiB
-  std::uint64_t cache_bytes = 8 << 20;  // of the engine's own page cache
+  std::uint64_t cache_bytes = 8 << 20;  // size of the engine's own cache
   // Pages that one step of vacuum moves towards the front of the file. 0: the
   // file never shrinks.
   std::uint32_t vacuum_pages = 16;

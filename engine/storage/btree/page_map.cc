@@ -53,7 +53,7 @@ void PageMap::NoteChanged(const Extent& extent) {
 
 Extent PageMap::Take(std::uint32_t pages, std::uint32_t limit) {
   std::uint32_t begin = lowest_free_;
-  std::uint32_t free = 0;  // pages from `begin` on
+  std::uint32_t free = 0;  // free pages found from `begin` on
   for (std::uint32_t page = begin; free < pages; ++page) {
     if (page >= limit) return {};
     if (page % 64 == 0 && free == 0 && page / 64 < taken_.size() &&

@@ -1,4 +1,4 @@
-// Which pages of the file are free: the free list of the engine.
+// Tracks which pages of the B-tree file are free.
 //
 // A tree never changes a page. Every change makes a new version of the tree,
 // from new pages and from pages that the old version had. Read views and the
@@ -6,9 +6,9 @@
 // version does not use is free as soon as no pinned version has it. The lowest
 // free page is used first, so that the end of the file becomes free.
 //
-// A page is in one of four states: free; in the newest tree; "left" (it has
-// left the tree, and only older versions use it); or taken by something outside
-// the tree (a tree that is being built, or the map itself).
+// A page is in one of four states: free; in the newest tree; "left" (removed
+// from the tree, but still used by older versions); or taken for another use (a
+// tree that is being built, or the map itself).
 //
 // On disk the map only says which pages are in the tree, with one bit a page,
 // in chunks of one page each. All other pages are free after a boot, so a crash
@@ -34,7 +34,7 @@ class PageMap {
   static constexpr std::uint32_t kNoLimit =
       std::numeric_limits<std::uint32_t>::max();
 
-  // The first pages of the file belong to its head.
+  // The pages before `first` belong to the file's head.
   PageMap(std::uint32_t first, std::size_t chunk_bytes);
 
   // Takes the lowest consecutive free pages below page `limit`. Returns an
@@ -45,13 +45,14 @@ class PageMap {
   // Frees pages that were never part of a tree.
   void Free(const Extent& extent);
 
-  // Makes pages that were taken before part of the tree. `version` is the first
-  // version that has them.
+  // Adds pages that were taken to the tree. `version` is the first version that
+  // has them.
   void Add(const Extent& extent, std::uint64_t version);
-  // `version` is the first version of the tree that lacks these pages.
+  // Removes pages from the tree. `version` is the first version that lacks
+  // them.
   void Leave(const Extent& extent, std::uint64_t version);
-  // The pages of a pinned version are not used again. REQUIRES: it is the
-  // newest version, or pinned already.
+  // The pages of a pinned version are not reused. REQUIRES: `version` is the
+  // newest version, or is pinned already.
   void Pin(std::uint64_t version) { ++pinned_[version].pins; }
   void Unpin(std::uint64_t version);
 
@@ -105,12 +106,12 @@ class PageMap {
   void FreeUnlessPinned(const Left& left);
 
   const std::uint32_t first_;
-  const std::size_t words_;  // of a chunk
+  const std::size_t words_;  // 64-bit words per chunk
   Bits taken_;
   Bits tree_;
   std::vector<bool> changed_;
   std::uint32_t end_;
-  std::uint32_t taken_pages_ = 0;  // without those of the head
+  std::uint32_t taken_pages_ = 0;  // without the pages of the head
   std::uint32_t tree_pages_ = 0;
   std::uint32_t lowest_free_;  // no free page is below this one
 

@@ -74,7 +74,8 @@ absl::Status PageStore::Open(Head* head) {
   return ReadMap(*head);
 }
 
-// Renames the file only after it has a head, so a file without one is damaged.
+// The file gets its final name only after its head is synced, so a file with
+// that name and no head is damaged.
 absl::Status PageStore::Create() {
   const std::string temporary = directory_ + kFileName + ".tmp";
   WR_ASSIGN_OR_RETURN(
@@ -105,7 +106,8 @@ absl::Status PageStore::ReadHead(Head* head) {
   if (transaction_ == 0) {
     return absl::DataLossError("both heads of the B-tree file are damaged");
   }
-  // A copy is written only once the head is durable.
+  // Equal slots need no repair: the copy is written only once the head is
+  // durable.
   if (heads[0] == heads[1]) return absl::OkStatus();
   const bool one_is_damaged =
       std::min(heads[0].transaction, heads[1].transaction) == 0;
@@ -127,7 +129,8 @@ absl::Status PageStore::RepairHead(const std::string& slot,
                            : wal::WriteAgain(file_.get(), at, slot, device));
     return Sync();
   };
-  // The only readable head must not be torn by a crash.
+  // Write the other slot first, so that a crash cannot tear the only readable
+  // head.
   if (one_is_damaged) WR_RETURN_IF_ERROR(restore(other));
   WR_RETURN_IF_ERROR(restore(home));
   return one_is_damaged ? absl::OkStatus() : Write(other, slot);

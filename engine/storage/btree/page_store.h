@@ -1,4 +1,5 @@
-// The file of the B-tree engine: pages, the map of free ones, and the head.
+// The file of the B-tree engine: pages, the map of free pages, and the file
+// header ("head").
 //
 //   PageStore store(...);
 //   store.Open(&head);                  // boot: reads the head and the map
@@ -86,13 +87,13 @@ class PageStore {
   // Like Publish, but the tree has exactly the pages that `edit` added.
   absl::Status PublishInstead(Head* head, class Edit* edit,
                               std::uint64_t version);
-  // While a version is pinned, its pages are not used again. Neither yields.
+  // While a version is pinned, its pages are not reused. Neither call yields.
   void Pin(std::uint64_t version) { map_->Pin(version); }
   void Unpin(std::uint64_t version) { map_->Unpin(version); }
   // Opens the file for reads that bypass the page cache. May yield.
   absl::StatusOr<std::unique_ptr<DeviceFile>> OpenOnDevice() const;
-  // Checks the head and the page map in `file`, and adds what it read to
-  // `*read`. REQUIRES: no Publish runs meanwhile. May yield.
+  // Checks the head and the page map in `file`, and adds the number of bytes
+  // read to `*read`. REQUIRES: no Publish runs meanwhile. May yield.
   absl::Status VerifyHead(DeviceFile* file, std::uint64_t* read) const;
   // Truncates the free pages at the end of the file. May yield.
   absl::Status Shrink();
@@ -159,13 +160,13 @@ class Edit {
 
   // May yield.
   absl::StatusOr<Pointer> WriteNode(int level, absl::Span<const Entry> entries);
-  // Writes the image of a node below page `limit`. `like` has the fields of the
-  // new pointer that do not depend on the location. Returns a none() pointer if
-  // no pages are free below `limit`.
+  // Writes the image of a node below page `limit`. `like` supplies the fields
+  // of the new pointer that do not depend on the location. Returns a none()
+  // pointer if no pages are free below `limit`.
   absl::StatusOr<Pointer> WriteImage(Pointer like, std::string image,
                                      std::uint32_t limit = PageMap::kNoLimit);
-  // Writes a value to its own pages and describes it in `*value`. False if no
-  // place is free below page `limit`.
+  // Writes a value to its own pages and describes it in `*value`. False if too
+  // few pages are free below page `limit`.
   absl::StatusOr<bool> WriteValue(Slice bytes, Value* value,
                                   std::uint32_t limit = PageMap::kNoLimit);
   // Writes the pages that are still buffered.

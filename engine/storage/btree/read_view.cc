@@ -149,7 +149,8 @@ bool BtreeIterator::SkipDeletedRange() {
     range = contents.merging->HiddenBy(tree_.key(), contents.merging->last());
   }
   if (!range.has_value()) return false;
-  // A copy: the range may move in memory while the tree is read.
+  // Copy the bound, because the range may move in memory while the tree is
+  // read.
   const std::string bound(backward_ ? range->begin : range->end);
   const Slice target = bound;
   status_ = backward_ ? tree_.SeekBefore(&target) : tree_.Seek(target);

@@ -78,8 +78,8 @@ class BtreeIterator : public Iterator {
   void Settle();
   Places First() const;
   void Step(const Places& places);
-  // If a range delete hides the tree's key: moves the tree's cursor out of the
-  // range and returns true.
+  // If a range delete covers the tree's current key, moves the tree's cursor
+  // out of the range and returns true.
   bool SkipDeletedRange();
   bool Take(const Places& places);
   void TakeFromTree();
@@ -92,10 +92,10 @@ class BtreeIterator : public Iterator {
   Changes::Cursor recent_;
   Changes::Cursor merging_;
   TreeCursor tree_;
-  const bool ranges_;      // some keys of the tree may be hidden
+  const bool ranges_;      // there are range deletes
   bool backward_ = false;  // the direction of the three cursors
   Places places_;
-  std::size_t undisturbed_ = 0;  // see KeysUndisturbed; backwards 0
+  std::size_t undisturbed_ = 0;  // see KeysUndisturbed; 0 if backward
   bool valid_ = false;
   Slice key_;
   Slice value_;

@@ -2,8 +2,8 @@
 // in key order, and compares them with the checksums in their parents. So it
 // also finds writes that the device has lost.
 //
-// A round takes many steps, each on the newest version. A step begins at the
-// key at which the last one ended.
+// A full pass takes many steps, each on the newest version. A step begins at
+// the key at which the previous step ended.
 #ifndef WR_ENGINE_STORAGE_BTREE_SCRUB_H_
 #define WR_ENGINE_STORAGE_BTREE_SCRUB_H_
 
@@ -29,7 +29,7 @@ class ScrubStep {
   absl::Status Run(const Pointer& root, Slice from) {
     return root.none() ? absl::OkStatus() : Visit(root, from);
   }
-  // The key where the next step begins; none if this one got to the end.
+  // The key where the next step begins; nullopt if this step reached the end.
   const std::optional<std::string>& next() const { return next_; }
   std::uint64_t bytes() const { return bytes_; }
 
@@ -37,7 +37,8 @@ class ScrubStep {
   absl::Status Visit(const Pointer& tree, Slice from);
   absl::Status VisitChildren(const Node& node, Slice from);
   absl::Status VisitValues(const Node& leaf, Slice from);
-  // Reads child `i`, and with it those that follow it directly in the file.
+  // Reads child `i`, together with the children that follow it directly in the
+  // file.
   absl::Status ReadAhead(const Node& parent, std::size_t i);
   absl::Status Read(const Extent& extent);
   // Copies the pages of `extent` to `*out`. Reads them unless ReadAhead already

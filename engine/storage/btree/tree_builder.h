@@ -1,5 +1,5 @@
-// Makes the nodes of a tree from its entries in order, and from whole subtrees
-// of an older tree.
+// Builds the nodes of a tree from sorted entries and from whole subtrees of an
+// older tree.
 //
 // The entries of each level are buffered until they fill two pages. Then the
 // first page of entries becomes a node, and the node's pointer becomes an entry
@@ -47,7 +47,7 @@ class PendingEntries {
   struct Place {
     std::size_t key;  // offset in bytes_; the value follows the key
     std::size_t key_bytes;
-    std::size_t sum;  // of EntryBytes, including this entry
+    std::size_t sum;  // sum of EntryBytes up to and including this entry
     Value value;
     Pointer child;
   };
@@ -74,7 +74,7 @@ class TreeBuilder {
   absl::Status AddTree(const Pointer& tree, Slice begin,
                        std::optional<Slice> end);
   bool CanAdd(int level) const;
-  // Returns the root of the new tree; none if nothing was added.
+  // Returns the root of the new tree; a none() pointer if nothing was added.
   absl::StatusOr<Pointer> Finish();
 
  private:

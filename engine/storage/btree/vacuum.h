@@ -1,9 +1,9 @@
 // One step of vacuum: moves pages from the end of the file to its front.
 //
-// A page does not say which node points to it. So the tree is walked in key
-// order. Inner nodes name the pages of their children, so only a leaf that must
-// move is read. Every node that points to a moved page is written again, with
-// the new place.
+// A page does not record which node points to it, so the step walks the tree in
+// key order. Inner nodes hold the page numbers of their children, so a leaf is
+// read only if it must move or has values in separate pages. Every node that
+// points to a moved page is rewritten with the new page number.
 #ifndef WR_ENGINE_STORAGE_BTREE_VACUUM_H_
 #define WR_ENGINE_STORAGE_BTREE_VACUUM_H_
 
@@ -25,8 +25,8 @@ class VacuumStep {
              std::uint32_t pages)
       : store_(store), edit_(edit), limit_(limit), pages_(pages) {}
 
-  // Begins at `from`. Returns the new root, which is the old one if nothing was
-  // moved. May yield.
+  // Starts at the key `from`. Returns the new root, or the old root if nothing
+  // was moved. May yield.
   absl::StatusOr<Pointer> Run(const Pointer& root, Slice from);
   // The key where the next step begins; none if the whole tree was visited.
   const std::optional<std::string>& next() const { return next_; }
@@ -49,7 +49,7 @@ class VacuumStep {
   Edit* const edit_;
   const std::uint32_t limit_;
   const std::uint32_t pages_;
-  std::uint32_t seen_ = 0;  // inner nodes
+  std::uint32_t seen_ = 0;  // inner nodes visited so far
   std::uint64_t moved_ = 0;
   std::optional<std::string> next_;
 };

@@ -63,7 +63,7 @@ inline const char* DecodeHead(const char* at, const char* end, Head* head) {
 // The two parts of a block.
 struct Layout {
   const char* begin = nullptr;
-  const char* end = nullptr;  // of the entries; the restarts follow
+  const char* end = nullptr;  // end of the entries; the restarts follow
   std::uint32_t restarts = 0;
 
   bool Parse(Slice block) {
@@ -80,8 +80,8 @@ struct Layout {
     const std::uint32_t offset = LoadU32(end + 4 * std::size_t{i});
     return offset < std::uint64_t(end - begin) ? begin + offset : nullptr;
   }
-  // The last restart whose key is not above `target`, or below it if `below`.
-  // If there is none, the first restart. Null if the block is malformed.
+  // Returns the last restart whose key is <= `target` (< if `below` is true),
+  // or else the first restart. Returns null if the block is malformed.
   const char* RestartFor(Slice target, bool below = false) const {
     std::uint32_t low = 0;
     std::uint32_t high = restarts - 1;
@@ -141,10 +141,10 @@ void BlockBuilder::Clear() {
 
 // ---- looking up ----
 
-// `matched`: the length of the common prefix of `key` and the previous entry,
-// which is below `key`. If the next entry shares more bytes than that with the
-// previous entry, it differs from `key` at the same byte, so it is below `key`
-// too. If it shares fewer, it is above `key`.
+// `matched` is the length of the common prefix of `key` and the previous entry,
+// which is less than `key`. If the next entry shares more than `matched` bytes
+// with the previous entry, it differs from `key` at the same byte, so it is
+// less than `key` too. If it shares fewer, it is greater than `key`.
 bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
   *found = Found::kNothing;
   Layout layout;
@@ -165,7 +165,7 @@ bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
       const Slice rest = key.substr(matched);
       const std::size_t same = CommonPrefix({at, head.tail}, rest);
       matched += same;
-      if (same == rest.size()) {  // the entry is the key, or longer
+      if (same == rest.size()) {  // the entry's key starts with `key`
         if (same < head.tail) return true;
         *found = head.value == 0 ? Found::kDeleted : Found::kValue;
         *value = Slice(at + head.tail, head.value_size());

@@ -3,9 +3,9 @@
 //   entry     varint shared, varint tail, varint value size + 1 (0: the key is
 //             deleted), the last `tail` bytes of the key, the value
 //   restarts  u32 offset of each restart entry, u32 count
-// A key consists of the first `shared` bytes of the key before it and of its
-// own tail. Every 16th entry is a restart: it shares nothing, so a search can
-// begin there.
+// A key is the first `shared` bytes of the previous key, followed by its own
+// tail. Every 16th entry is a "restart": it stores its whole key, so a search
+// can begin there.
 #ifndef WR_ENGINE_STORAGE_LSM_BLOCK_H_
 #define WR_ENGINE_STORAGE_LSM_BLOCK_H_
 
@@ -22,7 +22,7 @@ namespace wringer::storage::lsm {
 
 class BlockBuilder {
  public:
-  // REQUIRES: keys ascend.
+  // REQUIRES: keys are added in ascending order.
   void Add(const Entry& entry);
   // Adds the restarts. The block is valid until Clear().
   Slice Finish();
@@ -38,8 +38,8 @@ class BlockBuilder {
   std::size_t count_ = 0;
 };
 
-// Looks `key` up without building the keys in between. `*value` points into the
-// block. False if the block is malformed.
+// Looks up `key` without reconstructing the other keys of the block. `*value`
+// points into the block. Returns false if the block is malformed.
 bool FindInBlock(Slice block, Slice key, Found* found, Slice* value);
 
 // Visits the entries of a block. On malformed bytes it stops, and damaged() is
@@ -62,7 +62,7 @@ class BlockCursor {
   const Entry& entry() const { return entry_; }
 
  private:
-  // Goes to the first entry of a restart; null: the block is malformed.
+  // Moves to the entry at `restart`. Null means that the block is malformed.
   void Begin(const char* restart);
   void Decode();
   void Stop(bool damaged);
@@ -70,7 +70,7 @@ class BlockCursor {
 
   Slice block_;
   const char* at_ = nullptr;
-  const char* end_ = nullptr;  // of the entries
+  const char* end_ = nullptr;  // end of the entries
   std::uint32_t restarts_ = 0;
   Entry entry_;
   bool valid_ = false;

@@ -25,7 +25,7 @@ void BlockCache::Insert(CachedBlock* block, CachedBlock** slot) {
 }
 
 void BlockCache::MakeRoom() {
-  // Two rounds, because the first may only clear the `used` flags.
+  // Go around the ring twice: the first pass may only clear the `used` flags.
   std::size_t tries = 2 * ring_.size();
   while (bytes_ > budget_ && tries-- > 0) {
     CachedBlock* const block = ring_.hand();

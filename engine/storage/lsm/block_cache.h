@@ -1,9 +1,10 @@
-// Blocks of tables that were read recently, up to a budget of bytes.
+// Caches recently read blocks of tables, up to a budget of bytes.
 //
 // A table keeps one slot for each of its blocks, and the cache empties the slot
 // when it evicts the block. So a lookup is an array access. The CLOCK algorithm
-// (clock_ring.h) evicts blocks that were not used since its last round. Pinned
-// blocks stay. A full cache admits a block only on its second miss.
+// (clock_ring.h) evicts blocks that were not used since it last visited them.
+// Blocks in use (see BlockPin) are not evicted. A full cache admits a block
+// only on its second miss.
 #ifndef WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 #define WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 
@@ -41,18 +42,19 @@ class BlockCache {
   BlockCache(const BlockCache&) = delete;
   BlockCache& operator=(const BlockCache&) = delete;
 
-  // Puts `block` into `*slot`, which is empty, and drops other blocks if that
-  // exceeds the budget. REQUIRES: the block is pinned.
+  // Puts `block` into the empty `*slot`, and evicts other blocks if the budget
+  // is exceeded. REQUIRES: the block is pinned.
   void Insert(CachedBlock* block, CachedBlock** slot);
-  // Whether to insert a block that was just read. `key` names it, and is not 0.
+  // True if a block that was just read should be cached. `key` identifies the
+  // block and must not be 0.
   bool Admits(std::uint64_t key) {
     return missed_.Note(key) || bytes_ + 2 * kUsualBlock < budget_;
   }
-  // A block to read into. Its `bytes` may have room already.
+  // Returns a block to read into. Its `bytes` may be a reused buffer.
   std::unique_ptr<CachedBlock> NewBlock();
   // Frees a block that is neither cached nor pinned, or keeps it for reuse.
   void Recycle(CachedBlock* block);
-  // A pinned block lives until its last pin is released.
+  // Evicts `block`. A pinned block is freed when its last pin is released.
   void Drop(CachedBlock* block);
 
   std::uint64_t bytes() const { return bytes_; }

@@ -15,9 +15,9 @@ constexpr std::uint64_t kUnbounded = std::numeric_limits<std::uint64_t>::max();
 
 // ---- deletions ----
 
-// A compaction that removes deletions is worth its cost only if it frees a good
-// part of the data that it rewrites. So it may merge at most this many entries
-// per deletion.
+// A compaction that removes tombstones is worth its cost only if it frees a
+// large part of the data that it rewrites. So it may merge at most this many
+// entries per tombstone.
 constexpr std::uint64_t kEntriesADeletion = 4;
 
 // Deletion counts and key range of one or more tables.
@@ -34,7 +34,8 @@ struct Deletions {
     deletions += meta.deletions;
     entries += meta.entries;
   }
-  // Upper bound for the number of entries in `older` that these deletions hide.
+  // Upper bound for the number of entries in `older` that these tombstones
+  // delete.
   std::uint64_t Hidden(const std::vector<RunRef>& older) const {
     std::uint64_t hidden = 0;
     for (const RunRef& run : older) {
@@ -103,7 +104,7 @@ std::shared_ptr<Table> CheapestTable(const Run& from, const Run* into) {
   return best;
 }
 
-// Merges `inputs` into the next level, with the tables that they overlap there.
+// Plans to merge `inputs` with the tables of the next level that they overlap.
 CompactionPlan DownFrom(const TableSet& tables, std::uint32_t level,
                         std::vector<RunRef> inputs) {
   CompactionPlan plan{.inputs = std::move(inputs),
@@ -129,15 +130,16 @@ CompactionPlan DownFrom(const TableSet& tables, std::uint32_t level,
 
 CompactionPlan DownFromLevel0(const TableSet& tables) {
   const std::vector<RunRef>& runs = tables.levels[0];
-  // If keys are written in ascending order, the oldest run overlaps nothing and
-  // can move down without being rewritten.
+  // If keys are written in ascending order, the oldest sorted run overlaps
+  // nothing and can move down without being rewritten.
   const bool newest = WR_PLANTED(kLsmNewestSinks);
   CompactionPlan oldest =
       DownFrom(tables, 0, {newest ? runs.front() : runs.back()});
   return oldest.move ? oldest : DownFrom(tables, 0, runs);
 }
 
-// Removes deletions that hide nothing any more.
+// Plans to rewrite `input` without the tombstones that no longer delete
+// anything.
 CompactionPlan Rewrite(const TableSet& tables, std::uint32_t level,
                        RunRef input) {
   const std::uint64_t run = input->number;
@@ -206,8 +208,8 @@ std::optional<CompactionPlan> PickLeveled(const TableSet& tables,
 
 // ---- tiered ----
 
-// Picks a level with many deletions. If they may hide older entries, the level
-// is merged with the next level that has data.
+// Picks a level with many tombstones. If older levels may hold the deleted
+// keys, the level is merged with the next level that has data.
 std::optional<CompactionPlan> PickDeletionsTiered(const TableSet& tables) {
   for (std::uint32_t level = 0; level < kLevels; ++level) {
     const std::vector<RunRef>& runs = tables.levels[level];

@@ -1,14 +1,14 @@
-// Which tables to merge next, and the merge itself in bounded steps.
+// Chooses the tables to merge next, and merges them in steps of limited size.
 //
 // Leveled: if a level exceeds its size, one of its tables is merged into the
-// next level: the table that overlaps the fewest bytes there. All runs of level
-// 0 are merged at once.
-// Tiered: if a level has too many runs, they are merged into one run of the
-// next level.
-// If no level exceeds its size, tables with many deletions are merged with the
-// older entries that they hide. That frees space, and readers need not skip
-// those entries. Both strategies make the same kind of plan, so a database can
-// be opened with the other one at any time.
+// next level. The table that overlaps the fewest bytes there is chosen. All
+// sorted runs of level 0 are merged at once.
+// Tiered: if a level has too many sorted runs, they are merged into one sorted
+// run of the next level.
+// If no level exceeds its size, tables with many tombstones are merged with the
+// older entries that these tombstones delete. That frees space, and readers no
+// longer have to skip those entries. Both strategies make the same kind of
+// plan, so a database can be reopened with either strategy.
 #ifndef WR_ENGINE_STORAGE_LSM_COMPACTION_H_
 #define WR_ENGINE_STORAGE_LSM_COMPACTION_H_
 
@@ -27,10 +27,10 @@
 namespace wringer::storage::lsm {
 
 struct CompactionPlan {
-  std::vector<RunRef> inputs;  // newest first; each may be a part of a run
+  std::vector<RunRef> inputs;  // newest first; may be parts of sorted runs
   std::uint32_t output_level = 0;
-  std::uint64_t output_run = 0;  // 0: a new run, the newest of its level
-  // Runs that are older than all inputs and may hold the same keys.
+  std::uint64_t output_run = 0;  // 0: a new sorted run, newest in its level
+  // Sorted runs that are older than all inputs and may hold the same keys.
   std::vector<RunRef> older = {};
   // Entries whose keys these newer runs have are left out.
   std::vector<RunRef> newer = {};
@@ -38,7 +38,7 @@ struct CompactionPlan {
   bool move = false;
 };
 
-// Returns nothing if no level exceeds its limits. Pure.
+// Returns nullopt if no compaction is needed. Has no side effects.
 std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);
 
@@ -50,8 +50,8 @@ std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
 // Merges sources into tables. Used for flushes too, which merge one memtable.
 class MergeJob {
  public:
-  // `older` are the runs that are older than all sources: a deletion is kept
-  // only if it hides a key in those runs.
+  // `older` are the sorted runs that are older than all sources. A tombstone is
+  // kept only if these sorted runs may contain its key.
   MergeJob(const std::shared_ptr<TableSpace>& space,
            std::vector<std::unique_ptr<Source>> sources,
            const KeyRanges& deleted, std::vector<RunRef> older,

@@ -1,9 +1,9 @@
 // Bloom filters in which a lookup reads only one cache line.
 //
 //   u8 probes, then lines of 64 bytes
-// The high half of a key's hash chooses the line; each probe multiplies the low
-// half by an odd constant and takes its nine highest bits as a bit of the line.
-// With ten bits per key, the false positive rate is about 1%.
+// The high half of a key's hash chooses the line. Each probe multiplies the low
+// half by an odd constant; the nine highest bits of the product select one bit
+// of the line. With ten bits per key, the false positive rate is about 1%.
 #ifndef WR_ENGINE_STORAGE_LSM_FILTER_H_
 #define WR_ENGINE_STORAGE_LSM_FILTER_H_
 
@@ -19,8 +19,8 @@ namespace wringer::storage::lsm {
 std::string BuildFilter(const std::vector<std::uint64_t>& hashes,
                         std::uint32_t bits_per_key);
 
-// False if the filter was built without the key. A malformed or empty filter
-// lets every key pass.
+// Returns false only if the key was not added to the filter. Always returns
+// true for a malformed or empty filter.
 bool MayContain(Slice filter, std::uint64_t hash);
 
 }  // namespace wringer::storage::lsm

@@ -14,8 +14,8 @@
 
 namespace wringer::storage::lsm {
 
-// The number of a write, counted since the boot. Only memtables store it: a
-// table holds one entry for each key.
+// The number of a write, counted since the boot. Only memtables store ordinals,
+// because a table holds only one entry for each key.
 using Ordinal = StrongInt<struct OrdinalTag>;
 
 // The result of looking up a key in one memtable or table.
@@ -43,7 +43,7 @@ inline std::uint64_t HeadOf(Slice bytes) {
   return __builtin_bswap64(head);
 }
 
-// Negative, zero or positive, in byte order. Faster than memcmp on short keys.
+// Compares like memcmp, but is faster on short keys.
 inline int CompareKeys(Slice a, Slice b) {
   const char* x = a.data();
   const char* y = b.data();

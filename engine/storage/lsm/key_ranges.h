@@ -1,9 +1,9 @@
 // Deleted ranges of keys.
 //
-// A memtable must know when each range was deleted, for readers of older points
-// in time (OrderedRanges). A table holds one point in time, so it needs only
-// the set of deleted keys (KeyRanges). The entries of a table are newer than
-// its ranges.
+// A memtable must record when each range was deleted, because read views may be
+// older than the deletion (OrderedRanges). A table holds one point in time, so
+// it needs only the set of deleted keys (KeyRanges). The entries of a table are
+// newer than its deleted ranges.
 #ifndef WR_ENGINE_STORAGE_LSM_KEY_RANGES_H_
 #define WR_ENGINE_STORAGE_LSM_KEY_RANGES_H_
 
@@ -22,21 +22,21 @@ struct KeyRange {
   bool operator==(const KeyRange&) const = default;
 };
 
-// A set of keys as disjoint ranges that do not touch, ascending.
+// A set of keys, stored as sorted ranges that neither overlap nor touch.
 class KeyRanges {
  public:
-  // Adds every key in [begin, end); nothing if that is empty.
+  // Adds every key in [begin, end). Ignores an empty range.
   void Add(Slice begin, Slice end);
   void AddAll(const KeyRanges& other);
   bool Contains(Slice key) const;
-  // The part in [begin, *end), or from `begin` on if `end` is null.
+  // Returns the keys in [begin, *end). A null `end` means no upper limit.
   KeyRanges Within(Slice begin, const Slice* end) const;
   bool empty() const { return ranges_.empty(); }
   const std::vector<KeyRange>& ranges() const { return ranges_; }
 
   // varint count, then for each range: bytes begin, bytes end.
   std::string Encode() const;
-  // False if `bytes` are not exactly one set.
+  // Returns false if `bytes` is malformed or has trailing bytes.
   bool Decode(Slice bytes);
 
  private:
@@ -46,9 +46,9 @@ class KeyRanges {
 // Ranges with the ordinals of the writes that deleted them.
 class OrderedRanges {
  public:
-  // REQUIRES: ordinals ascend.
+  // REQUIRES: calls come in ascending order of `ordinal`.
   void Add(Slice begin, Slice end, Ordinal ordinal);
-  // The newest deletion of `key` at or before `at`; 0 if there is none.
+  // The ordinal of the newest deletion of `key` at or before `at`; 0 if none.
   Ordinal NewestOver(Slice key, Ordinal at) const;
   bool empty() const { return pieces_.empty(); }
   // Every key deleted at or before `at`.

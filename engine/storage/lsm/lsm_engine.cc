@@ -87,7 +87,7 @@ absl::Status LsmEngine::LoadTables() {
   return RemoveUnknownTables(names);
 }
 
-// Tables that the manifest does not name are left over from a crash.
+// Removes the tables that the manifest does not list. A crash left them behind.
 absl::Status LsmEngine::RemoveUnknownTables(
     const std::vector<std::string>& names) {
   absl::flat_hash_set<std::uint64_t> known;
@@ -119,7 +119,7 @@ absl::Status LsmEngine::RemoveUnknownTables(
 absl::Status LsmEngine::Replay(RecoveryReport* report) {
   absl::Status flushed;
   const auto replay = [&](WriteBatch* batch, SequenceNumber seq, std::size_t) {
-    // A long journal does not fit into memory: flush what was replayed.
+    // A long journal may not fit into memory, so flush during the replay.
     if (flushed.ok()) flushed = MakeRoom();
     if (flushed.ok()) Insert(*batch, seq);
   };

@@ -1,5 +1,5 @@
-// The LSM engine: writes gather in memory and become sorted tables, which are
-// merged in the background. README.md follows a key through the engine.
+// The LSM engine. Writes are buffered in memory and flushed to sorted tables,
+// which are merged in the background. README.md describes the path of a key.
 //
 // Readers hold a State: the memtables and the tables of one moment. A flush or
 // compaction makes a new State, and readers keep the old one. So a merge can
@@ -7,10 +7,11 @@
 // that an open read view keeps old files on the disk.
 //
 // Invariants:
-//   1. A table and its directory entry are durable before the manifest has it.
-//   2. Files, and journal segments, are removed only after the manifest that no
+//   1. A table and its directory entry are durable before the manifest lists
+//      it.
+//   2. Files and journal segments are removed only after the manifest that no
 //      longer needs them is durable.
-//   3. Every part of a State is newer than all parts after it.
+//   3. The memtables and sorted runs of a State are ordered from new to old.
 //   4. Only the fiber that holds work_mutex_ flushes, merges or writes the
 //      manifest.
 #ifndef WR_ENGINE_STORAGE_LSM_LSM_ENGINE_H_
@@ -76,8 +77,8 @@ class LsmEngine : public StorageEngine {
   // A full memtable that waits for its flush.
   struct Frozen {
     std::shared_ptr<MemTable> table;
-    SequenceNumber last;  // the last batch in it
-    Lsn covers;           // journal before this LSN is dropped after flush
+    SequenceNumber last;  // last batch in the memtable
+    Lsn covers;           // the flush drops the journal before this LSN
   };
 
   // ---- boot ----
@@ -105,7 +106,8 @@ class LsmEngine : public StorageEngine {
   absl::Status Commit(Edit edit);
   absl::Status WriteManifest(const Edit& edit, const TableSet& tables);
   absl::Status RewriteManifest(const Edit& state);
-  // Clears `*tables`, except after an error that left the engine unchanged.
+  // Replaces all data with `*tables`. Clears `*tables`, except after an error
+  // that left the engine unchanged.
   absl::Status ReplaceBy(std::vector<TableMeta>* tables, SequenceNumber seq);
   void Serve(std::shared_ptr<const TableSet> tables);
 
@@ -125,15 +127,15 @@ class LsmEngine : public StorageEngine {
 
   StateRef state_;
   MemTable* memtable_ = nullptr;  // the first one of state_
-  Ordinal ordinal_;               // of the last write
+  Ordinal ordinal_;               // ordinal of the last write
   SequenceNumber last_;
   std::deque<Frozen> frozen_;  // oldest first
-  // Flushed memtables: a Slice that Find returned may point into them. Freed by
-  // the next write.
+  // Flushed memtables. They are kept until the next write, because a Slice that
+  // Find returned may point into them.
   std::vector<std::shared_ptr<MemTable>> flushed_;
 
   env::Mutex work_mutex_;
-  Journal::Base base_;  // the batches that the tables hold
+  Journal::Base base_;  // says which batches are in the tables
   std::unique_ptr<MergeJob> flush_;
   std::unique_ptr<MergeJob> compaction_;
   CompactionPlan plan_;  // plan of the running compaction_
@@ -143,8 +145,8 @@ class LsmEngine : public StorageEngine {
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
   std::vector<std::uint64_t> doubtful_;
-  // After a flush failed on a full disk: how many memtables must be waiting
-  // before a write tries to flush again.
+  // Set when a flush fails on a full disk. A write retries the flush only when
+  // this many memtables are waiting.
   std::size_t patience_ = 0;
   bool opened_ = false;
 

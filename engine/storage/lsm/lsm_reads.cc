@@ -24,7 +24,7 @@ class LsmView : public ReadView {
   const SequenceNumber seq_;
 };
 
-// REQUIRES: an engine of this kind made `view`.
+// REQUIRES: an LsmEngine made `view`.
 const LsmView& LsmViewOf(const ReadView* view) {
   return *static_cast<const LsmView*>(view);
 }
@@ -93,8 +93,8 @@ class LsmIterator : public Iterator {
   const Entry* entry_ = nullptr;              // current entry, or null
 };
 
-// Calls `look` for each table that may hold the key, the newest first, until it
-// returns false.
+// Calls `look` for each table that may hold the key, newest first. Stops when
+// `look` returns false.
 template <typename Look>
 void VisitTables(const TableSet& tables, Slice key, Look look) {
   for (const std::vector<RunRef>& runs : tables.levels) {
@@ -196,7 +196,7 @@ bool LsmEngine::FindNow(Slice key, std::string* buffer,
   }
   value->reset();
   if (found != Found::kValue) return true;
-  if (in_tables) {  // the cache may drop the block
+  if (in_tables) {  // copy, because the cache may evict the block
     buffer->assign(held.data(), held.size());
     held = *buffer;
   }

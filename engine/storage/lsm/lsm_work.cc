@@ -91,7 +91,7 @@ absl::Status LsmEngine::ReplaceBy(std::vector<TableMeta>* tables,
   WR_CHECK(fresh.ok());
   const absl::Status written = RewriteManifest(state);
   if (absl::IsResourceExhausted(written)) return written;
-  tables->clear();  // the manifest names them now, or may name them
+  tables->clear();  // the manifest may list them now, even after an error
   if (!written.ok()) {
     journal_.Latch(written);
     return absl::UnavailableError(written.message());
@@ -321,7 +321,7 @@ absl::Status LsmEngine::Commit(Edit edit) {
   const absl::Status written = WriteManifest(edit, **tables);
   if (!written.ok()) {
     for (const PlacedTable& table : edit.added) {
-      // A moved table is still in use.
+      // A table that only changes its level is still in use.
       const bool moved = std::find(edit.removed.begin(), edit.removed.end(),
                                    table.meta.number) != edit.removed.end();
       if (!moved) doubtful_.push_back(table.meta.number);

@@ -37,7 +37,7 @@ std::string EncodeManifestHeader(std::uint64_t id) {
   return bytes;
 }
 
-// A record of `edit` that begins at `offset`; a seal if the edit is empty.
+// Encodes the record at file offset `offset`. An empty `edit` gives a seal.
 std::string EncodeRecord(std::uint64_t id, std::uint64_t offset, Slice edit) {
   std::string bytes;
   Writer w(&bytes);
@@ -54,7 +54,8 @@ absl::Status ManifestDamage(std::uint64_t offset, Slice what) {
       absl::StrCat("manifest at byte ", offset, ": ", what));
 }
 
-// Nothing if no valid record begins at `offset`; an empty slice for a seal.
+// Returns the edit of the record at `offset`, an empty slice for a seal, or
+// nullopt if there is no valid record.
 std::optional<Slice> RecordAt(Slice bytes, std::uint64_t id,
                               std::uint64_t offset) {
   Reader r(bytes.substr(offset));
@@ -176,7 +177,7 @@ absl::StatusOr<ManifestContents> ParseManifest(Slice bytes) {
     }
     at += kRecordHeadBytes + record->size();
   }
-  // The first record was synced before the file got its name.
+  // The first record cannot be torn: it was synced before the file was renamed.
   if (contents.edits.empty()) return ManifestDamage(at, "no valid edit");
   if (at < bytes.size()) {
     if (SealBehind(bytes, id, at)) return ManifestDamage(at, "wrong checksum");
@@ -201,8 +202,8 @@ absl::StatusOr<std::optional<ManifestContents>> Manifest::Read() {
     return ParseManifest(bytes);
   };
   auto contents = read();
-  // A read error can look like a torn write, which would be truncated. So drop
-  // the page cache and read again.
+  // A faulty read can look like a torn write, and valid edits would be dropped.
+  // So drop the page cache and read again.
   if (FoundDamage(contents) || (contents.ok() && contents->torn_bytes > 0)) {
     (*file)->Advise(env::Advice::kDontNeed);
     contents = read();

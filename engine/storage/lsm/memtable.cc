@@ -72,7 +72,8 @@ char* Arena::AllocateBlock(std::size_t bytes) {
 // flushed, so it must not depend on the machine.
 constexpr std::size_t kPointerBytes = 8;
 
-// In memory the tower is in front of this struct, key and value are after it.
+// In memory, the next pointers come before this struct. The key and the value
+// come after it.
 struct MemTable::Node {
   std::uint32_t key_size;
   std::uint32_t value_size;  // kDeletedSize: the key is deleted

@@ -4,8 +4,8 @@
 //   node   [tower: next pointers, highest first] key size, value size, ordinal,
 //          key bytes, value bytes
 //
-// The bytes that a search reads are next to each other. Nodes are ordered by
-// key, and those of one key from the newest to the oldest. They are never
+// The bytes that a search reads are adjacent in memory. Nodes are ordered by
+// key, and nodes with equal keys from the newest to the oldest. Nodes are never
 // changed or removed, so writes do not disturb a reader of an older point in
 // time.
 //
@@ -30,7 +30,7 @@
 
 namespace wringer::storage::lsm {
 
-// Memory that is freed as a whole.
+// An allocator whose memory is freed all at once.
 class Arena {
  public:
   explicit Arena(std::size_t block_bytes) : block_bytes_(block_bytes) {}
@@ -54,13 +54,12 @@ class MemTable {
   // `expected_bytes` is about how large the memtable will grow.
   explicit MemTable(std::uint64_t expected_bytes);
 
-  // Applies the writes in order, the first with the ordinal after `*last`.
-  // Raises `*last` to the ordinal of the last write. REQUIRES: ordinals ascend
-  // over all calls.
+  // Applies the writes in order. Each write increments `*last` and uses the
+  // result as its ordinal. REQUIRES: ordinals ascend over all calls.
   void Apply(absl::Span<const Write> writes, Ordinal* last);
 
-  // The state of `key` after the write `at`. `hash` is Hash64(key). `*value`
-  // points into this memtable.
+  // Looks up `key` as it was after the write with ordinal `at`. `hash` is
+  // Hash64(key). `*value` points into this memtable.
   Found Get(Slice key, std::uint64_t hash, Ordinal at, Slice* value) const;
 
   const OrderedRanges& ranges() const { return ranges_; }
@@ -74,7 +73,8 @@ class MemTable {
   static constexpr int kMaxHeight = 12;
   struct Node;
 
-  // An element of `newest_`. Its key stays, its node is replaced.
+  // An element of `newest_`. A write replaces `node` by a node with the same
+  // key.
   struct Newest {
     mutable const Node* node;
   };
@@ -108,7 +108,7 @@ class MemTable {
   int DrawHeight();
   // The first node that is not ordered before (key, at).
   const Node* Find(Slice key, Ordinal at) const;
-  // The last node with a key below `*key`, or of all; null if there is none.
+  // The last node with a key below `*key` (null: no limit), or null if none.
   const Node* FindBefore(const Slice* key) const;
 
   Arena arena_;
@@ -117,14 +117,15 @@ class MemTable {
   OrderedRanges ranges_;
   std::uint64_t range_bytes_ = 0;
   std::uint64_t entries_ = 0;
-  std::uint64_t deletions_ = 0;  // of single keys
+  std::uint64_t deletions_ = 0;  // range deletions are not counted
   std::uint64_t draws_ = 0;
   mutable int height_ = 1;
   Node* const head_;
   std::size_t empty_bytes_;
 };
 
-// Visits the entries of a memtable as they were after the write `at`.
+// Visits the entries of a memtable as they were after the write with ordinal
+// `at`.
 class MemTableSource : public Source {
  public:
   MemTableSource(std::shared_ptr<const MemTable> table, Ordinal at)
@@ -145,10 +146,12 @@ class MemTableSource : public Source {
  private:
   // Goes to the newest visible node of the first key at or after `node`.
   void Settle(const MemTable::Node* node);
-  // Goes to the newest visible node of the last key up to that of `node`.
+  // Like Settle, but backwards: finds the last visible key <= the key of
+  // `node`.
   void SettleBack(const MemTable::Node* node);
   void Enter(const MemTable::Node* node);
-  // True if a later range deletion hides the node from this reader.
+  // True if this reader sees a later range deletion that deletes the node's
+  // key.
   bool Hidden(const MemTable::Node& node) const;
   // Returns the node after `node`. Also prefetches a later node, because a
   // flush visits nodes that are no longer in the CPU caches.

@@ -76,7 +76,7 @@ void DirectedMerger<kBackward>::SiftDown(std::size_t place) {
 template <bool kBackward>
 void DirectedMerger<kBackward>::Settle() {
   while (!heap_.empty()) {
-    // Older entries of the first key are directly below it in the heap.
+    // Older entries of the first key are the children of the heap's root.
     for (const std::size_t child : {std::size_t{1}, std::size_t{2}}) {
       while (child < heap_.size() &&
              CompareKeys(heap_[child].source->entry().key, entry().key) == 0) {

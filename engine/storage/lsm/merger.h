@@ -1,5 +1,5 @@
-// Merges sorted sources: visits every key once, with its newest entry,
-// deletions included. Entries that newer range deletions hide are left out.
+// Merges sorted sources. Visits every key once, with its newest entry, which
+// may be a tombstone. Skips entries that a newer range deletion has deleted.
 //
 // A BackwardMerger visits the same entries in reverse order. For it, "first" in
 // the names and comments below means the highest key.
@@ -67,8 +67,8 @@ class DirectedMerger {
   // Restores the heap after the source at index `place` has moved.
   void Restore(std::size_t place);
   void SiftDown(std::size_t place);
-  // Skips older entries of the first key, and a first entry that is hidden by a
-  // range deletion.
+  // Skips older entries of the first key. Also skips the first entry if a range
+  // deletion has deleted it.
   void Settle();
   bool Hidden(const Item& item);
   void Fail(const absl::Status& status);

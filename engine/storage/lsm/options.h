@@ -8,24 +8,25 @@ namespace wringer::storage::lsm {
 
 enum class Compaction : std::uint8_t {
   kLeveled,  // one sorted run per level: less space, cheaper reads
-  kTiered,   // several runs per level: fewer bytes written
+  kTiered,   // several sorted runs per level: fewer bytes written
 };
 enum class Compression : std::uint8_t { kNone, kZstd };
 
 struct Options {
-  std::uint64_t memtable_bytes = 4 << 20;  // a full one is written to a table
-  std::uint64_t block_bytes = 4 << 10;     // of a table, before compression
-  std::uint64_t table_bytes = 2 << 20;     // of one file that compaction writes
-  std::uint64_t cache_bytes = 8 << 20;     // of the block cache
-  // Tables whose file, filter and index are kept open. Others are opened again
-  // when they are read.
+  std::uint64_t memtable_bytes = 4 << 20;  // size that triggers a flush
+  std::uint64_t block_bytes = 4 << 10;     // block size before compression
+  std::uint64_t table_bytes = 2 << 20;     // size of one table file
+  std::uint64_t cache_bytes = 8 << 20;     // size of the block cache
+  // Maximum number of tables whose file, filter and index are kept open. Other
+  // tables are reopened when they are read.
   std::uint32_t open_tables = 1000;
-  std::uint32_t bloom_bits = 10;  // for each key; 0: no filter
+  std::uint32_t bloom_bits = 10;  // Bloom filter bits per key; 0: no filter
   Compression compression = Compression::kNone;
   Compaction compaction = Compaction::kLeveled;
-  std::uint64_t level_bytes = 10 << 20;  // of level 1
-  std::uint32_t level_ratio = 10;  // size of a level / size of the level above
-  // How many tables in level 0 start a compaction, slow writes, stop writes.
+  std::uint64_t level_bytes = 10 << 20;  // size limit of level 1
+  std::uint32_t level_ratio = 10;  // size of level n + 1 / size of level n
+  // Numbers of tables in level 0 at which a compaction starts, writes slow
+  // down, and writes stop.
   std::uint32_t level0_compact = 4;
   std::uint32_t level0_slow = 8;
   std::uint32_t level0_stop = 12;

@@ -21,13 +21,13 @@ class Source {
   virtual void Seek(Slice target) = 0;
   virtual void SeekToFirst() = 0;
   virtual void Next() = 0;  // REQUIRES: valid()
-  // Backwards: to the last entry before `target`, or to the last one.
+  // Like the functions above, but backwards. SeekBefore excludes `target`.
   virtual void SeekBefore(Slice target) = 0;
   virtual void SeekToLast() = 0;
   virtual void Prev() = 0;  // REQUIRES: valid()
 
-  // True if a range deletion of this source hides `key` in older sources. Call
-  // it only if has_ranges(). May yield.
+  // True if a range deletion in this source deletes `key` from older sources.
+  // Call it only if has_ranges(). May yield.
   virtual bool Covers(Slice key) = 0;
   bool has_ranges() const { return has_ranges_; }
 

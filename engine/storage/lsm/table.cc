@@ -22,7 +22,7 @@ constexpr std::uint64_t kFirstWindow = 16 << 10;
 
 void OpenTables::Add(Table* table) {
   ring_.Add(table);
-  // Allow two rounds, because the first may only clear the used_ flags.
+  // Go around the ring twice: the first pass may only clear the used_ flags.
   std::size_t tries = 2 * ring_.size();
   while (ring_.size() > most_ && tries-- > 0) {
     Table* const candidate = ring_.hand();

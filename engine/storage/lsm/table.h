@@ -1,10 +1,9 @@
 // Table files: written once, then read a block at a time.
 //
 // A table takes no memory until it is read. Then its filter, deleted ranges and
-// index stay in memory, about 1 % of the file; data blocks go through the block
-// cache. The engine's Work removes the file of a retired table (which the
-// durable manifest no longer names) after the last reader has released the
-// table.
+// index stay in memory (about 1 % of the file size). Data blocks go through the
+// block cache. A table is "retired" when the durable manifest no longer lists
+// it. LsmEngine::Work removes its file after the last reader has released it.
 #ifndef WR_ENGINE_STORAGE_LSM_TABLE_H_
 #define WR_ENGINE_STORAGE_LSM_TABLE_H_
 
@@ -109,20 +108,21 @@ class TableWriter {
   const std::uint64_t number_;
   std::unique_ptr<env::File> file_;
   BlockBuilder block_;
-  std::string separator_;  // of the current block
+  std::string separator_;  // index key of the current block
   BlockIndex index_;
   std::vector<std::uint64_t> hashes_;
   std::string begin_;
   std::uint64_t entries_ = 0;
   std::uint64_t deletions_ = 0;
   std::string pending_;       // the end of the file, not written yet
-  std::uint64_t offset_ = 0;  // after the last section
+  std::uint64_t offset_ = 0;  // file offset after the last section
 };
 
 // Writes a sorted run as tables of bounded size.
 class RunWriter {
  public:
-  // `ranges` are deleted from everything that is older than the run.
+  // `ranges` are range deletions. They apply to all data older than this sorted
+  // run.
   RunWriter(std::shared_ptr<TableSpace> space, KeyRanges ranges)
       : space_(std::move(space)), ranges_(std::move(ranges)) {}
   // Unless Finish succeeded, marks the files for removal. Does not yield.
@@ -140,14 +140,14 @@ class RunWriter {
 
  private:
   absl::Status Start();
-  // Ends the current table. Keys from `*limit` on go to later tables; null:
-  // this is the last table.
+  // Ends the current table. Keys >= `*limit` go to later tables. `limit` is
+  // null for the last table.
   absl::Status EndTable(const Slice* limit);
 
   const std::shared_ptr<TableSpace> space_;
   const KeyRanges ranges_;
   std::unique_ptr<TableWriter> writer_;
-  std::string from_;  // ranges before it have been written
+  std::string from_;  // ranges_ below this key are already written
   std::uint64_t bytes_ = 0;
   std::vector<std::uint64_t> numbers_;
   std::vector<TableMeta> tables_;
@@ -156,7 +156,7 @@ class RunWriter {
 // Read-ahead buffer for a reader that reads blocks sequentially.
 struct ReadAhead {
   bool fill_cache = true;
-  std::size_t next_block = 0;  // reading this one continues the sequence
+  std::size_t next_block = 0;  // the block that a sequential reader reads next
   std::uint64_t window = 0;
   std::uint64_t offset = 0;
   std::string bytes = {};
@@ -187,8 +187,8 @@ class Table : public ClockEntry {
   void Retire() { retired_ = true; }
 
   // Reads footer, filter, ranges and index if that was not done yet. Call it
-  // before ReadBlock, index and ranges. Without a TablePin they are valid until
-  // the caller yields. May yield.
+  // before ReadBlock, index and ranges. Without a TablePin, the table may be
+  // closed again when the caller yields. May yield.
   absl::Status Open() {
     used_ = true;
     return open_ ? absl::OkStatus() : ReadTail();

@@ -80,7 +80,7 @@ bool Zstd::Decompress(Slice bytes, std::string* out) {
   if (decompressor_ == nullptr) decompressor_.reset(ZSTD_createDCtx());
   const std::uint64_t size =
       ZSTD_getFrameContentSize(bytes.data(), bytes.size());
-  // Also true for zstd's error codes.
+  // This also rejects zstd's error codes, which are very large numbers.
   if (size > kMaxContentsBytes) return false;
   out->resize(size);
   return ZSTD_decompressDCtx(decompressor_.get(), out->data(), size,

@@ -5,15 +5,15 @@
 //            (0: none, 1: zstd), u32 CRC-32C of (u64 table number, u64 file
 //            offset, contents, compression)
 //   filter   filter.h            ranges   KeyRanges::Encode
-//   index    varint count, then of each data block: bytes separator, varint
-//            section bytes. Sections follow each other from offset 0. A
-//            separator is above every key of earlier blocks, and not above any
-//            key of its own block. The first separator is the first key.
+//   index    varint count, then for each data block: bytes separator, varint
+//            section size. Sections follow each other from offset 0. A
+//            separator is > all keys of earlier blocks, and <= all keys of its
+//            own block. The first separator is the first key.
 //   footer   u64 magic, u32 format version, u64 table number, u64 entries, u32
-//            section bytes of filter, ranges and index (0: absent), u32 CRC-32C
-//            of the fields before
-// Integers are little-endian; bytes is a varint length and the bytes. A table
-// holds each key once, and its entries are newer than its deleted ranges.
+//            section sizes of filter, ranges and index (0: absent), u32 CRC-32C
+//            of the preceding fields
+// Integers are little-endian. A table holds each key once, and its entries are
+// newer than its deleted ranges.
 #ifndef WR_ENGINE_STORAGE_LSM_TABLE_FORMAT_H_
 #define WR_ENGINE_STORAGE_LSM_TABLE_FORMAT_H_
 
@@ -36,7 +36,8 @@ namespace wringer::storage::lsm {
 inline constexpr std::size_t kSectionTrailerBytes = 1 + 4;
 inline constexpr std::size_t kFooterBytes = 8 + 4 + 8 + 8 + 3 * 4 + 4;
 
-// "table-00000012". Parsing accepts exactly the names that TableFileName makes.
+// Example: "table-00000012". Parsing accepts only names that TableFileName
+// makes.
 std::string TableFileName(std::uint64_t number);
 std::optional<std::uint64_t> ParseTableFileName(Slice name);
 
@@ -53,7 +54,8 @@ std::uint32_t PlacedCrc(std::uint64_t number, std::uint64_t offset,
 // decompressing a block. They are created on first use.
 class Zstd {
  public:
-  // Appends the compressed contents, unless that saves less than an eighth.
+  // Appends the compressed contents. Returns false and appends nothing if
+  // compression saves less than an eighth.
   bool AppendCompressed(Slice contents, std::string* out);
   // False if `bytes` are malformed.
   bool Decompress(Slice bytes, std::string* out);
@@ -99,7 +101,7 @@ std::optional<Footer> DecodeFooter(Slice bytes);
 
 struct BlockPlace {
   std::uint64_t offset = 0;
-  std::uint32_t bytes = 0;  // of the section
+  std::uint32_t bytes = 0;  // size of the section
 };
 
 // Finds the data block that may hold a key.
@@ -107,7 +109,8 @@ class BlockIndex {
  public:
   void Add(Slice separator, std::uint32_t section_bytes);
   std::string Encode() const;
-  // False unless `bytes` are an index of `data_bytes` bytes of blocks.
+  // Returns false if `bytes` is malformed, or if the block sizes do not add up
+  // to `data_bytes`.
   bool Decode(Slice bytes, std::uint64_t data_bytes);
 
   std::size_t size() const { return places_.size(); }
@@ -124,10 +127,10 @@ class BlockIndex {
   void Prepare();
 
   std::string keys_;
-  std::vector<std::uint32_t> starts_ = {0};  // offsets in keys_, and its size
+  std::vector<std::uint32_t> starts_ = {0};  // offsets in keys_, plus its end
   std::vector<BlockPlace> places_;
-  std::uint64_t end_ = 0;             // of the last block
-  std::size_t common_ = 0;            // length of the prefix of all separators
+  std::uint64_t end_ = 0;             // file offset after the last block
+  std::size_t common_ = 0;            // length of the separators' common prefix
   std::vector<std::uint64_t> heads_;  // HeadOf each separator after the prefix
 };
 

@@ -9,7 +9,7 @@
 
 namespace wringer::storage::lsm {
 
-// ---- runs ----
+// ---- sorted runs ----
 
 std::size_t Run::Find(Slice key) const {
   const auto at = std::partition_point(
@@ -66,8 +66,8 @@ absl::StatusOr<RunRef> Grown(const RunRef& run, std::uint64_t number,
   return MakeRun(number, std::move(tables));
 }
 
-// Removes the tables from `*runs` whose numbers are keys of `*removed`, and
-// stores them there as values.
+// Removes from `*runs` each table whose number is a key of `*removed`, and
+// stores the table in `*removed` under that key.
 void TakeOut(
     absl::flat_hash_map<std::uint64_t, std::shared_ptr<Table>>* removed,
     std::vector<RunRef>* runs) {
@@ -106,7 +106,7 @@ absl::StatusOr<std::shared_ptr<const TableSet>> TableSet::After(
     }
   }
   for (std::size_t i = 0; i < edit.added.size();) {
-    // Tables that follow each other in one run are added at once.
+    // Consecutive tables of the same sorted run are added at once.
     const std::uint32_t level = edit.added[i].level;
     const std::uint64_t number = edit.added[i].run;
     Tables added;
@@ -159,7 +159,7 @@ std::uint64_t TableSet::bytes(std::uint32_t level) const {
   return sum;
 }
 
-// ---- reading a run ----
+// ---- reading a sorted run ----
 
 void RunSource::Fail(absl::Status status) {
   valid_ = false;

@@ -1,11 +1,11 @@
 // The tables that make up the database at one moment.
 //
-//   level 0   one run for each flushed memtable, newest first
-//   level 1+  older data: one run if leveled compaction made it, several if
-//             tiered compaction did
+//   level 0   one sorted run for each flushed memtable, newest first
+//   level 1+  older data: one sorted run after leveled compaction, several
+//             after tiered compaction
 //
-// A run is sorted: its tables do not overlap. For every key, a newer run
-// overrides the older runs of its level, and a level overrides deeper levels.
+// The tables of a sorted run do not overlap. For every key, a newer sorted run
+// overrides the older ones of its level, and level n overrides level n + 1.
 #ifndef WR_ENGINE_STORAGE_LSM_TABLE_SET_H_
 #define WR_ENGINE_STORAGE_LSM_TABLE_SET_H_
 
@@ -47,8 +47,9 @@ RunRef MakeRun(std::uint64_t number, Tables tables);
 struct TableSet {
   std::array<std::vector<RunRef>, kLevels> levels;  // newest run first
 
-  // The set after `edit`. kDataLoss if the edit does not fit this set. Adds the
-  // tables that it removes to `*removed`, but not those that it moves.
+  // Returns the set after applying `edit`, or kDataLoss if the edit is
+  // inconsistent with this set. Adds removed tables to `*removed`; tables that
+  // only change their level are not added.
   absl::StatusOr<std::shared_ptr<const TableSet>> After(
       const Edit& edit, const std::shared_ptr<TableSpace>& space,
       Tables* removed) const;
@@ -57,7 +58,7 @@ struct TableSet {
   std::uint64_t bytes(std::uint32_t level) const;
 };
 
-// Visits the entries of a run, and loads one block at a time.
+// Visits the entries of a sorted run, and loads one block at a time.
 class RunSource : public Source {
  public:
   // Compaction reads every block once, so it does not fill the cache.
@@ -76,10 +77,10 @@ class RunSource : public Source {
  private:
   // Goes to the first entry at or after the cursor, in a later block if needed.
   void Settle();
-  // Goes to the entry at the cursor, or else to the last one of the blocks
-  // before.
+  // Goes to the entry at the cursor. If the cursor is not valid, goes to the
+  // last entry of the preceding blocks.
   void SettleBack();
-  // Loads the block before this one. False if there is none.
+  // Loads the block before block_. Returns false if there is none.
   bool LoadBefore();
   // Loads the block at table_ and block_, or the first one after it.
   bool Load();
@@ -95,10 +96,10 @@ class RunSource : public Source {
   BlockCursor cursor_;
 };
 
-// Looks for damage in the tables: reads them from the device in the order of
-// their numbers, and checks all sections. A round skips tables that were
-// written after it began. Otherwise it might never end, and old tables would
-// not be checked again.
+// Looks for damage in the tables. A "round" reads all tables from the device in
+// the order of their numbers, and checks all sections. It skips tables that
+// were written after the round began. Otherwise the round might never end, and
+// old tables would not be checked again.
 class TableScrub {
  public:
   explicit TableScrub(TableSpace* space) : space_(space) {}
@@ -116,12 +117,12 @@ class TableScrub {
                     std::uint64_t* read);
 
   TableSpace* const space_;
-  std::uint64_t number_ = 0;  // of the table to read next, if it still exists
-  std::uint64_t end_ = 0;     // the round leaves out tables from here on
+  std::uint64_t number_ = 0;  // next table to read, if it still exists
+  std::uint64_t end_ = 0;     // the round skips table numbers >= end_
   // The file of the table that is being read, or null.
   std::unique_ptr<DeviceFile> file_;
   BlockIndex index_;
-  std::size_t block_ = 0;  // to read next
+  std::size_t block_ = 0;  // next block to read
 };
 
 }  // namespace wringer::storage::lsm

@@ -13,7 +13,7 @@ namespace wringer::storage::lsm {
 namespace {
 
 constexpr std::size_t kWriteBytes = 128 << 10;
-// Direct writes are whole pages; zeros follow the footer in the last one.
+// Direct I/O writes whole pages, so the last page is padded with zeros.
 constexpr std::size_t kPageBytes = 4 << 10;
 
 }  // namespace
@@ -116,7 +116,7 @@ absl::StatusOr<TableMeta> TableWriter::Finish(const KeyRanges& ranges) {
   return meta;
 }
 
-// ---- runs ----
+// ---- sorted runs ----
 
 RunWriter::~RunWriter() {
   space_->dead.insert(numbers_.begin(), numbers_.end());

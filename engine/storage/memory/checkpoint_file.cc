@@ -103,7 +103,7 @@ class Parser {
   }
 
  private:
-  // False at the footer.
+  // Parses the next block. Returns false at the footer.
   absl::StatusOr<bool> Block(absl::FunctionRef<void(Slice, Slice)> put) {
     Reader r(bytes_.substr(offset_));
     const std::uint32_t length = r.U32();

@@ -7,9 +7,9 @@
 //           offset, payload), payload: (bytes key, bytes value)*
 //   footer  u32 0, u64 keys, u64 blocks, u32 CRC-32C of (u64 number, u64 file
 //           offset, keys, blocks), u64 magic; then the file ends
-// Integers are little-endian; bytes is a varint length and the bytes. Keys
-// ascend over the whole file. The number is the one in the file's name, so the
-// checksum of a block from another checkpoint does not match.
+// Integers are little-endian. Keys ascend over the whole file. `number` is the
+// number in the file's name. The checksums include it, so a block from another
+// checkpoint is detected.
 #ifndef WR_ENGINE_STORAGE_MEMORY_CHECKPOINT_FILE_H_
 #define WR_ENGINE_STORAGE_MEMORY_CHECKPOINT_FILE_H_
 
@@ -31,14 +31,14 @@
 namespace wringer::storage::memory {
 
 struct CheckpointHeader {
-  std::uint64_t number = 0;      // of the file; a newer file has a higher one
-  std::uint64_t generation = 0;  // of the contents: see journal_record.h
+  std::uint64_t number = 0;      // file number; higher for a newer file
+  std::uint64_t generation = 0;  // see journal_record.h
   SequenceNumber sequence{};
-  wal::WalId wal{};  // of the journal; 0: none
+  wal::WalId wal{};  // id of the journal's WAL; 0: none
   bool operator==(const CheckpointHeader&) const = default;
 };
 
-// "checkpoint-00000007". Parsing accepts exactly the names that
+// Example: "checkpoint-00000007". Parsing accepts only names that
 // CheckpointFileName makes.
 std::string CheckpointFileName(std::uint64_t number);
 std::optional<std::uint64_t> ParseCheckpointFileName(Slice name);
@@ -46,7 +46,7 @@ std::optional<std::uint64_t> ParseCheckpointFileName(Slice name);
 // Writes one checkpoint, a block at a time.
 class CheckpointWriter {
  public:
-  // `file` is empty. May yield.
+  // REQUIRES: `file` is empty. May yield.
   static absl::StatusOr<std::unique_ptr<CheckpointWriter>> Start(
       std::unique_ptr<env::File> file, const CheckpointHeader& header);
   // REQUIRES: keys ascend. May yield.

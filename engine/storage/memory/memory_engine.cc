@@ -52,7 +52,7 @@ class TableIterator : public Iterator {
   Table::Cursor cursor_;
 };
 
-// REQUIRES: an engine of this kind made `view`.
+// REQUIRES: a MemoryEngine made `view`.
 const TableView& ViewOf(const ReadView* view) {
   return *static_cast<const TableView*>(view);
 }
@@ -268,7 +268,7 @@ absl::Status MemoryEngine::Step(std::uint64_t budget) {
     done = writer.Add(cursor.key(), cursor.value());
     if (done.ok()) cursor.Next();
   }
-  if (done.ok() && cursor.valid()) return done;  // more next time
+  if (done.ok() && cursor.valid()) return done;  // the next Step continues
   if (done.ok()) done = writer.Finish();
   if (done.ok() && barrier_) {
     barrier_(progress_->header.sequence);

@@ -1,17 +1,18 @@
 // The memory engine: an ordered map, a journal, and a checkpoint of the map.
 //
-// Reads never touch the disk. A batch goes to the journal first, and waits
-// until it is as durable as requested. Then it goes into the map, so a batch
-// that was refused was not applied. A checkpoint writes the map of one point in
-// time to a new file while writes go on; recovery loads the newest checkpoint
-// and replays the journal after it. It is the reference model for every other
-// engine. Formats: checkpoint_file.h, journal_record.h, engine/wal/README.md.
+// Reads never touch the disk. A batch is first appended to the journal. It goes
+// into the map only when it is as durable as requested, so a refused batch is
+// never applied. A checkpoint writes the map of one point in time to a new file
+// while writes go on. Recovery loads the newest checkpoint and replays the
+// journal after it. This engine is the reference model for all other engines.
+// Formats: checkpoint_file.h, journal_record.h, engine/wal/README.md.
 //
 // Invariants:
 //   1. A checkpoint file gets its final name only when it is durable. Older
 //      files, and the journal segments that it covers, are removed only when
 //      that name is durable.
-//   2. Every batch in the map was given to the journal before (journal = true).
+//   2. If there is a journal, a batch is appended to it before it enters the
+//      map.
 //   3. Damage is never ignored: if a checkpoint or a journal record that had
 //      been durable cannot be read, Open fails with kDataLoss.
 #ifndef WR_ENGINE_STORAGE_MEMORY_MEMORY_ENGINE_H_
@@ -72,7 +73,7 @@ class MemoryEngine : public StorageEngine {
     std::unique_ptr<CheckpointWriter> writer;
     std::unique_ptr<ReadView> view;
     std::optional<Table::Cursor> cursor;
-    Lsn covers;  // journal before this LSN is dropped after the checkpoint
+    Lsn covers;  // the checkpoint makes the journal before this LSN obsolete
   };
 
   absl::Status LoadCheckpoint();
@@ -112,7 +113,7 @@ class MemoryEngine : public StorageEngine {
   std::uint64_t next_number_ = 1;
   std::uint64_t bytes_since_checkpoint_ = 0;
 
-  std::unique_ptr<CheckpointScrub> scrub_;  // null: Verify begins a round
+  std::unique_ptr<CheckpointScrub> scrub_;  // null: Verify starts from the top
   std::uint64_t checkpoints_ = 0;
   std::uint64_t checkpoint_bytes_written_ = 0;
   std::uint64_t checkpoint_syncs_ = 0;

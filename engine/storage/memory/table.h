@@ -1,10 +1,10 @@
 // The ordered map of the memory engine, which can be read at older points in
 // time.
 //
-// Every key holds its newest value in place, so a read of the newest state is
-// one lookup in a hash index. Only iterators use the ordered map. Older
-// versions are kept, newest first, only while they are visible at a pinned
-// sequence number. No function does I/O or yields.
+// The newest value of a key is stored in its Node, so reading it takes one
+// lookup in a hash index. Only iterators use the ordered map. A reader "pins"
+// the sequence number at which it reads. Older versions are kept, newest first,
+// only while a pinned reader can see them. No function does I/O or yields.
 #ifndef WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 #define WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 
@@ -31,8 +31,8 @@ struct Version {
   std::string value;
   std::unique_ptr<Version> older;
 
-  // A loop, because recursion over thousands of versions would overflow the
-  // stack of a fiber.
+  // Frees the list in a loop, because recursion over thousands of versions
+  // would overflow the stack of a fiber.
   ~Version() {
     while (older != nullptr) older = std::move(older->older);
   }
@@ -71,7 +71,7 @@ class Table {
   // Keeps the versions that a reader at `at` can see. REQUIRES: nothing newer
   // was applied.
   void Pin(SequenceNumber at) { ++pins_[at]; }
-  // REQUIRES: pinned.
+  // REQUIRES: `at` is pinned.
   void Unpin(SequenceNumber at);
 
   std::uint64_t keys() const { return keys_; }
@@ -90,12 +90,12 @@ class Table {
     void SeekBefore(const Slice* target);
     void Prev() { SeekBefore(&key_); }  // REQUIRES: valid()
     bool valid() const { return valid_; }
-    // Both stay valid until the next step, even if the table changes.
+    // Both stay valid until the cursor moves, even if the table changes.
     Slice key() const { return key_; }
     Slice value() const { return value_; }
 
    private:
-    using Place = std::pair<Slice, const Node*>;  // the key of a node
+    using Place = std::pair<Slice, const Node*>;  // a node with its key
 
     void Settle();
     void LookAhead();
@@ -106,9 +106,9 @@ class Table {
     bool valid_ = false;
     Slice key_;
     Slice value_;
-    std::string short_;  // the bytes of a short value
-    // The prefetched nodes, from next_ up to end_, and the position after them.
-    // Valid while shape_ equals the table's shape_.
+    std::string short_;  // copy of a short value; see Take
+    // ahead_[next_, end_) are prefetched nodes, and it_ is the position after
+    // them. They are valid while shape_ equals the table's shape_.
     std::array<Place, 8> ahead_;
     std::size_t next_ = 0;
     std::size_t end_ = 0;
@@ -124,14 +124,14 @@ class Table {
   void DeleteRange(Slice begin, Slice end, SequenceNumber seq);
   // The keys are slices of Node::key.
   using Map = absl::btree_map<Slice, std::unique_ptr<Node>>;
-  // Deletes the newest value, and the node if no pin needs an older version.
-  // Returns the iterator after it.
+  // Deletes the key at `it`. Also erases its node if no pin needs an older
+  // version. Returns the iterator to the next node.
   Map::iterator DeleteAt(Map::iterator it, SequenceNumber seq);
   Map::iterator Erase(Map::iterator it);
   // Null if `key` has no node.
   Node* Find(Slice key) const;
-  // Moves the newest version to the list of older ones if a pin can see it.
-  // Afterwards the node needs a new value.
+  // Moves the newest version to the list of older ones if a pinned reader can
+  // see it. The caller must then set a new value.
   void Preserve(Node& node);
   void Trim(const std::string& key, SequenceNumber oldest);
   bool PinSees(SequenceNumber seq) const {

@@ -47,8 +47,9 @@ const char* SynchronousName(Synchronous synchronous) {
       return "OFF";
     case Synchronous::kNormal:
       return "NORMAL";
-    // With FULL, a power loss can bring a removed journal back, and SQLite then
-    // undoes the last commit. EXTRA differs from FULL only in preventing that.
+    // With FULL, a removed rollback journal can reappear after a power loss,
+    // and SQLite then undoes the last commit. EXTRA is FULL plus a sync that
+    // prevents this.
     case Synchronous::kFull:
     case Synchronous::kExtra:
       return "EXTRA";
@@ -94,8 +95,9 @@ Connection::~Connection() {
   WR_CHECK(sqlite3_close(db_) == SQLITE_OK);
 }
 
-// Turns off SQLite's automatic checkpoints and cache spills. The engine makes
-// checkpoints in Work, and keeps a transaction's batches in memory anyway.
+// Turns off SQLite's automatic checkpoints, because the engine makes them in
+// Work. Also turns off cache spills (writing dirty pages before the commit),
+// because the engine keeps a transaction's batches in memory anyway.
 absl::Status Connection::Configure() {
   // The cache size is given in pages. With a size in bytes, the number of pages
   // would depend on the platform's size of SQLite's own structures. The
@@ -181,8 +183,8 @@ absl::StatusOr<std::uint64_t> Connection::Run(Query query, Slice first,
 
 // ---- transactions ----
 
-// Without a sync for each commit, the write-ahead log still keeps the commits
-// in order. A rollback journal does not, so it is always synced.
+// In WAL mode, commits become durable in order even if they are not synced. A
+// rollback journal does not guarantee that, so it is always synced.
 absl::Status Connection::SetSynced(bool synced) {
   const bool lower = !synced && options_.journal_mode == JournalMode::kWal &&
                      options_.synchronous > Synchronous::kNormal;

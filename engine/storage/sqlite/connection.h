@@ -6,11 +6,12 @@
 //
 // `state` changes in the same transaction as `entries`. It holds the sequence
 // number of the last applied batch and the number of keys. `staged` has the
-// columns of `entries`, and is renamed to `entries` when a replacement is
+// same columns as `entries`, and is renamed to `entries` when a replacement is
 // committed.
 //
-// Every function must be called inside Vfs::Run; only the destructor may also
-// be called once the Vfs is fenced. Errors are those of the storage contract.
+// Every function must be called inside Vfs::Run. Only the destructor may also
+// be called after the Vfs is fenced (see vfs.h). Error codes have the same
+// meaning as in StorageEngine.
 #ifndef WR_ENGINE_STORAGE_SQLITE_CONNECTION_H_
 #define WR_ENGINE_STORAGE_SQLITE_CONNECTION_H_
 
@@ -44,7 +45,7 @@ using Row = std::pair<std::string, std::string>;
 
 class Connection {
  public:
-  // Opens the database, and creates it if `create` and it is absent.
+  // Opens the database. If `create` is true, creates it if it does not exist.
   static absl::StatusOr<std::unique_ptr<Connection>> Open(
       Vfs* vfs, const std::string& path, const Options& options, bool create);
   ~Connection();
@@ -58,8 +59,9 @@ class Connection {
   absl::Status BeginWrite(bool synced);
   absl::Status Commit(const DatabaseState& state);
   absl::Status End() { return Execute("COMMIT"); }
-  // Never fails, because SQLite may have rolled back already. SQLite does so if
-  // any statement in the transaction fails with an I/O error, even a SELECT.
+  // Ignores errors, because SQLite may have rolled back already. SQLite rolls
+  // back when any statement of the transaction fails with an I/O error, even a
+  // SELECT.
   void Rollback();
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }
 

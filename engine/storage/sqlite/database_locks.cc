@@ -67,7 +67,7 @@ void LockHolder::UnmapIndex() {
   if (!uses_index_) return;
   LockIndex(0, DatabaseLocks::kIndexLocks, SQLITE_SHM_UNLOCK);
   uses_index_ = false;
-  // The next user rebuilds the index from the log.
+  // The next connection rebuilds the index from the log.
   if (--locks_->index_users == 0) locks_->index_memory.clear();
 }
 

@@ -1,9 +1,9 @@
 // State that the connections of one process share for a database: its locks,
 // and the memory for the index of the write-ahead log.
 //
-// The rules are those of SQLite's own VFS for Unix, for one process: a file
-// lock rises from shared to reserved, pending and exclusive; the index has
-// eight locks, each shared or exclusive. No call waits.
+// The rules are the same as in SQLite's VFS for Unix, within one process. A
+// file lock goes up through the levels shared, reserved, pending and exclusive.
+// The index has eight locks, each shared or exclusive. No call waits.
 #ifndef WR_ENGINE_STORAGE_SQLITE_DATABASE_LOCKS_H_
 #define WR_ENGINE_STORAGE_SQLITE_DATABASE_LOCKS_H_
 
@@ -20,7 +20,7 @@ struct DatabaseLocks {
   int files = 0;  // open handles
   int shared = 0;
   const LockHolder* reserved = nullptr;
-  const LockHolder* pending = nullptr;  // or exclusive
+  const LockHolder* pending = nullptr;  // also set for an exclusive lock
 
   static constexpr int kIndexLocks = 8;
   std::array<int, kIndexLocks> index{};  // number of holders; -1: exclusive
@@ -40,8 +40,8 @@ class LockHolder {
   int Unlock(int level);
   bool AnybodyWrites() const;
 
-  // The shared memory of the index, in regions of equal size. Null if the
-  // region does not exist and `extend` is false.
+  // Returns one region of the index's shared memory. All regions have the same
+  // size. Returns null if the region does not exist and `extend` is false.
   volatile void* MapIndex(int region, int bytes, bool extend);
   void UnmapIndex();
   int LockIndex(int first, int count, int flags);

@@ -5,8 +5,9 @@
 namespace wringer::storage::sqlite {
 namespace {
 
-// This is address space; only pages that are touched take memory. SQLite needs
-// much of it to rename a table: it parses the whole schema in nested calls.
+// This is only address space; pages take memory when they are touched. SQLite
+// needs a deep stack to rename a table: it parses the whole schema in nested
+// calls.
 constexpr std::size_t kStackBytes = 65 * std::size_t{4096};
 
 }  // namespace
@@ -26,7 +27,8 @@ class GuestStack::Visit {
   Visit(const Visit&) = delete;
   Visit& operator=(const Visit&) = delete;
 
-  // Runs the body until it asks for work. False once the body has returned.
+  // Runs the body until it calls Outside. Returns false if the body has
+  // returned.
   bool Resume() {
     fiber_->Resume();
     return !fiber_->done();

@@ -1,15 +1,15 @@
-// Runs C code that waits for I/O, so that a crash of the node does not unwind
-// it.
+// Runs C code that waits for I/O on a separate stack, so that a crash of the
+// node does not unwind the C stack frames.
 //
 //   stack.Run([&] { rc = sqlite3_step(statement); });  // from a node's fiber
 //   stack.Outside([&] { status = file->Sync(); });     // from the C code
 //
 // If a node crashes while a fiber waits, the stack of the fiber is unwound, and
-// C code does not support that. So the C code runs on a stack of its own. To
-// wait, it hands the work to the caller's stack and is suspended meanwhile. If
-// the node crashes there, only C++ frames are unwound. Run then resumes the C
-// code: the request fails, and so do all later ones, until the C code has
-// returned.
+// C code does not support that. So the C code runs on a stack of its own. To do
+// I/O, it calls Outside, which suspends it and does the work on the caller's
+// stack. If the node crashes during that work, only C++ frames are unwound. Run
+// then resumes the C code so that it can return: this Outside call and all
+// later ones fail.
 #ifndef WR_ENGINE_STORAGE_SQLITE_GUEST_STACK_H_
 #define WR_ENGINE_STORAGE_SQLITE_GUEST_STACK_H_
 
@@ -30,11 +30,11 @@ class GuestStack {
 
   // Does `work` on the stack that called Run. False if the node crashed before
   // the work was done: the caller must then report an error and return.
-  // REQUIRES: inside Run, or fenced.
+  // REQUIRES: called inside Run, or after Fence.
   bool Outside(absl::FunctionRef<void()> work);
 
-  // Makes all later Outside calls fail at once. For destructors, which must not
-  // wait.
+  // Makes all later Outside calls fail at once. Destructors use it, because
+  // they must not wait.
   void Fence() { fenced_ = true; }
 
  private:

@@ -2,8 +2,8 @@
 //
 //   header  32 bytes: magic, version, page size, ..., salt, checksum
 //   frame   24 bytes (page number, commit, salt, checksum), then one page
-// All are described in https://www.sqlite.org/fileformat2.html#walformat. The
-// checksum of a frame continues that of the frame before it.
+// See https://www.sqlite.org/fileformat2.html#walformat. The checksum of a
+// frame starts from the checksum of the previous frame.
 //
 // SQLite checks the frames when it opens a log, but not when it reads a page
 // from the log later.
@@ -36,7 +36,7 @@ class LogChecksum {
   // `big_endian` is the byte order in which words are read. The log's magic
   // number determines it.
   explicit LogChecksum(bool big_endian) : big_endian_(big_endian) {}
-  // Continues after the checksum that is stored in the 8 bytes `stored`.
+  // Starts from the checksum in the 8 bytes `stored`.
   LogChecksum(bool big_endian, Slice stored)
       : big_endian_(big_endian),
         first_(BigEndian(stored, 0)),
@@ -61,8 +61,9 @@ class LogChecksum {
 
 // True if a read of `n` bytes at `offset` is exactly the page of one frame.
 bool IsPageOfLog(std::uint64_t offset, std::size_t n);
-// Reads the page of a frame, and checks the frame. `salt` is the log's salt.
-// May yield. Returns kDataLoss if the frame is damaged.
+// Reads the page of a frame, and checks the frame. `salt` is the random value
+// in the log's header, which every valid frame repeats. May yield. Returns
+// kDataLoss if the frame is damaged.
 absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
                            std::size_t n, std::string* out);
 

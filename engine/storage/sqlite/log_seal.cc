@@ -108,7 +108,7 @@ absl::Status LogSeal::Check() {
   absl::Status checked = CheckLog(log->get(), log_path_, salt_, sealed_, &rest);
   const std::uint64_t end =
       rest.bytes.empty() ? sealed_ : rest.offset + rest.bytes.size();
-  // A read error can also look like the end of the log, so read again.
+  // A faulty read can look like the end of the log, so read again.
   if (absl::IsDataLoss(checked) || end < (*log)->Size()) {
     (*log)->Advise(env::Advice::kDontNeed);
     rest = {};
@@ -170,7 +170,7 @@ absl::Status LogSeal::SyncIfDue() {
 
 absl::Status LogSeal::Sync(absl::FunctionRef<absl::Status()> sync) {
   std::uint64_t end = end_;
-  // The next write may destroy the sector in which this one ended.
+  // Do not seal a partly filled sector: the next write to it may destroy it.
   const env::DeviceInfo device = files_->Device();
   if (!device.power_safe_overwrite) end -= end % device.physical_sector;
   const absl::Status synced = sync();

@@ -9,13 +9,13 @@
 // The file `<log>-seal`:
 //   salt (8 bytes, as in the header of the log), length (u64), CRC-32C (u32)
 //
-// Invariant: a readable seal never covers bytes that are not durable. It is
-// written after the sync that it records. Before bytes that it covers are
-// overwritten, a seal with a smaller length is written and synced. Losing any
-// other seal is safe, because the older seal covers less. So, to keep commits
-// fast, only one of those is synced per kSealSyncPeriod. After a power loss,
-// damage to the commits after the last synced seal looks like the torn end of
-// the log.
+// Invariant: a readable seal never covers bytes that are not durable. A seal is
+// written after the sync that it records. Before sealed bytes are overwritten,
+// a seal with a smaller length is written and synced. A seal that increases the
+// length may be lost safely, because the older seal covers less. So, to keep
+// commits fast, such seals are synced only once per kSealSyncPeriod. After a
+// power loss, damage to the commits after the last synced seal looks like a
+// torn write at the end of the log.
 #ifndef WR_ENGINE_STORAGE_SQLITE_LOG_SEAL_H_
 #define WR_ENGINE_STORAGE_SQLITE_LOG_SEAL_H_
 
@@ -41,14 +41,14 @@ class LogSeal {
   LogSeal(env::FileSystem* files, env::Clock* clock, std::string log_path)
       : files_(files), clock_(clock), log_path_(std::move(log_path)) {}
 
-  // Call once, before SQLite opens the log. Makes the part after the seal
-  // durable. kDataLoss if the log is damaged before the length of the seal.
+  // Call once, before SQLite opens the log. Makes the frames after the sealed
+  // length durable. Returns kDataLoss if the sealed part is damaged.
   absl::Status Check();
 
   // Call before `bytes` are written to the log at `offset`.
   absl::Status BeforeWrite(std::uint64_t offset, Slice bytes);
-  // Call if that write failed: the log may end with half a frame, and the sync
-  // of a checkpoint must not seal it. Does not yield.
+  // Call if a write to the log failed. The log may then end with half a frame,
+  // which the next sync must not seal. Does not yield.
   void OnWriteFailed() { end_ = sealed_; }
   // Call before the log is truncated to `size`, or removed (`size` is 0).
   absl::Status BeforeTruncate(std::uint64_t size);
@@ -60,19 +60,19 @@ class LogSeal {
  private:
   absl::Status Load();
   absl::Status Write(std::uint64_t length);
-  // Syncs the seal if the last sync was kSealSyncPeriod ago.
+  // Syncs the seal if its last sync was at least kSealSyncPeriod ago.
   absl::Status SyncIfDue();
 
   env::FileSystem* const files_;
   env::Clock* const clock_;
   const std::string log_path_;
   std::unique_ptr<env::File> file_;
-  std::string salt_;          // of the log's present header
-  std::uint64_t end_ = 0;     // of the last write
+  std::string salt_;
+  std::uint64_t end_ = 0;     // end offset of the last write
   std::uint64_t sealed_ = 0;  // upper bound of the length in the seal
-  Nanos synced_at_ = 0;       // the last sync of a seal
-  // After a failed sync a later one may succeed without having written the
-  // data, so no more seals are written.
+  Nanos synced_at_ = 0;       // time of the last sync of a seal
+  // After a failed sync, a later sync may succeed without having written the
+  // data. So no more seals are written.
   bool sync_failed_ = false;
 };
 

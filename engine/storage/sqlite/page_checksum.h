@@ -1,8 +1,8 @@
 // A checksum at the end of every page of a SQLite database.
 //
 // SQLite leaves 8 bytes of each page to its VFS (SQLITE_FCNTL_RESERVE_BYTES):
-//   CRC-32C of (path of the file, rest of the page) (u32), page number counted
-//   from 0 (u32)
+//   u32 CRC-32C of (path of the file, rest of the page)
+//   u32 page number, counted from 0
 // They are written with the page and checked whenever it is read. So a page
 // that the disk returns from the wrong location is detected as damage, even if
 // it is the same page of another replica on the node.
@@ -37,12 +37,12 @@ void SealPage(FileSeed file, std::uint64_t offset, std::string* page);
 // kDataLoss if `bytes` are a page whose checksum or number is wrong.
 absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes);
 
-// A rollback journal holds records: the number of a page (4 bytes), the page,
-// and a checksum of every 200th byte of it (4 bytes). That checksum misses most
-// damage, and SQLite would copy the damaged page into the database, where it
+// A record in a rollback journal holds a page number (4 bytes), the page, and a
+// checksum of every 200th byte of the page (4 bytes). That checksum misses most
+// damage. SQLite would copy a damaged page into the database, where the page
 // would get a valid checksum. So pages in a journal end with their own
 // checksum:
-//   CRC-32C of (`number`, the bytes before the checksum) (u32), "jrnl"
+//   u32 CRC-32C of (`number`, the bytes before the checksum), "jrnl"
 // Damage to the header of a journal, or to SQLite's checksum in a record, is
 // not detected: SQLite treats it as the end of the journal.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes);
@@ -51,11 +51,11 @@ void SealJournalPage(Slice number, std::string* page);
 // because earlier versions wrote none.
 absl::Status CheckJournalPage(Slice number, Slice page);
 
-// The page size of the database whose file begins with `bytes`; 0: none.
+// Returns the page size from the database header in `bytes`, or 0 if invalid.
 std::size_t PageBytesOf(Slice bytes);
-// Checks the whole `pages` that were read at `offset`, and skips the offsets in
-// `free`. An all-zero page is valid, except for the first page, because SQLite
-// does not write free pages.
+// Checks the checksums of `pages`, which were read at `offset`. Skips the pages
+// whose offsets are in `free`. Accepts all-zero pages (except the first page),
+// because SQLite does not write free pages.
 absl::Status CheckPages(FileSeed file, std::uint64_t offset, Slice pages,
                         std::size_t page_bytes,
                         const std::set<std::uint64_t>& free);

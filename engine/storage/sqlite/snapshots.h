@@ -1,12 +1,12 @@
 // Read views of the SQLite engine, and the connections that hold them. (A
 // snapshot is a point in time here, not a replica snapshot.)
 //
-// Making a snapshot touches no file: at first it is only a sequence number. The
-// engine pins it when the database has reached that number. Then it is a read
-// transaction on a connection of its own (journal mode WAL), or a copy of the
-// database (all other modes, in which a reader would block commits). A snapshot
-// may be destroyed where waiting is not allowed. So its destructor only notes
-// that the connection is free, and the next Recycle ends the transaction.
+// Making a snapshot touches no file: at first it is only a sequence number.
+// When the database has committed that number, the engine "pins" the snapshot.
+// In journal mode WAL, this begins a read transaction on a separate connection.
+// In other modes a reader would block commits, so it copies the database. A
+// snapshot may be destroyed where yielding is not allowed. So its destructor
+// only marks the connection as free, and the next Recycle ends the transaction.
 //
 // A file system may keep the space of a removed file until its directory is
 // synced. So Recycle syncs the directory after every kRemovalsPerSync copies.
@@ -31,7 +31,7 @@ namespace wringer::storage::sqlite {
 struct Reader {
   explicit Reader(env::Fibers* fibers) : mutex(fibers) {}
   std::unique_ptr<Connection> connection;
-  std::string copy;  // the file it reads, if that is a copy
+  std::string copy;  // path of the database copy that it reads, if any
   env::Mutex mutex;  // held during a query
 };
 
@@ -58,7 +58,7 @@ class SnapshotPool {
  public:
   static constexpr int kRemovalsPerSync = 16;
 
-  // The database is at `path`; copies get names that begin with it.
+  // `path` is the database file. The names of copies begin with `path`.
   SnapshotPool(const Options& options, std::string path, Vfs* vfs,
                env::Env* env);
 
@@ -69,8 +69,8 @@ class SnapshotPool {
   std::shared_ptr<Snapshot> At(SequenceNumber seq);
   // The oldest snapshot that is in use and not pinned, or null.
   std::shared_ptr<Snapshot> NextToPin();
-  // Call if the newest batch failed. Snapshots that would have shown it now
-  // show the state after `seq`.
+  // Call if the newest batch failed. Snapshots that include this batch are
+  // moved back to the sequence number `seq`.
   void FallBackTo(SequenceNumber seq);
   // Call before sequence numbers are reused. REQUIRES: NextToPin() is null.
   void Forget() { newest_.reset(); }

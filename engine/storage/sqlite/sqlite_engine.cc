@@ -29,13 +29,14 @@ class SnapshotView : public ReadView {
   const std::shared_ptr<Snapshot> snapshot_;
 };
 
-// REQUIRES: an engine of this kind made `view`.
+// REQUIRES: a SqliteEngine made `view`.
 const std::shared_ptr<Snapshot>& SnapshotOf(const ReadView* view) {
   return static_cast<const SnapshotView*>(view)->snapshot();
 }
 
-// If a torn write can destroy a whole sector, SQLite reads all pages of the
-// sector into its journal. That includes free pages, which have no checksum.
+// Raises the page size to the sector size if a torn write can destroy a whole
+// sector. Otherwise SQLite would read all pages of the sector into its journal,
+// including free pages, which have no checksum.
 EngineOptions ForDevice(EngineOptions options, const env::DeviceInfo& device) {
   auto& page = options.sqlite.page_bytes;
   if (!device.power_safe_overwrite && page < device.physical_sector) {
@@ -46,7 +47,7 @@ EngineOptions ForDevice(EngineOptions options, const env::DeviceInfo& device) {
 
 }  // namespace
 
-// Reads some rows at a time, each time with a new query.
+// Reads several rows at a time, each time with a new query.
 class SnapshotIterator : public Iterator {
  public:
   SnapshotIterator(SqliteEngine* engine, std::shared_ptr<Snapshot> snapshot)
@@ -56,7 +57,7 @@ class SnapshotIterator : public Iterator {
   void Next() override {
     if (++row_ < rows_.size() || end_) return;
     std::string behind = std::move(rows_.back().first);
-    behind.push_back('\0');  // the smallest key above it
+    behind.push_back('\0');  // the smallest key after the last row
     Read(behind);
   }
   void SeekBefore(Slice target) override { ReadBack(&target); }
@@ -207,7 +208,8 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   return absl::OkStatus();
 }
 
-// Commits all batches up to `seq`, the newest. On failure, drops batch `seq`.
+// Commits all batches up to the newest batch, `seq`. On failure, drops that
+// batch.
 absl::Status SqliteEngine::CommitBatch(SequenceNumber seq, bool synced) {
   absl::Status status = ExecuteUpTo(seq, synced);
   if (status.ok()) status = Commit(synced);
@@ -232,7 +234,7 @@ absl::Status SqliteEngine::ExecuteUpTo(SequenceNumber seq, bool synced) {
 
 absl::Status SqliteEngine::EnsureTransaction(bool synced) {
   if (writer_->in_transaction()) return absl::OkStatus();
-  WR_CHECK(executed_ == 0);  // else SQLite rolled back unnoticed
+  WR_CHECK(executed_ == 0);  // else we missed a rollback by SQLite
   return writer_->BeginWrite(synced);
 }
 
@@ -341,9 +343,10 @@ absl::Status SqliteEngine::EnsurePinned(Snapshot* snapshot) {
   return Pin(snapshot);
 }
 
-// No batch after a snapshot is executed before the snapshot is pinned. A batch
-// after last_ may still fail; a view that includes it then shows the state
-// before that batch.
+// The writer's state is not ahead of an unpinned snapshot, because later
+// batches are executed only after the snapshot is pinned. A snapshot after
+// last_ is excluded: its last batch may still fail, and the snapshot then shows
+// the state before that batch.
 bool SqliteEngine::WriterShows(const Snapshot& snapshot) const {
   return snapshots_.copies() && snapshot.reader == nullptr &&
          snapshot.sequence <= last_;
@@ -367,7 +370,8 @@ absl::Status SqliteEngine::ReadFrom(
 
 // ---- checkpoints ----
 
-// A commit writes whole pages to the log, however small its changes are.
+// Also count the bytes written to the log, because a commit writes whole pages
+// even if its changes are small.
 bool SqliteEngine::HasWork() const {
   const bool long_log = options_.sqlite.journal_mode == JournalMode::kWal &&
                         vfs_.stats().bytes_written - written_at_checkpoint_ >=
@@ -414,8 +418,8 @@ absl::StatusOr<Verified> SqliteEngine::Verify(std::uint64_t budget) {
     WR_RETURN_IF_ERROR(Latched());
     absl::Status status = VerifyPages(file->get(), {}, &verified);
     if (absl::IsDataLoss(status)) {
-      // An earlier copy of the log may have failed in the middle of a page, or
-      // the page may be free.
+      // A wrong checksum may be harmless: an earlier CopyLogBack may have
+      // failed in the middle of a page, or the page may be free. Rule out both.
       WR_RETURN_IF_ERROR(CopyLogBack());
       WR_ASSIGN_OR_RETURN(const std::set<std::uint64_t> free,
                           ReadFreePages(file->get(), verified_page_bytes_));
@@ -482,8 +486,8 @@ absl::Status SqliteEngine::SwitchTo(SequenceNumber seq, std::uint64_t keys) {
   }
   if (executed_ > 0) Rollback();  // these batches are about to be replaced
   const DatabaseState state{.sequence = seq, .keys = keys};
-  // A view that is made during the commit can only read after it. So it must
-  // have the new sequence number.
+  // A view that is made during the commit can read only after the commit. So it
+  // must get the new sequence number.
   snapshots_.Forget();
   const SequenceNumber before = std::exchange(newest_, seq);
   absl::Status status = PrepareStage();

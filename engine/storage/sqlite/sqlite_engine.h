@@ -1,9 +1,10 @@
-// The SQLite engine: unmodified SQLite behind the storage contract.
+// The SQLite engine: implements StorageEngine with an unmodified SQLite.
 //
-// A baseline for comparison: one B-tree, one writer, page images in a journal.
-// SQLite's own commits make batches durable, so there is no second journal. A
-// transaction of SQLite can wait for the disk, but Apply with kMemory must not.
-// So a batch is kept in memory until its transaction is committed:
+// It is a baseline for comparison. It has one B-tree and one writer, and its
+// journal holds whole pages. SQLite's own commits make batches durable, so
+// there is no second journal. A transaction of SQLite can wait for the disk,
+// but Apply with kMemory must not. So a batch is kept in memory until its
+// transaction is committed:
 //
 //   Apply -> pending_ --(first read, or commit)--> open transaction
 //         --(durable batch, checkpoint, read view)--> committed
@@ -29,13 +30,14 @@
 // page.
 //
 // Invariants:
-//   1. pending_[0, executed_) is in the writer's open transaction, the rest in
-//      memory only. Committed batches are not in pending_.
+//   1. pending_[0, executed_) is in the writer's open transaction. The rest of
+//      pending_ is only in memory. Committed batches are not in pending_.
 //   2. The state row holds the sequence number of the last batch committed.
 //   3. A batch is committed only after the replicated log is durable up to that
 //      batch (LogBarrier).
-//   4. No destructor calls SQLite, except the engine's. It fences the files
-//      first, as if the process had died.
+//   4. Only the engine's destructor calls SQLite; other destructors do not. It
+//      first calls Vfs::Fence, so that no file changes, as if the process had
+//      died.
 #ifndef WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 #define WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 
@@ -110,9 +112,10 @@ class SqliteEngine final : public StorageEngine {
   // sequence number is reached.
   absl::Status ExecuteUpTo(SequenceNumber seq, bool synced);
   absl::Status ExecutePending(SequenceNumber seq, bool synced);
-  // Begins a write transaction, unless one is open. Inside Vfs::Run.
+  // Begins a write transaction, unless one is open. Call inside Vfs::Run.
   absl::Status EnsureTransaction(bool synced);
-  // Commits what was executed, or an empty transaction.
+  // Commits the executed batches. If there are none, commits an empty
+  // transaction.
   absl::Status Commit(bool synced);
   void Rollback();
   absl::Status CommitBatch(SequenceNumber seq, bool synced);

@@ -19,7 +19,7 @@ std::string DirectoryOf(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-// SQLite finds a VFS by its name, so each node of the process needs its own.
+// SQLite finds a VFS by name, so each node in the process needs a unique name.
 std::string FreeName() {
   for (int i = 1;; ++i) {
     std::string name = absl::StrCat("wringer-", i);
@@ -29,7 +29,8 @@ std::string FreeName() {
 
 }  // namespace
 
-// One open file. SQLite owns the memory of a Handle and calls through it.
+// One open file. SQLite allocates a Handle for it and passes that to the
+// callbacks.
 class VfsFile {
  public:
   struct Handle {
@@ -79,8 +80,8 @@ class VfsFile {
   const std::string directory_;
   const FileSeed seed_;
   const std::unique_ptr<env::File> file_;
-  std::unique_ptr<LockHolder> locks_;  // of a database
-  LogSeal* seal_ = nullptr;            // of a write-ahead log
+  std::unique_ptr<LockHolder> locks_;  // only for a database file
+  LogSeal* seal_ = nullptr;            // only for a write-ahead log
   bool name_matters_;
   bool seals_journal_ = false;
   // The data of the last 4-byte read or write. In a journal, it is the number

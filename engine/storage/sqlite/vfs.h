@@ -7,10 +7,11 @@
 // Call SQLite inside Run whenever it may use a file. There it can wait for I/O,
 // and a crash of the node does not unwind its C stack frames (guest_stack.h).
 //
-// Files follow SQLite's own VFS for Unix, on env::FileSystem. The first sync of
-// a journal also syncs its directory, even if an earlier process created the
-// file. Only the connections of this Vfs share the locks and the index of the
-// write-ahead log, so a database must not be opened through two of them.
+// Files behave as in SQLite's VFS for Unix, but use env::FileSystem. The first
+// sync of a journal also syncs its directory, even if an earlier process
+// created the file. The locks and the index of the write-ahead log are shared
+// only within one Vfs, so a database must not be opened through two Vfs
+// objects.
 //
 // Damage: SQLite detects damage to the structure of a page, but not a changed
 // value. So every page of a database ends with a checksum, also in a rollback
@@ -55,8 +56,8 @@ class Vfs {
   Vfs& operator=(const Vfs&) = delete;
 
   // Call this if SQLite appends every rollback journal to an empty file, which
-  // it does in all modes but PERSIST. On a file system with safe_append it then
-  // needs one sync less for each commit.
+  // it does in all modes except PERSIST. On a file system with safe_append,
+  // this saves one sync per commit.
   void set_appends_journals() { appends_journals_ = true; }
 
   // For sqlite3_open_v2.

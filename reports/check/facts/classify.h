@@ -19,9 +19,10 @@ struct Damage {
 // same key that had taken effect before `reader` was called.
 Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 
-// True if the read shows the state of the whole store, and not only that of a
-// replica that lags behind: it asked for and got a strong level, no follower
-// answered it, and there was no second leader at that time.
+// True if the read shows the state of the whole database, not of a lagging
+// replica. That requires that the read was not answered at a weak level (see
+// WeakRead), that no follower answered it, and that there was no second leader
+// at that time.
 bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim);
 
 // True if the read was answered at a level that may show an old state.

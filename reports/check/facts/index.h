@@ -1,4 +1,4 @@
-// Two look-ups every checker needs: operations by key, and writes by tag.
+// Indexes a history for the checkers: operations by key, and writes by tag.
 #ifndef WR_REPORTS_CHECK_FACTS_INDEX_H_
 #define WR_REPORTS_CHECK_FACTS_INDEX_H_
 
@@ -25,7 +25,8 @@ class HistoryIndex {
   OpSpan OnKey(KeyId key) const {
     return OpSpan(by_key_).subspan(begin_[key], begin_[key + 1] - begin_[key]);
   }
-  // Keys with at least one operation, the one with the most first.
+  // The keys that have operations, sorted by their number of operations,
+  // descending.
   const std::vector<KeyId>& keys() const { return keys_; }
 
   // The operation of that id, or kNoOp.

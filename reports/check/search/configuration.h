@@ -1,7 +1,7 @@
 // A configuration is the search state between two events: the object's state,
 // which pending operations have taken effect, and how many operations of
 // unknown outcome have taken effect. SearchSpace computes the steps between
-// configurations for both search engines.
+// configurations, for both depth-first and breadth-first search.
 #ifndef WR_REPORTS_CHECK_SEARCH_CONFIGURATION_H_
 #define WR_REPORTS_CHECK_SEARCH_CONFIGURATION_H_
 
@@ -20,7 +20,7 @@
 
 namespace wringer::reports {
 
-// Room for 64 * kWords operations pending at once.
+// Supports up to 64 * kWords operations that are pending at once.
 template <std::size_t kWords>
 struct Configuration {
   StateId state = kInitialState;
@@ -50,7 +50,7 @@ class SearchSpace {
  public:
   using Config = Configuration<kWords>;
 
-  // `foresight` may be null: then every legal move is made.
+  // If `foresight` is null, the search does not prune dead ends.
   SearchSpace(SequentialModel* the_model, const Timeline& the_timeline,
               const SearchBudget& budget, const Foresight* foresight = nullptr)
       : model(*the_model),
@@ -65,9 +65,9 @@ class SearchSpace {
     return model.Step(state, action);
   }
 
-  // Applies every pending pure operation that is possible in this state. This
-  // excludes no legal order, because a pure operation does not change the
-  // state.
+  // Applies every pending pure (read-only) operation that is possible in
+  // `config->state`. This excludes no legal order, because a pure operation
+  // does not change the state.
   void TakePure(Config* config) {
     for (std::uint32_t slot = 0; slot < timeline.slots(); ++slot) {
       if (!cursor.Pending(slot) || config->Done(slot)) continue;
@@ -79,7 +79,7 @@ class SearchSpace {
   }
 
   // Sets `*next` to `config` after the operation pending in `slot` has taken
-  // effect. False if it cannot, or has already.
+  // effect. Returns false if the operation cannot take effect, or already has.
   bool TakePending(const Config& config, std::uint32_t slot, Config* next) {
     if (!cursor.Pending(slot) || config.Done(slot)) return false;
     if (TwinFirst(config, cursor.At(slot))) return false;
@@ -91,8 +91,9 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Like TakePending, for one more operation of an unknown class. Also false if
-  // the operation would not change the state: it is saved for later.
+  // Like TakePending, for one more operation of the class `unknown` (see
+  // timeline.h). Also returns false if the operation would not change the
+  // state, because it is better kept for a later step.
   bool TakeUnknown(const Config& config, std::uint32_t unknown, Config* next) {
     if (cursor.Dead(unknown) ||
         counts.Count(config.counts, unknown) >= cursor.Available(unknown)) {
@@ -141,8 +142,8 @@ class SearchSpace {
            !config.Done(timeline.ops()[op.twin].slot);
   }
 
-  // True if `next` is a dead end: the search has left state `left`, and an
-  // operation that needs it can no longer return.
+  // True if `next` is a dead end: the search has left the state `left`, but a
+  // later operation needs that state and no operation can restore it.
   bool Doomed(StateId left, const Config& next) {
     if (foresight_ == nullptr || next.state == left) return false;
     if (foresight_->OfString()) return DoomedString(next);
@@ -153,7 +154,7 @@ class SearchSpace {
            });
   }
 
-  // True if some pending change matches `wanted` and has not yet taken effect.
+  // True if some pending write matches `wanted` and has not yet taken effect.
   template <typename Wanted>
   bool AnyPending(const Config& config, Wanted wanted) {
     ++steps_;

@@ -1,9 +1,11 @@
 // Depth-first search over configurations. It skips those already visited.
 //
-// When an operation returns, the search tries to apply operations in this
-// order: pending operations that need the current state; the returning
-// operation; a pending operation that produces the state the returning
-// operation needs; the other pending operations; operations of unknown outcome.
+// When an operation returns, the search tries the operations in this order:
+// 1. pending operations that need the current state,
+// 2. the returning operation,
+// 3. pending operations that produce the state that the returning one needs,
+// 4. the other pending operations,
+// 5. operations of unknown outcome.
 #ifndef WR_REPORTS_CHECK_SEARCH_DEPTH_FIRST_H_
 #define WR_REPORTS_CHECK_SEARCH_DEPTH_FIRST_H_
 
@@ -57,7 +59,7 @@ class DepthFirst {
   };
   struct Frame {
     Config config;
-    std::uint32_t event = 0;  // a return whose operation is not done
+    std::uint32_t event = 0;  // a return whose operation has no effect yet
     Phase phase = kLastChance;
     std::uint32_t next = 0;  // slot or class to try next in this phase
   };
@@ -91,9 +93,9 @@ class DepthFirst {
     return SearchVerdict::kIllegal;
   }
 
-  // Advances `config`, which was reached at event `from` and is valid at the
-  // cursor, to the next return that needs a choice. True if the end was
-  // reached, which means that a legal order exists.
+  // Advances `config` from the cursor to the next return that needs a choice.
+  // `config` was reached at event `from`. Returns true at the end of the
+  // history, which means that a legal order exists.
   bool Descend(Config config, std::uint32_t from) {
     Cursor& cursor = space_.cursor;
     std::uint32_t forgotten_to = from;
@@ -127,7 +129,7 @@ class DepthFirst {
     stack_.push_back({.config = config, .event = event});
   }
 
-  // The next untried move of `frame`; false when there is none left.
+  // Sets `*next` to the next untried move of `frame`. False if none is left.
   bool NextMove(Frame* frame, Config* next, bool* returned) {
     const Timeline::Event& event = space_.cursor.Now();
     const Timeline::Op& op = space_.timeline.ops()[event.op];

@@ -1,15 +1,15 @@
 // Looks ahead in the history, so that the search does not leave a state that a
 // later operation needs.
 //
-// Suppose that a later operation must see a state, and that no operation,
-// neither a pending one nor one called from now on, can restore that state in
-// time. Then the search must not leave it. Without this rule, the search
-// notices its mistake only when that operation returns, after it has tried
-// every order of the operations in between.
+// Suppose that a later operation must see the current state, and that no
+// pending or later operation can restore this state in time. Then the search
+// must not leave the state. Without this rule, the search notices its mistake
+// only when that operation returns, after trying every order of the operations
+// in between.
 //
-// This works for two kinds of objects: those in which every change leads to
-// one known state (registers), and strings that grow. It does nothing for
-// others.
+// This works for two kinds of objects: registers, in which every write leads to
+// one known state, and strings that grow by appends. For other objects it has
+// no effect.
 #ifndef WR_REPORTS_CHECK_SEARCH_FORESIGHT_H_
 #define WR_REPORTS_CHECK_SEARCH_FORESIGHT_H_
 
@@ -23,7 +23,7 @@ namespace wringer::reports {
 
 class Foresight {
  public:
-  // An operation that has to return and needs one state.
+  // An answered operation that is possible only in one state.
   struct Demand {
     StateId state = kNoState;
     std::uint32_t call = 0;  // `call` and `ret` are event indexes
@@ -35,12 +35,12 @@ class Foresight {
   bool OfRegister() const { return kind_ == Kind::kRegister; }
   bool OfString() const { return kind_ == Kind::kString; }
 
-  // True if an operation called at `event` or later needs `state` and returns
-  // before any operation called from then on can make it. OfRegister() only.
+  // True if an operation called at `event` or later needs `state`, and returns
+  // before any later write of `state` is called. REQUIRES: OfRegister().
   bool NeededLater(StateId state, std::uint32_t event) const;
 
-  // Of the operations called at `event` or later that need a state, the one
-  // that returns first; null if there is none. OfString() only.
+  // Among the operations called at `event` or later that need a state, returns
+  // the one that returns first, or null. REQUIRES: OfString().
   const Demand* NextDemand(std::uint32_t event) const;
   // The event at which operation `op` returns.
   std::uint32_t ReturnOf(std::uint32_t op) const { return returns_[op]; }

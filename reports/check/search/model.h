@@ -1,8 +1,9 @@
-// A sequential object for the search. States and actions are numbers.
+// The sequential specification of an object, for the search. States and actions
+// are numbers.
 //
-// An action is an operation together with its answer ("read -> 3"); equal ones
-// have the same number. A model interns the states it reaches; state 0 is the
-// initial one.
+// An action is an operation together with its answer ("read -> 3"). Equal
+// actions have the same number. A model numbers the states as it reaches them;
+// state 0 is the initial state.
 #ifndef WR_REPORTS_CHECK_SEARCH_MODEL_H_
 #define WR_REPORTS_CHECK_SEARCH_MODEL_H_
 
@@ -41,8 +42,8 @@ class SequentialModel {
   // state before, or if the action changes nothing.
   virtual StateId Makes(ActionId action) const = 0;
 
-  // True if the object is a string, and every change either leads to one
-  // state, Makes(), or appends to it.
+  // True if the object is a string, and every write either replaces the string
+  // (see Makes) or appends to it.
   virtual bool Grows() const { return false; }
   // True if appends alone can turn the first string into the second. REQUIRES:
   // Grows().

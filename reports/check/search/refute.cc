@@ -10,13 +10,13 @@ namespace {
 using Guard = SequentialModel::Guard;
 using Time = std::uint64_t;  // history time plus one; 0: before the history
 
-// A change that leads to `state`.
+// A write that leads to `state`.
 struct Maker {
   StateId state = kNoState;
   Time call = 0;
   Time ret = 0;
-  // The maker that returned last, among this one and the earlier makers of the
-  // same state.
+  // The write that returned last, among this write and the earlier writes of
+  // the same state.
   const SearchOp* last = nullptr;  // null: the initial state
   Time last_ret = 0;
 };
@@ -28,7 +28,7 @@ class Refuter {
   Refuter(const SequentialModel& model, const std::vector<SearchOp>& ops)
       : model_(model), ops_(ops) {}
 
-  // False if the result of some change depends on the state before.
+  // Returns false if the result of some write depends on the previous state.
   bool Prepare(const std::vector<StateId>& initial) {
     for (const StateId state : initial) makers_.push_back({.state = state});
     for (const SearchOp& op : ops_) {
@@ -103,8 +103,9 @@ class Refuter {
   }
 
  private:
-  // Among the changes that produced the state `op` saw and were called before
-  // `op` returned, finds the one that returned last. Null if there is none.
+  // Among the writes that were called before `op` returned and produce the
+  // state that `op` saw, finds the one that returned last. Null if there is
+  // none.
   const Maker* LastMaker(const SearchOp& op) const {
     const auto key = std::tuple(model_.Needs(op.action), After(op.ret));
     const auto after =
@@ -117,7 +118,8 @@ class Refuter {
     return maker.state == std::get<0>(key) ? &maker : nullptr;
   }
 
-  // Keeps the two changes called last that lead to different states.
+  // Tracks the write that was called last, and the last one that produces a
+  // different state.
   void Remember(const SearchOp* op) {
     const auto later = [](const SearchOp* a, const SearchOp* b) {
       return b == nullptr || a->call > b->call;
@@ -139,17 +141,17 @@ class Refuter {
   const std::vector<SearchOp>& ops_;
   std::vector<Maker> makers_;               // by state and call
   std::vector<const SearchOp*> readers_;    // operations that need one state
-  std::vector<const SearchOp*> replacers_;  // certain changes of the state
+  std::vector<const SearchOp*> replacers_;  // writes that certainly happened
   const SearchOp* newest_ = nullptr;
   const SearchOp* newest_of_another_state_ = nullptr;
 };
 
-// Refutes reads of a string that is put and appended to.
+// Finds impossible reads of a string that is changed by puts and appends.
 //
 // The result of a read begins with the string of some put, or with the initial
-// string. Call these puts the candidates. A change that was called after all
-// candidates had returned, and was answered before the read was called, must be
-// visible in the result.
+// string. The puts that match are the "candidates". A write must be visible in
+// the result if it was called after all candidates had returned, and was
+// answered before the read was called.
 class StringRefuter {
  public:
   StringRefuter(const SequentialModel& model, const std::vector<SearchOp>& ops,
@@ -173,7 +175,8 @@ class StringRefuter {
               });
   }
 
-  // Finds the earliest-returning read that lacks a change, and sets both.
+  // Finds the earliest-returning read that lacks a write. Sets `*reader` to the
+  // read and `*missing` to the write.
   bool Run(const SearchOp** reader, const SearchOp** missing) {
     const std::uint64_t most = steps_ + kMostSteps;
     for (const SearchOp* read : reads_) {

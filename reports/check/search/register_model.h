@@ -21,11 +21,12 @@ class RegisterModel final : public SequentialModel {
 
   void NameValue(std::uint64_t value, const std::string& name);
 
-  // The value is `value`.
+  // An action that requires the value to be `value`.
   ActionId Read(std::uint64_t value) {
     return Add({Test::kIs, StateOf(value), kNoState});
   }
-  // The value is not `value`: a compare-and-set was refused.
+  // An action that requires a value other than `value`: a refused
+  // compare-and-set.
   ActionId ReadOther(std::uint64_t value) {
     return Add({Test::kIsNot, StateOf(value), kNoState});
   }

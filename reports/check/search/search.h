@@ -1,22 +1,23 @@
-// Just-in-time linearization: does an order of the operations exist that
-// respects real time and the model?
+// Searches for an order of the operations that respects real time and the model
+// ("just-in-time linearization").
 //
 // Events are processed in time order. Between events the search keeps a set of
 // configurations: (state, which pending operations already took effect). When
 // an operation returns that has not taken effect, pending operations are
 // applied one by one until it has. No operation is applied earlier than
 // necessary (Lowe, "Testing for linearizability", 2017). Optimizations:
-//   - a configuration names pending operations by slot, not the whole history
-//     by an n-bit set, so it is 16 bytes and independent of length;
-//   - pure operations take effect as soon as they can, which excludes no
-//     order;
+//   - a configuration has one bit per pending operation, not per operation of
+//     the history, so it takes 16 bytes for any length of history;
+//   - pure (read-only) operations take effect as early as possible, which
+//     excludes no order;
 //   - equal operations of unknown outcome are counted, not distinguished, and
 //     dropped when no operation can observe them any more;
-//   - a state that a later operation must see is not left (foresight.h).
-// Depth-first search finds a legal order quickly; breadth-first search bounds
-// memory and ends at the shortest illegal prefix. They alternate in a fixed
-// pattern and budgets are steps and bytes, so the verdict does not depend on
-// the machine.
+//   - the search does not leave a state that a later operation must see
+//     (foresight.h).
+// Depth-first search finds a legal order quickly. Breadth-first search bounds
+// memory and ends at the shortest illegal prefix. The two alternate in a fixed
+// pattern. Budgets count steps and bytes, not time, so the verdict does not
+// depend on the machine.
 //
 // Cost O(n * 2^c * states) for c operations pending at once.
 #ifndef WR_REPORTS_CHECK_SEARCH_SEARCH_H_
@@ -36,9 +37,10 @@ struct SearchOp {
   ActionId action = 0;
   std::uint64_t call = 0;
   std::uint64_t ret = kNever;
-  // May have taken effect or not, at any time after its call; ret is ignored.
+  // If true, the operation may take effect at any time after its call, or
+  // never. `ret` is then ignored.
   bool optional = false;
-  std::uint32_t source = 0;  // chosen by the caller to identify it
+  std::uint32_t source = 0;  // the caller's id of the operation
 };
 
 struct SearchBudget {
@@ -60,9 +62,9 @@ enum class SearchEngine : std::uint8_t {
 // Why an operation's answer is impossible, if that was found without a search.
 enum class Refutation : std::uint8_t {
   kNone,
-  kNeverMade,  // no change called before its return makes its state
+  kNeverMade,  // no write called before its return makes that state
   kOvertaken,  // its state was permanently replaced before its call
-  kMissing,    // a string lacks a change that was answered before its read
+  kMissing,    // a string read lacks a write acknowledged before it
 };
 
 struct SearchResult {
@@ -71,9 +73,9 @@ struct SearchResult {
   SearchVerdict verdict = SearchVerdict::kLegal;
   std::uint64_t steps = 0;
   const char* engine = "";  // "depth-first", "breadth-first"
-  // kIllegal: no order lets this operation (a SearchOp::source) return when
-  // it did; everything returned before it can be ordered. kUndecided: the
-  // furthest return reached.
+  // For kIllegal: the operation (a SearchOp::source) whose return no order can
+  // explain. All operations that returned earlier can be ordered. For
+  // kUndecided: the furthest return reached.
   std::uint32_t failed_source = 0;
   std::uint64_t failed_time = 0;
   // The states the object could be in just before that return, sorted; at most
@@ -82,9 +84,9 @@ struct SearchResult {
   std::vector<StateId> states{};
   bool states_complete = true;  // false: there were more than 16
   // Set if kIllegal was found without a search; `states` is then empty. `proof`
-  // lists the contradicting operations: the failing one, then the one that
-  // replaced the state it needs (or the change it lacks), then the last one
-  // that produced that state.
+  // lists the contradicting operations in this order: the failing operation,
+  // the write that replaced its state (or that it lacks), and the last write
+  // that produced its state.
   Refutation refutation = Refutation::kNone;
   std::vector<std::uint32_t> proof{};
   std::string stopped{};  // kUndecided: which limit, and where
@@ -95,7 +97,7 @@ struct SearchResult {
 std::vector<SearchOp> PrefixOf(const std::vector<SearchOp>& ops,
                                std::uint64_t end);
 
-// The verdict for `ops`, from any of the states `initial`.
+// Checks `ops`. The object may start in any of the states `initial`.
 SearchResult Search(SequentialModel* model, const std::vector<SearchOp>& ops,
                     const std::vector<StateId>& initial,
                     const SearchBudget& budget,

@@ -33,7 +33,7 @@ class Shrinker {
   }
 
   // Replaces the operations before some moment by the states that they may have
-  // left. Chooses that moment as late as possible.
+  // produced. Chooses that moment as late as possible.
   void CutPast() {
     std::vector<std::uint64_t> calls;
     for (const SearchOp& op : out_.ops) {
@@ -190,7 +190,7 @@ class Shrinker {
       if (!sees && !makes) {
         kept.push_back(op);
       } else if (Keep(op) || (sees && !pure)) {
-        return false;  // something else depends on the value
+        return false;  // another operation depends on the value
       }
     }
     return Try(std::move(kept), out_.initial);

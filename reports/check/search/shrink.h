@@ -31,18 +31,18 @@ struct Shrunk {
   // The `source` of the removed operations that wrote a state in `initial`.
   // Holds only the latest two.
   std::vector<std::uint32_t> made_initial{};
-  SearchResult failure;  // of `ops`
+  SearchResult failure;  // the search result for `ops`
 };
 
 // The budget for explaining a failure: about as many steps as `found` took.
 SearchBudget BudgetToExplain(const SearchResult& found);
 
-// REQUIRES: failure is Search's kIllegal for `ops` from `initial`.
+// REQUIRES: `failure` is the kIllegal result of Search for `ops` and `initial`.
 Shrunk ShrinkFailure(SequentialModel* model, const std::vector<SearchOp>& ops,
                      const std::vector<StateId>& initial,
                      const SearchResult& failure, const SearchBudget& budget);
 
-// "a or b or c", for explanations. A long list is cut short.
+// Returns "a or b or c", for explanations. A long list is truncated.
 std::string StatesText(const SequentialModel& model,
                        const std::vector<StateId>& states);
 

@@ -1,6 +1,6 @@
-// Prepares a history for the search: events in order of time, a fixed slot for
-// every operation that returns, and a class for each group of equal operations
-// of unknown outcome.
+// Prepares a history for the search. It sorts the events by time. Every
+// operation that returns gets a "slot": a small index that is reused after the
+// return. Operations of unknown outcome with the same action form a "class".
 #ifndef WR_REPORTS_CHECK_SEARCH_TIMELINE_H_
 #define WR_REPORTS_CHECK_SEARCH_TIMELINE_H_
 
@@ -21,14 +21,14 @@ class Timeline {
   struct Op {
     ActionId action = 0;
     bool pure = false;
-    // Index among the pending operations while it is pending; kNone for an
-    // operation of unknown outcome.
+    // kNone for an operation of unknown outcome.
     std::uint32_t slot = kNone;
     std::uint32_t previous = kNone;  // operation that had the slot before
     std::uint32_t unknown_class = kNone;
-    // The operation with the same action that returns last before this one.
-    // While both are pending, the search lets the twin take effect first. This
-    // is safe, because the two can be swapped in any legal order.
+    // Among the operations with the same action, the one that returns directly
+    // before this one. While both are pending, the search lets the twin take
+    // effect first. This is safe, because the two can be swapped in any legal
+    // order.
     std::uint32_t twin = kNone;
     std::uint32_t source = 0;
     std::uint64_t ret = 0;

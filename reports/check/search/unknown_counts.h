@@ -1,5 +1,5 @@
-// Counts how many operations of each unknown class have taken effect in a
-// configuration.
+// Counts how many operations of each class of unknown outcome (timeline.h) have
+// taken effect in a configuration.
 //
 // The vectors of counts are interned, so that a configuration holds one
 // number. Number 0 means that no such operation has taken effect.

@@ -13,7 +13,7 @@ Usefulness::Usefulness(const SequentialModel& model,
     const Guard guard = model.GuardOf(op.action);
     if (guard == Guard::kBlind) continue;
     if (op.optional && model.Pure(op.action)) continue;
-    // A change of Guard::kAny depends on every state, for as long as it may
+    // An action with Guard::kAny may observe every state, for as long as it can
     // still take effect.
     const std::uint64_t until = op.optional ? SearchOp::kNever : op.ret + 1;
     if (guard == Guard::kAny) {

@@ -1,4 +1,4 @@
-// Keeps the visible time and the selection in the address of the page, as in
+// Keeps the visible time range and the selection in the URL, as in
 // "#t=0.4272..2.1602&op=197". So a copied link opens the same view.
 import type { Stage } from './stage';
 import { target } from './scene';

@@ -12,12 +12,12 @@ export interface Measure {
 export interface Design {
   name: string; labels: string[]; command: string; eligible: boolean;
   values: Record<string, (number | null)[]>;
-  // A sign for each seed: + holds, . not checked, - violated, ? undecided.
+  // One character per seed: + holds, . not checked, - violated, ? undecided.
   guarantees: Record<string, string>;
   defects: Record<string, string>;  // by seed
-  dead: Record<string, string>;     // why the cluster did not serve again, by seed
+  dead: Record<string, string>;  // why the cluster did not recover, by seed
   risk: string;   // "may lose acknowledged writes after a power loss"
-  loses: number;  // when it may lose them: a bit for each class of faults
+  loses: number;  // bit mask of fault classes that may lose writes
 }
 export interface Comparison {
   title: string; head: string; axes: string[]; loads: string[]; baseline: number;
@@ -27,7 +27,7 @@ export interface Comparison {
   cells: Design[];
 }
 
-// Uses order statistics, as reports/compare/statistics.h does.
+// Quantiles of a measure over all runs, as in reports/compare/statistics.h.
 export interface Spread {
   low: number; quarter: number; median: number; threeQuarters: number; high: number;
   figure: number;  // the value used to rank the design
@@ -44,7 +44,8 @@ export function spread(design: Design, measure: Measure): Spread | null {
   };
 }
 
-// An outage below 50 ms is only an operation that took a little longer.
+// True if a and b are too close to count as different. Outages below 50 ms all
+// count as equal, because they are only slow operations.
 function blurred(measure: Measure, a: number, b: number): boolean {
   const larger = Math.max(Math.abs(a), Math.abs(b));
   return (measure.worst && measure.unit === 'ns' && larger < 50e6) || Math.abs(a - b) * 1000 <= larger * measure.blur;
@@ -68,8 +69,8 @@ export function difference(doc: Comparison, design: Design, base: Design, measur
   }).sort((a, b) => a - b);
   if (all.length === 0) return null;
   const median = all[Math.floor((all.length - 1) / 2)];
-  // The ranks are valid only if every seed gave a pair; otherwise there is no
-  // interval.
+  // `doc.ranks` gives the confidence interval only if both designs have a value
+  // for every seed. Otherwise, return no interval.
   if (!doc.ranks || all.length < doc.seeds.length) return { median, low: median, high: median, clear: false };
   const [low, high] = doc.ranks.map((rank) => all[rank]);
   return { median, low, high, clear: !same && (low > 0 || high < 0) };
@@ -79,7 +80,8 @@ const count = (design: Design, guarantee: string, signs: string) =>
   [...design.guarantees[guarantee]].filter((sign) => signs.includes(sign)).length;
 export const broken = (design: Design, guarantee: string) => count(design, guarantee, '-?');
 
-// "✗ 2 of 6", "? 1 of 6", "✓", "✓ 4 of 6" if the other runs did not test it.
+// Returns "✗ 2 of 6", "? 1 of 6" or "✓". "✓ 4 of 6" means that the other two
+// runs did not test the guarantee.
 export function resultText(design: Design, guarantee: string): string {
   const all = design.guarantees[guarantee].length;
   for (const [sign, shown] of [['-', '✗'], ['?', '?']]) {
@@ -97,7 +99,7 @@ export const questionable = (doc: Comparison) => doc.guarantees.filter(({ id }) 
   return doc.cells.some((c) => broken(c, id) > 0) || (tested > 0 && tested < doc.cells.length);
 });
 
-// Returns the figure, negated if more is better. So less is always better.
+// Returns Spread.figure, negated if more is better. So less is always better.
 export function cost(design: Design, measure: Measure): number {
   const s = spread(design, measure);
   return s === null ? Infinity : measure.more ? -s.figure : s.figure;
@@ -107,13 +109,14 @@ export const meets = (design: Design, needed: ReadonlySet<string>) =>
   Object.keys(design.defects).length === 0 && Object.keys(design.dead).length === 0 &&
   [...needed].every((id) => broken(design, id) === 0 && count(design, id, '+') > 0);
 
-// Returns the designs that may be recommended first: no other one keeps
-// acknowledged writes under more kinds of faults.
+// Returns the safest designs. A design is left out if another design keeps
+// acknowledged writes under the same kinds of faults and under at least one
+// more.
 export const safest = (designs: Design[]) => designs.filter((a) =>
   !designs.some((b) => (b.loses & ~a.loses) === 0 && b.loses !== a.loses));
 
-// Returns the designs for which no other design is better in one measure and at
-// least as good in the other.
+// Returns the Pareto front: the designs for which no other design is better in
+// one measure and at least as good in the other.
 export const front = (designs: Design[], x: Measure, y: Measure) => designs.filter((a) =>
   !designs.some((b) => cost(b, x) <= cost(a, x) && cost(b, y) <= cost(a, y) &&
     (cost(b, x) < cost(a, x) || cost(b, y) < cost(a, y))));

@@ -1,6 +1,6 @@
-// Plots throughput, latency, replication lag and the queues of the disks over the
-// whole run, with the values under the pointer. Dragging over a part of a plot
-// shows that time in the picture.
+// Plots throughput, latency, replication lag and disk queue length over the
+// whole run, and shows the values under the pointer. Dragging over a part of a
+// plot zooms the timeline to that time range.
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { faultyTimes, type Document, type NodeLine } from './document';
@@ -14,8 +14,8 @@ const together = uPlot.sync('run');
 interface Curve { name: string; values: (number | null)[]; colour: keyof Colours; width: number }
 interface Plot {
   title: string; curves: Curve[]; log: boolean; text: (value: number) => string;
-  high?: number;  // the axis reaches at least this far, so that noise looks small
-  nodes?: boolean;  // pointing at the name of a line makes the others pale
+  high?: number;  // least top of the y axis, so that noise looks small
+  nodes?: boolean;  // hovering over a line's name fades the other lines
 }
 
 const nodeColours = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5', 'node-6', 'node-7'] as const;
@@ -25,8 +25,8 @@ function ofNodes(lines: NodeLine[], scale: number): Curve[] {
     { name, values: values.map((n) => n / scale), colour: nodeColours[i], width: 1.5 }));
 }
 
-// Leaves out plots that are all 0, as with one node or with disks that take no
-// time.
+// Omits plots whose values are all 0. This happens with a single node, or with
+// disks that have no latency.
 function plotsOfNodes(doc: Document): Plot[] {
   const plots: Plot[] = [{
     title: `Replication lag, in ${doc.lag_unit}`, log: false, high: 30, nodes: true,
@@ -41,7 +41,7 @@ function plotsOfNodes(doc: Document): Plot[] {
 function plotsOf(doc: Document): Plot[] {
   const b = doc.buckets;
   const rate = (n: number) => n / (doc.bucket / 1e6);
-  const time = (t: number) => t || null;  // nothing was answered
+  const time = (t: number) => t || null;  // 0 means that nothing was answered
   return [{
     title: 'Operations a second', log: false, text: (n) => count(Math.round(n)),
     curves: [
@@ -113,7 +113,8 @@ export function drawCurves(stage: Stage) {
     return { plot, place };
   });
   let made: uPlot[] = [];
-  // A plot keeps its colours, so a change of the theme creates new plots.
+  // uPlot cannot change the colours of a plot, so recreate the plots when the
+  // theme changes.
   const draw = () => {
     for (const old of made) old.destroy();
     made = places.map(({ plot, place }) => make(place, plot, stage));

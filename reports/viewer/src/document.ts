@@ -41,16 +41,16 @@ export interface Document {
   lag: NodeLine[];
   disk_queue: NodeLine[];  // in thousandths
   whole: [number, number][];
-  scene: [number, number];  // the part that can be played
+  scene: [number, number];  // the time range that can be played back
   unsure: boolean;  // nodes do not wait for syncs
   sent: number;             // messages in the whole run
-  groups: [number, string[]][];  // none if there is only one
+  groups: [number, string[]][];  // empty if there is only one group
   shards: [at: number, group: number, [string, string, number][]][];
   ops: Table; msgs: Table; logs: Table;
 }
 
-// The times in which any fault was active. Overlaps are merged, so that many
-// faults are not shaded darker than one.
+// Returns the intervals in which any fault was active. Overlaps are merged, so
+// that many faults are not shaded darker than one.
 export function faultyTimes(doc: Document): [number, number][] {
   const out: [number, number][] = [];
   for (const fault of doc.faults.filter((f) => f.fired).sort((a, b) => a.from - b.from)) {
@@ -82,7 +82,7 @@ export interface Messages {
 // or `firstClient` + the number of a client.
 export const firstClient = 1000;
 
-// The page that is shown, or one that was parsed.
+// The current HTML document, or another one that was parsed from text.
 type Page = Pick<globalThis.Document, 'getElementById'>;
 const textOf = (id: string, page: Page) => page.getElementById(id)?.textContent ?? '';
 
@@ -129,7 +129,7 @@ async function unpack(id: string, table: Table, page: Page): Promise<Float64Arra
     for (let row = 0; at < end; row++) {
       let byte = bytes[at++];
       let value = byte & 127;
-      // Ids have more than 32 bits, so shifts do not work here.
+      // Multiply, because JavaScript shifts have 32 bits and ids have more.
       for (let scale = 128; byte > 127; scale *= 128) {
         byte = bytes[at++];
         value += (byte & 127) * scale;
@@ -177,7 +177,7 @@ export async function readMessages(table: Table, page: Page = document): Promise
   return { count: table.n, sent, latency, from, to, kind, first, entries };
 }
 
-// What happened to the logs, as in SceneEvent: time, node + 1, kind, a, b.
+// Returns the log events, as in SceneEvent: time, node + 1, kind, a, b.
 export async function readLogs(table: Table, page: Page = document): Promise<[number, number, number, number, number][]> {
   const [at, node, kind, a, b] = await unpack('logs', table, page);
   for (let i = 1; i < table.n; i++) at[i] += at[i - 1];

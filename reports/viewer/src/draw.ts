@@ -1,4 +1,5 @@
-// Draws the whole picture from back to front, and the overview of the run above it.
+// Draws the timeline (the "picture") from back to front, and the overview of
+// the run above it.
 import { faultyTimes } from './document';
 import { drawMessages } from './draw_messages';
 import { drawCopies, drawDuty, drawFound, drawSteps } from './draw_story';
@@ -48,7 +49,8 @@ export function drawOverview(canvas: HTMLCanvasElement, s: Scene) {
   const step = x(doc.bucket) - gutter;
   g.fillStyle = c.shade;
   for (const [from, to] of faultyTimes(doc)) g.fillRect(x(from), 4, Math.max(2, x(to) - x(from)), 64);
-  // Throughput, and above it the operations that failed or got no answer.
+  // Draw throughput. Below it, mark intervals with failed or unanswered
+  // operations.
   const answered = b.reads.map((reads, i) => reads + b.writes[i]);
   const most = Math.max(1, ...answered);
   answered.forEach((n, i) => {
@@ -94,7 +96,7 @@ export function drawOverview(canvas: HTMLCanvasElement, s: Scene) {
     g.fillStyle = c.mark;
     g.fillRect(x(s.now) - 1, 0, 2, 81);
   }
-  // A frame around the visible part of time.
+  // Draw a frame around the visible time range.
   const from = x(Math.max(0, s.from));
   const to = x(Math.min(doc.end, s.to));
   g.fillStyle = c.bg;

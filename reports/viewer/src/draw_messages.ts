@@ -1,16 +1,17 @@
-// Draws messages as arrows between lanes, if the view has few enough of them.
+// Draws messages as arrows between lanes (the rows of the timeline), unless too
+// many are in view.
 import { firstClient } from './document';
 import { firstAtLeast } from './lanes';
 import { cross, type Pen } from './paint';
 import { target, xOf, type Scene } from './scene';
 
 export const messagesDrawnMost = 400;
-// In µs. Only a message that a fault holds back takes longer than this, and it is
-// drawn only where it is sent.
+// In µs. Only a message that a fault delays takes longer than this. Such a
+// message is drawn only if its send time is in or near the view.
 const longestTrip = 20_000;
 
-// Returns the messages of the visible time if messages are switched on, otherwise
-// those during the selected operation.
+// Returns the messages in the visible time range. If messages are switched off,
+// returns only those during the selected operation.
 export function messagesInView(s: Scene): number[] {
   const { sent, latency, count } = s.messages;
   let { from, to } = s;
@@ -49,7 +50,8 @@ export function drawMessages(g: Pen, s: Scene) {
     const full = xOf(s, sent[i] + (lost ? 150 : latency[i]));
     g.globalAlpha = 0.8;
     if (full - x0 > (s.width - s.layout.gutter) * 0.6) {
-      // A fault holds this message back, so it arrives outside of the picture.
+      // A fault delayed this message for long, so draw only a short stub at the
+      // sender.
       const down = Math.sign(y1 - y0);
       g.strokeStyle = g.fillStyle = s.colours.fault;
       g.lineWidth = 1.25;

@@ -23,8 +23,8 @@ function cutOut(g: Pen, s: Scene, text: string, x: number, y: number) {
   g.clip('evenodd');
 }
 
-// Draws a line below a node for the time during which its disk held the write,
-// with a sign for what removed the write.
+// Draws a line below a node for the time during which its disk held the write.
+// If the write was removed, adds a cross and the reason.
 export function drawCopies(g: Pen, s: Scene) {
   const { story, colours: c } = s;
   if (!story?.copies.length || story.subject < 0) return;
@@ -87,7 +87,8 @@ function drawOperationStep(g: Pen, s: Scene, step: Step, at: number, taken: Labe
   g.fillStyle = ink;
   g.fillRect(x0, lane.y + 19, x1 - x0, 11);
   if (isOn(s, at)) rule(g, s, x1 - 1, 18);
-  // The number is at the start of a long operation and at the end of a short one.
+  // Put the step number at the start of a long operation, or at the end of a
+  // short one.
   const spot = x1 - x0 > 130 ? Math.max(x0, s.layout.gutter) + 8
     : Math.max(s.layout.gutter + 8, Math.min(x1, s.width - 9));
   let text = action(s.doc, s.ops, step.op!);
@@ -136,8 +137,8 @@ function drawFaultStep(g: Pen, s: Scene, step: Step, at: number) {
   s.hits.push({ x0, x1, y: bar.y, h: 15, thing: { kind: 'step', at } });
 }
 
-// Labels may not overlap. So the wrong answer gets its label first, then the write
-// that it should have returned.
+// Labels must not overlap. So the wrong answer gets its label first, and the
+// write that the read should have returned gets its label second.
 const precedence = { wrong: 0, subject: 1, plain: 2 };
 
 export function drawSteps(g: Pen, s: Scene) {
@@ -151,8 +152,8 @@ export function drawSteps(g: Pen, s: Scene) {
   }
 }
 
-// Draws an arrow from the write to the answer that should have returned it, while
-// that answer is selected.
+// While the wrong answer is selected, draws an arrow to it from the write that
+// it should have returned.
 export function drawDuty(g: Pen, s: Scene) {
   const { story, colours: c } = s;
   const on = (story?.steps ?? []).some(

@@ -75,7 +75,7 @@ function drawOperations(g: Pen, s: Scene, lane: ClientLane, colour: string, only
     const x0 = Math.max(s.layout.gutter, xOf(s, call[row]));
     const x1 = Math.max(x0 + 1, Math.min(s.width, xOf(s, end[row])));
     if (x1 - x0 >= 3 && kind[row] === Kind.Get) {
-      flush();  // a read is a bracket
+      flush();  // draw a read as a bracket
       g.rect(x0, y + h - 2, x1 - x0, 2);
       g.rect(x0, y, 1, h);
       g.rect(x1 - 1, y, 1, h);
@@ -92,8 +92,8 @@ function drawOperations(g: Pen, s: Scene, lane: ClientLane, colour: string, only
   g.fill();
 }
 
-// Draws a sign for each operation that failed or got no answer, at every zoom, but
-// at most one for each 3 pixels.
+// Draws a symbol for each operation that failed or got no answer, at every zoom
+// level, but at most one symbol per 3 pixels.
 function drawOddOnes(g: Pen, s: Scene) {
   const { call, end, outcome } = s.ops;
   const lanes = new Map(s.layout.clients.map((lane) => [lane.client, { lane, last: -9 }]));
@@ -126,8 +126,8 @@ function drawOddOnes(g: Pen, s: Scene) {
   }
 }
 
-// Writes the key and the value beside each operation, if a pixel is less than
-// 60 µs.
+// Writes the key and the value beside each operation. Called only if a pixel
+// covers less than 60 µs.
 function drawActions(g: Pen, s: Scene, lane: ClientLane, told: Set<number>) {
   const { rows, reach } = s.lanes.byClient[lane.client];
   g.font = font(11);
@@ -264,8 +264,8 @@ export function drawNames(g: Pen, s: Scene) {
   g.fillRect(0, l.nodesTop - 5, s.width, 1);
 }
 
-// Draws the titles of the faults. A title that does not fit into its bar is to the
-// right of it.
+// Draws the titles of the faults. A title that does not fit into its bar is
+// drawn to the right of the bar.
 export function drawFaultTitles(g: Pen, s: Scene) {
   const numbers = new Map((s.story?.steps ?? []).flatMap(
     (step, i) => step.fault === undefined ? [] : [[step.fault, i] as const]));

@@ -1,5 +1,5 @@
-// Finds the operations of a client in the visible part of time without a search
-// through all of them.
+// Indexes the operations by client (one lane each), so that those in the
+// visible time range are found without a full scan.
 import { Outcome, type Document, type Operations } from './document';
 
 // The operations of one client, ordered by the time of the call. `reach[i]` is
@@ -34,8 +34,8 @@ export class Lanes {
   laneOf = (row: number) => Math.min(this.ops.client[row], this.doc.clients + 1);
 }
 
-// Returns the first index >= `from` whose value is at least `t`. The steps double
-// before the binary search, because the result is mostly near `from`.
+// Returns the first index >= `from` whose value is at least `t`. Uses
+// exponential search, because the result is usually near `from`.
 export function firstAtLeast(sorted: Float64Array, t: number, from = 0): number {
   let low = from;
   let step = 1;

@@ -1,21 +1,23 @@
-// Decides which lanes the picture has, their positions and their heights. Only the
-// lanes of the explanation are tall enough for text, so that a dozen clients fit.
+// Decides which lanes (rows) the timeline has, and their positions and heights.
+// Usually only the lanes that the explanation refers to are tall enough for
+// text, so that a dozen clients fit.
 import type { Document, Story } from './document';
 import type { Lanes } from './lanes';
 
 export interface FaultBar { fault: number; y: number }
 export interface ClientLane { client: number; y: number; h: number; tall: boolean }
-// `works`: the y offset at which its background work is drawn; 0: it had none.
+// `works` is the y offset for the node's background work, or 0 if none is
+// drawn.
 export interface NodeLane { node: number; y: number; h: number; works: number }
 export interface Layout {
-  gutter: number;  // names of the lanes, left of the picture
+  gutter: number;  // width of the lane names on the left
   narrow: boolean;
   faults: FaultBar[];
   clients: ClientLane[];
   nodes: NodeLane[];
   nodesTop: number;
   height: number;
-  hidden: string;  // a sentence on the clients and nodes without a lane
+  hidden: string;  // says how many clients and nodes have no lane
 }
 
 export const axisHeight = 22;
@@ -43,8 +45,8 @@ function placeFaults(doc: Document, top: number): FaultBar[] {
   });
 }
 
-// Returns all nodes, or in a large cluster only those that led, were down or had a
-// fault.
+// Returns all nodes. In a large cluster, returns only those that were leader,
+// were down or had a fault.
 function nodesToShow(doc: Document): number[] {
   const all = doc.nodes.map((_, i) => i);
   if (all.length <= nodesMost) return all;

@@ -24,7 +24,8 @@ export type Slope = 'rising' | 'falling' | 'crossed';
 
 // Fills with diagonal strokes, which can be seen without colour.
 export function hatch(g: Pen, x: number, y: number, w: number, h: number, gap: number, slope: Slope) {
-  // Clips to the canvas, because a fault can be a thousand times as wide.
+  // Clips to the canvas, because the bar of a fault can be a thousand times
+  // wider than the canvas.
   const left = Math.max(x, -h);
   const right = Math.min(x + w, g.canvas.clientWidth + h);
   if (right <= left) return;
@@ -41,7 +42,8 @@ export function hatch(g: Pen, x: number, y: number, w: number, h: number, gap: n
   g.restore();
 }
 
-// Shortens the text to the width. Returns nothing if only a letter or two fit.
+// Shortens the text to `width`. Returns '' if at most three letters would
+// remain.
 export function fitted(g: Pen, text: string, width: number): string {
   if (g.measureText(text).width <= width) return text;
   let low = 0;

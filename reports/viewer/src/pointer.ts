@@ -1,5 +1,5 @@
-// Mouse and touch: dragging moves the picture; Ctrl with the wheel, or two fingers,
-// zoom. The wheel alone scrolls the page.
+// Handles mouse and touch input. Dragging moves the picture. Ctrl + wheel, or a
+// two-finger pinch, zooms. The wheel alone scrolls the page.
 import { firstAtLeast } from './lanes';
 import { timeAt, xOf, type Thing } from './scene';
 import type { Stage } from './stage';
@@ -78,7 +78,7 @@ export function followPointer(stage: Stage, canvas: HTMLCanvasElement) {
     const factor = start.apart > 0 ? start.apart / Math.max(10, Math.abs(xs[0] - xs[1])) : 1;
     const pixel = (start.to - start.from) / (s.width - s.layout.gutter);
     const left = canvas.getBoundingClientRect().left + s.layout.gutter;
-    // Moves the picture with the fingers, so that each stays over the same time.
+    // Moves the picture so that each finger stays over the same point in time.
     const held = start.from + (start.x - left) * pixel;
     const from = held - (middle - left) * pixel * factor;
     stage.go(from, from + (start.to - start.from) * factor, true);
@@ -95,7 +95,8 @@ export function followPointer(stage: Stage, canvas: HTMLCanvasElement) {
     stage.zoom(0.25, timeAt(stage.scene, event.clientX - canvas.getBoundingClientRect().left)));
 }
 
-// The overview: dragging selects a part of the run, and a click moves the view.
+// Handles input on the overview: dragging selects a time range, and a click
+// moves the view.
 export function choosePart(stage: Stage, canvas: HTMLCanvasElement) {
   const { doc, scene } = stage;
   const time = (event: PointerEvent) => {

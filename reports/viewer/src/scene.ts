@@ -1,4 +1,5 @@
-// The state of the picture: the data, the visible part of time, and the selection.
+// The state of the picture: the data, the visible time range, and the
+// selection.
 // All drawing functions read it; only stage.ts changes it.
 import type { Document, Messages, Operations, Story } from './document';
 import type { Lanes } from './lanes';
@@ -15,13 +16,13 @@ export interface Hit { x0: number; x1: number; y: number; h: number; thing: Thin
 export interface Scene {
   doc: Document; ops: Operations; lanes: Lanes; messages: Messages;
   story: Story | null;
-  from: number; to: number;  // the part of time in view
+  from: number; to: number;  // the visible time range
   selected: Thing | null; hovered: Thing | null;
-  now: number | null;  // the moment that is played
+  now: number | null;  // the playback position
   showMessages: boolean;
-  matches: Uint8Array | null;  // by operation; null: nothing is searched for
+  matches: Uint8Array | null;  // by operation; null: no active search
   layout: Layout; width: number; colours: Colours;
-  hits: Hit[];  // of the last drawing, later ones on top
+  hits: Hit[];  // clickable areas as last drawn; later ones are on top
 }
 
 export const xOf = (s: Scene, t: number) =>

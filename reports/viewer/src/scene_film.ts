@@ -1,4 +1,4 @@
-// The film of the part of the run that can be played.
+// Builds the Film (the data of the animation) for the recorded part of the run.
 import { Outcome, type Document, type Messages, type Operations, type Story, firstClient } from './document';
 import { Film, type FilmData, copiesOf } from './film/film';
 import { scripted, workNames } from './words';
@@ -15,9 +15,9 @@ const held = 7;
 
 const groupsMost = 2;
 
-// The groups to show: those between which keys moved last, or else the first
-// ones. A node is drawn only once, so if groups share a node, only the first
-// group is shown.
+// Returns the groups to show: the groups between which keys moved last, or else
+// the first groups. A node is drawn only once, so if groups share a node, only
+// the first group is shown.
 function groupsOf(doc: Document): Document['groups'] {
   const members = doc.groups.flatMap(([, nodes]) => nodes);
   if (new Set(members).size < members.length) return doc.groups.slice(0, 1);
@@ -51,7 +51,8 @@ function clientsOf(doc: Document, ops: Operations, story: Story | null): number[
     .slice(0, Math.max(clientsMost - 1, new Set(told).size)).slice(0, clientsMost).sort((a, b) => a - b);
 }
 
-// The write that the explanation is about is lost if no disk has it in the end.
+// Returns the id of the write that the story explains, if no disk has this
+// write at the end.
 function lostOf(ops: Operations, story: Story | null): number[] {
   if (!story || story.subject < 0 || story.copies.length === 0) return [];
   return story.copies.every(([, from, , end]) => from < 0 || end !== '') ? [ops.id[story.subject]] : [];
@@ -110,8 +111,8 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   return new Film(data);
 }
 
-// The write to follow: the subject of the explanation, or else the first write
-// that was answered after a fault.
+// Returns the write that the animation highlights: the subject of the
+// explanation, or else the first write that was answered after a fault.
 export function writeOf(film: Film, ops: Operations, story: Story | null): number {
   if (story && story.subject >= 0) return ops.id[story.subject];
   const first = Math.min(...film.faults.map((fault) => fault.from).filter((from) => from >= film.from), film.load);

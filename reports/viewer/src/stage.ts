@@ -41,7 +41,8 @@ export class Stage {
     return () => { this.listeners = this.listeners.filter((other) => other !== listener); };
   }
 
-  // Draws at once. Other files call `changed`, which draws once for each frame.
+  // Draws immediately. Other files call `changed`, which draws at most once per
+  // frame.
   draw() {
     drawLanes(this.lanes, this.scene);
     drawOverview(this.overview, this.scene);
@@ -100,8 +101,8 @@ export class Stage {
     this.go(from + (to - from) * part, to + (to - from) * part);
   }
   everything() { this.go(0, this.doc.end); }
-  // Shows the time of the failure; without a failure the time of the load, because
-  // little happens after it.
+  // Shows the time range of the failure. If there is no failure, shows the time
+  // range of the load, because little happens after the load.
   home(now = false) {
     const { story } = this.scene;
     if (!story) return this.go(0, Math.min(this.doc.end, this.doc.load * 1.04), now);
@@ -176,7 +177,7 @@ export class Stage {
     at = (at + by + faults.length) % faults.length;
     this.select({ kind: 'fault', at: faults[at] });
   }
-  // Marks the moment that is played, and keeps it in view.
+  // Marks the playback position, and keeps it in view.
   showTime(now: number | null) {
     const { from, to } = this.scene;
     this.scene.now = now;

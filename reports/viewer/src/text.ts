@@ -1,5 +1,6 @@
-// Connects the text of the page with the picture: a click on a step, a reason or a
-// fault selects it there. The text itself is plain HTML and needs no script.
+// Connects the text of the page with the picture: a click on a step, a piece of
+// evidence or a fault selects it in the picture. The text itself is plain HTML
+// and needs no script.
 import { same, target, type Thing } from './scene';
 import type { Stage } from './stage';
 

@@ -55,8 +55,8 @@ std::string CommitLine(const std::string& folder) {
   return log.ok() ? log.out.substr(0, log.out.find('\n')) : "?";
 }
 
-// All violations in the output of `run --json`; none if it is not such a
-// document.
+// Returns all violations in the output of `run --json`. Returns an empty list
+// for any other text.
 std::vector<std::string> ViolationsIn(const std::string& document) {
   std::vector<std::string> ids;
   const auto run = reports::ParseJson(document);
@@ -91,8 +91,9 @@ int Skip(const std::string& why) {
   return kCannotJudge;
 }
 
-// Interprets the result of the tool. A violation other than the one that is
-// looked for belongs to another bug, so such a revision is skipped.
+// Turns the result of `wringer run` into kHeld, kFinding or kCannotJudge. Skips
+// a revision that shows a violation other than the wanted one, because that is
+// a different bug.
 int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
   // A crash of the engine is a finding, too: 134 is abort, 139 a segmentation
   // fault.
@@ -146,7 +147,8 @@ int Step(const BisectOptions& options) {
       RunProgram({.words = RunWords(options), .folder = "", .capture = true}));
 }
 
-// A worktree with a copy of the scenario; both are removed at the end.
+// A temporary git worktree and a copy of the scenario. The destructor removes
+// both.
 class Workshop {
  public:
   Workshop() = default;
@@ -246,8 +248,8 @@ class Search {
     return kHeld;
   }
 
-  // Judges the revision that is checked out, in a separate process. `*shown`
-  // gets the violation that it prints.
+  // Judges the revision that is checked out, in a separate process. Sets
+  // `*shown` to the violation that this process prints.
   int Try(std::string* shown) {
     std::error_code error;
     std::vector<std::string> words = {

@@ -1,4 +1,4 @@
-// Identifies this build, so that campaigns compare only runs of the same one.
+// Identifies this build, so that campaigns compare only runs of the same build.
 #ifndef WR_SIM_CLI_CAMPAIGN_BUILD_ID_H_
 #define WR_SIM_CLI_CAMPAIGN_BUILD_ID_H_
 

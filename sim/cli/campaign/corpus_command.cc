@@ -114,9 +114,9 @@ int AddSeed(const CommonOptions& common, const CorpusOptions& options,
   return kHeld;
 }
 
-// The violation that the file names, or the one that a run with its mutants
-// shows. A capsule names the violation of its run, even if its scenario does
-// not expect one.
+// Returns the violation that the file names, or else the violation of `record`,
+// a run with the file's mutants. A capsule names the violation of its run, even
+// if its scenario does not expect a violation.
 std::string ViolationOf(const sim::Scenario& scenario,
                         const sim::RunRecord& record) {
   if (scenario.regression) return scenario.regression->violation;
@@ -128,8 +128,8 @@ std::string ViolationOf(const sim::Scenario& scenario,
 }
 
 // True if the scenario expects the violation and shows it without planted bugs.
-// Its regression expects nothing, so it would pass if the design allows the
-// violation.
+// This needs a separate check: the regression file expects no violation, so it
+// would pass if the design allows this violation.
 bool ShowsAsExpected(sim::Scenario scenario, std::uint64_t seed,
                      const std::string& violation) {
   if (scenario.expect.violation != violation) return false;
@@ -212,7 +212,7 @@ int Add(const CommonOptions& common, const CorpusOptions& options) {
   return kHeld;
 }
 
-// The result of one regression. `run` is null if it did not run.
+// The result of one regression. `run` is null if the regression was not run.
 struct Verified {
   std::string path;
   const sim::RunRecord* run = nullptr;

@@ -25,7 +25,7 @@ using sim::CorpusSeed;
 using sim::PlannedRun;
 using sim::PlannedScenario;
 
-// For a regression without a fixed seed.
+// The seed for a regression that does not specify one.
 constexpr std::uint64_t kDefaultSeed = 1;
 
 PlannedScenario Planned(const std::string& path, sim::Scenario scenario) {
@@ -55,7 +55,7 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   return true;
 }
 
-// Returns nothing if the scenario no longer exists or rejects the seed's flags.
+// Returns nullopt if the scenario no longer exists or rejects the seed's flags.
 std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
   SeedSource source;
   if (!ReadRunWords(seed.flags, &source.swarm, &source.settings)) {

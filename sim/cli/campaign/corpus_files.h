@@ -31,12 +31,12 @@ std::string SourceOf(const sim::CorpusSeed& seed);
 struct Corpus {
   std::vector<sim::PlannedScenario> regressions;  // by path
   std::vector<sim::CorpusSeed> seeds;
-  // By SourceOf. Scenarios that cannot be read are missing.
+  // The key is SourceOf(seed). Scenarios that cannot be read are left out.
   std::map<std::string, SeedSource> sources;
 };
 
-// Reads both parts. If a regression or the list of seeds is invalid, prints
-// the errors and returns nothing.
+// Reads the regressions and the list of seeds. If one of them is invalid,
+// prints the errors and returns nullopt.
 std::optional<Corpus> LoadCorpus(const CommonOptions& common,
                                  const CorpusOptions& options);
 
@@ -52,8 +52,9 @@ bool StillShows(const sim::CorpusSeed& seed, const sim::RunRecord& record);
 absl::Status WriteSeeds(const std::string& path,
                         std::vector<sim::CorpusSeed> seeds);
 
-// The text of a regression file, made from a scenario that fails. It expects
-// the scenario to pass. `violation`: what the scenario showed before the fix.
+// Returns the text of a regression file, made from a scenario that fails. The
+// file expects the scenario to pass. `violation` is the violation that the
+// scenario showed before the fix.
 std::string RegressionText(const sim::Scenario& scenario, std::uint64_t seed,
                            const std::string& violation,
                            const std::string& fixed_in);

@@ -91,8 +91,8 @@ std::string Above(std::filesystem::path place) {
 }
 
 // Finds the source checkout, which has scripts and stored digests. Searches the
-// current folder and its parents, then those of the executable. "" if neither
-// is in a checkout.
+// current folder and its parents, then the parents of the executable. Returns
+// "" if there is no checkout.
 std::string FindTree() {
   std::error_code error;
   const std::string here = Above(std::filesystem::current_path(error));
@@ -256,7 +256,7 @@ Diagnosis CheckStoredDigests() {
 
 Diagnosis CheckMatrix() {
   const std::string tree = FindTree();
-  // The user asked for this check by name, so report a failure if it cannot
+  // The user asked for this check with --deep, so report a failure if it cannot
   // run.
   if (tree.empty()) {
     return Judged(
@@ -264,8 +264,8 @@ Diagnosis CheckMatrix() {
         "--deep builds wringer and needs a checkout, and there is none here",
         kToolFailed);
   }
-  // The script prints its progress table to stdout, which is reserved for the
-  // diagnosis.
+  // Redirect the script's progress table to stderr, because stdout is reserved
+  // for the diagnosis.
   const Ended ended =
       RunProgram({.words = {"sh", "-c", "exec scripts/determinism-matrix >&2"},
                   .folder = tree,

@@ -28,19 +28,21 @@ struct Diagnosis {
 Diagnosis BuildFacts();
 // Cores, memory, and the programs that building and --deep need.
 std::vector<Diagnosis> MachineFacts();
-// Two runs of one seed have the same digest.
+// Checks that two runs of one seed have the same digest.
 Diagnosis CheckRepeat();
-// Each kind of fault has an effect, and the ledger reports no effect when the
-// fault is disabled.
+// Checks that each kind of fault has an effect, and that the ledger reports no
+// effect when the fault is disabled.
 std::vector<Diagnosis> CheckBites();
-// A mutant is detected, and the same scenario passes without it.
+// Checks that a mutant is detected, and that the same scenario passes without
+// the mutant.
 Diagnosis CheckCanary();
-// Crashes, hangs and excessive memory use of a worker are distinguished.
+// Checks that a crash, a hang and excessive memory use of a worker are each
+// recognized.
 Diagnosis CheckWorkers();
-// The digests of scenarios equal those in tests/golden/digests.txt.
+// Checks that the digests of scenarios equal those in tests/golden/digests.txt.
 Diagnosis CheckStoredDigests();
-// Runs scripts/determinism-matrix: every compiler, and without FMA. Takes
-// minutes.
+// Runs scripts/determinism-matrix, which compares digests across all compilers,
+// and without fused multiply-add (FMA). Takes minutes.
 Diagnosis CheckMatrix();
 
 }  // namespace wringer::cli

@@ -20,8 +20,8 @@
 
 namespace wringer::cli {
 
-// Checks the flags before anything runs. `resumes`: --resume was given. Returns
-// kHeld, or prints the mistake and returns kUsage.
+// Checks the flags before anything runs. `resumes` is true if --resume was
+// given. Returns kHeld, or prints the mistake and returns kUsage.
 int CheckShardFlags(const ShardFlags& flags, bool resumes);
 
 // Opens the results for --resume, or to add the records of one shard.
@@ -32,8 +32,8 @@ absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
 // The shard that this process runs, if --shard was given.
 std::optional<sim::Shard> ShardOf(const ShardFlags& flags);
 
-// Makes the runs of one shard, and returns the exit code. Findings do not
-// affect the code, because the process that collects the shards judges them.
+// Executes the runs of one shard, and returns the exit code. Findings do not
+// affect the exit code, because the collecting process reports them.
 int RunOneShard(const CommonOptions& common, const ShardFlags& flags,
                 sim::Campaign* campaign);
 

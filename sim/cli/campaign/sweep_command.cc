@@ -223,7 +223,7 @@ class Sweep {
     return limits;
   }
 
-  // How many runs were made at a time, on average.
+  // Returns the average number of runs that executed in parallel.
   int UsedWorkers(std::int64_t real_ns) const {
     if (options_.shards.shards == 0) return Workers();
     return static_cast<int>(std::max<std::int64_t>(
@@ -238,8 +238,8 @@ class Sweep {
     sim::RunRecord record = sim::RunAndJudge(
         {scenario, seed, replay,
          /*marks_over_all=*/!planned.pinned.has_value(), &stacks_});
-    // Faults drawn by the swarm exist in one run only, so no other run can
-    // fire them.
+    // The swarm draws new faults for each run, so do not report a fault that
+    // did not fire in its only run.
     if (options_.swarm.on) record.unfired.clear();
     return record;
   }

@@ -66,9 +66,9 @@ const sim::PlannedScenario* Find(const SweepOutcome& outcome,
   return nullptr;
 }
 
-// Repeats the run of the kind and saves capsule, history and trace in
-// `folder`. Returns an empty string if the run did not end, or ended
-// differently.
+// Repeats the run that showed `kind`, and saves capsule, history and trace in
+// `folder`. Returns the path of the capsule, or "" if the original run did not
+// finish or the repeated run differs.
 absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
                                         const sim::FailureKind& kind,
                                         const std::string& folder) {

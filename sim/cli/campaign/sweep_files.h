@@ -22,13 +22,14 @@ struct SweepBaseline {
 // Reads the findings from a results folder, results/latest or a findings.json.
 // Errors: kNotFound, kInvalidArgument.
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
-// The newest results next to `folder` that come from the same scenarios and
-// options.
+// Returns the newest earlier results, among the siblings of `folder`, that come
+// from the same scenarios and options.
 SweepBaseline FormerSweep(const std::string& folder);
 
-// Writes a folder for each kind of failure with the scenario resolved for its
-// seed. For the first few kinds also saves a capsule, the history and a trace.
-// Sets `replays`. Without `results` the replay lines name the seed.
+// Writes a folder for each kind of failure, with the resolved scenario for its
+// seed. For the first few kinds, also saves a capsule, the history and a trace.
+// Sets `outcome->replays`. If `results` is null, saves nothing, and the replay
+// lines use --seed.
 absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir* results,
                           SweepOutcome* outcome);

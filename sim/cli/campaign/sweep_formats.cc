@@ -77,7 +77,7 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-// The first kind of failure that counts against a scenario.
+// Returns the first kind of failure that makes the scenario at `path` fail.
 const ComparedKind* BlamedKind(const SweepOutcome& o, const std::string& path) {
   for (const ComparedKind& listed : o.kinds) {
     const bool counts =
@@ -124,8 +124,8 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
   return c;
 }
 
-// Failures that belong to no single scenario: a fault without effect, a missed
-// mark.
+// Returns a test case for failures that belong to no single scenario, such as a
+// fault without effect or a missed mark.
 reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";

@@ -40,7 +40,7 @@ struct SweepOutcome {
   std::map<std::string, std::string> replays;
   // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;
-  // Pages about failures, by ComparedKind::Id().
+  // Paths of the HTML pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;
   // Kinds whose repeated run had a different digest.
   std::vector<std::string> unstable;
@@ -52,7 +52,7 @@ struct SweepOutcome {
   // Timeline faults that fired in no run.
   std::vector<std::string> never_fired;
 
-  // Scenarios of which no run tested anything.
+  // Scenarios in which no run had anything to check.
   std::vector<std::string> untested;
   // Planted bugs that no run of their scenario executed: "PATH: name".
   std::vector<std::string> unreached;
@@ -69,16 +69,15 @@ struct SweepOutcome {
   ExitCode exit_code() const;
 };
 
-// A kind of fault that fired this often and never had an effect fails the
-// campaign.
+// The sweep fails if a kind of fault fired this often and never had an effect.
 inline constexpr std::uint64_t kFiredOften = 20;
 
-// Marks that scenarios expect, but none of their runs reached: "PATH: mark".
-// Ignores scenarios without a conclusive run.
+// Returns the marks that a scenario expects but none of its runs reached, as
+// "PATH: mark". Ignores scenarios that have a fixed seed or did not run.
 std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
                                      const sim::Tally& tally);
-// Marks that designs of the plan could reach, but no run reached. `possible`:
-// the number of marks that could be reached.
+// Returns the marks that the designs in the plan can reach, but that no run
+// reached. Sets `*possible` to the number of reachable marks.
 std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
                                          const sim::Tally& tally,
                                          std::size_t* possible);

@@ -61,7 +61,8 @@ std::string PageHeader(const SweepOutcome& o) {
   const sim::Tally& t = *o.tally;
   const std::vector<std::string> never = t.NeverChecked();
   const std::string verdict = SweepVerdict(o);
-  // "FAIL   2 kinds of failure": the flag shows the first word.
+  // In "FAIL   2 kinds of failure", skip the first word: `flag` already shows
+  // it.
   const std::size_t rest = verdict.find("   ");
   const std::string head =
       rest == std::string::npos ? PassHead(o) : verdict.substr(rest + 3);

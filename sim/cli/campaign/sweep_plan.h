@@ -13,8 +13,8 @@
 
 namespace wringer::cli {
 
-// Returns the plan. If the arguments are invalid, prints the errors and
-// returns nothing.
+// Returns the plan. If the arguments are invalid, prints the errors and returns
+// nullopt.
 //
 // A scenario given as a file runs with every seed. A scenario from a directory
 // that fixes its seed (a gallery example, a regression) runs only once, with
@@ -33,7 +33,7 @@ std::string InvocationJson(const SweepOptions& options,
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options);
 
 // --seeds-from commit: derives the first seed from the current commit.
-// kFailedPrecondition outside of a git checkout.
+// Returns kFailedPrecondition outside of a git checkout.
 absl::StatusOr<std::uint64_t> SeedOfCommit();
 
 }  // namespace wringer::cli

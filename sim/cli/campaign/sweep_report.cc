@@ -106,8 +106,8 @@ std::string ChecksLine(const SweepOutcome& o) {
   return line + "\n";
 }
 
-// The share of answers that were really judged: a wrong one would have failed
-// its run, because no fault excuses it.
+// Shows the share of answers that were really checked. For these, a wrong
+// answer would have failed the run, because no fault excuses it.
 std::string JudgedLine(const SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {
@@ -135,8 +135,8 @@ std::string ResultsLine(const SweepOutcome& o) {
   return text;
 }
 
-// One line with rule, role and phase. Empty if the run killed its worker,
-// because then they are not known.
+// Returns one line with the rule, role and phase of the failure. Returns "" if
+// the run killed its worker, because these are unknown then.
 std::string SignatureText(const sim::FailureKind& kind) {
   if (kind.rule.empty()) return "";
   std::string text = absl::StrCat("rule: ", kind.rule);
@@ -170,7 +170,8 @@ std::string KindText(const SweepOutcome& o, const ComparedKind& listed,
   return text;
 }
 
-// Nothing failed and every run has a verdict, but something was not tested.
+// The verdict for a sweep in which nothing failed and every run has a verdict,
+// but something was not tested.
 std::string UntestedVerdict(const SweepOutcome& o) {
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {

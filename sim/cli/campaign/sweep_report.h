@@ -16,8 +16,8 @@ std::string SweepText(const SweepOutcome& outcome, const reports::Style& style);
 std::string SweepJson(const SweepOutcome& outcome);
 // Markdown for the page of a pull request.
 std::string SweepMarkdown(const SweepOutcome& outcome);
-// One HTML file that needs no network.
-// `folder`: where the page will be, for its links.
+// Returns a self-contained HTML page. Its links are relative to `folder`, in
+// which the page will be saved.
 std::string SweepPage(const SweepOutcome& outcome, const std::string& folder);
 // JUnit XML with one test case per scenario, not per seed.
 std::string SweepJUnit(const SweepOutcome& outcome);

@@ -51,7 +51,7 @@ std::int64_t SweepScreen::real_ns() const {
   return sim::HostNanos() - began_ns_;
 }
 
-// Progress relative to the budget: time if it is limited, else runs.
+// Shows the progress against the time budget if there is one, else in runs.
 std::string SweepScreen::Progress() const {
   if (budget_ns_) {
     return absl::StrCat(ClockText(real_ns()), " / ", ClockText(*budget_ns_),

@@ -60,7 +60,7 @@ std::string LinesOf(const std::vector<CheckResult>& results,
                             style);
 }
 
-// The notes of the checks, besides their verdicts.
+// Formats the notes of the checks, one per line.
 std::string NotesOf(const std::vector<CheckResult>& results) {
   std::string text;
   for (const CheckResult& result : results) {
@@ -73,7 +73,7 @@ std::string NotesOf(const std::vector<CheckResult>& results) {
   return text;
 }
 
-// One JSON document; `write` adds the array of checks.
+// Prints one JSON document. The callback `write` adds the array of checks.
 template <typename Write>
 int PrintJson(CheckStatus overall, Write write) {
   std::string out;
@@ -201,7 +201,7 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   return PrintForeign(common, *history, results, history->ops.size());
 }
 
-// Reads the history of the path, or from standard input if the path is "-".
+// Reads the history from `path`, or from standard input if `path` is "-".
 absl::StatusOr<std::string> ReadHistory(const std::string& path) {
   if (path != "-") return ReadFile(path);
   return std::string(std::istreambuf_iterator<char>(std::cin), {});

@@ -20,8 +20,8 @@ bool IsTxnModel(Slice model);
 // Parses options.isolation. Returns the strictest level if it is empty.
 absl::StatusOr<reports::TxnLevel> TxnLevelOf(const CheckOptionsCli& options);
 
-// REQUIRES: IsTxnModel(model). InvalidArgument if the text is malformed, or if
-// options.isolation is no level.
+// REQUIRES: IsTxnModel(model). Returns InvalidArgument if the text is
+// malformed, or if options.isolation is not the name of a level.
 absl::StatusOr<reports::CheckResult> CheckTxnModel(
     const CheckOptionsCli& options, Slice model, Slice format, Slice text);
 

@@ -170,7 +170,8 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
   return absl::OkStatus();
 }
 
-// The cell that has all these values. Other axes may have any value.
+// Returns the first cell that has all `wanted` values. Other axes may have any
+// value.
 absl::StatusOr<std::size_t> FindBaseline(
     const DesignMatrix& matrix,
     const std::vector<std::pair<std::string, std::string>>& wanted) {

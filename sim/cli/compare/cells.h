@@ -1,5 +1,5 @@
-// The designs that a comparison runs: one scenario for every combination of
-// the values of its axes.
+// The designs that a comparison runs. An axis is a setting with several values.
+// Each combination of values is one cell, with its own scenario.
 #ifndef WR_SIM_CLI_COMPARE_CELLS_H_
 #define WR_SIM_CLI_COMPARE_CELLS_H_
 
@@ -20,20 +20,21 @@ struct DesignCell {
 };
 
 struct DesignMatrix {
-  std::vector<std::string> axes;  // keys
+  std::vector<std::string> axes;  // the key of each axis
   std::vector<DesignCell> cells;  // the last axis varies fastest
   // Invalid combinations with the reason: "quorum, raft: why".
   std::vector<std::string> left_out;
   std::size_t baseline = 0;  // index in cells
 };
 
-// Parses "storage.engine=btree,lsm"; the values become TOML. Commas within
-// brackets and quotes do not separate values. kInvalidArgument.
+// Parses "storage.engine=btree,lsm" and converts the values to TOML. Commas
+// within brackets and quotes do not separate values. Returns kInvalidArgument
+// if `text` is malformed.
 absl::StatusOr<sim::MatrixSpec::Axis> ParseAxis(const std::string& text);
 
-// `base`: the scenario with --set applied. kInvalidArgument if there is no
-// axis, no valid cell, or no cell that fits the baseline; the message says
-// what to change.
+// `base` is the scenario with --set applied. Returns kInvalidArgument if there
+// is no axis, no valid cell, or no cell that matches the baseline. The message
+// says what to change.
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const sim::Scenario& base);
 

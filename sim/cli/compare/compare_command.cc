@@ -63,8 +63,8 @@ std::string PathWithSettings(const char* command, const std::string& path,
   return line;
 }
 
-// Why a run has no measures. `violation`: see RecordOfDeath in
-// sim/explore/campaign.cc.
+// Explains why a run has no measures. For the values of `violation`, see
+// RecordOfDeath in sim/explore/campaign.cc.
 std::string EndText(const std::string& violation) {
   if (violation == "engine/hang") {
     return "the run took longer than run.limits.wall";
@@ -171,9 +171,10 @@ class Compare {
     return NameOfCell(axes, labels);
   }
 
-  // The command line overrides the file. A design that loses acknowledged
-  // writes, or money in transfers, is never the best one, unless a condition
-  // says how many writes may be lost.
+  // Sets the conditions (--where) and the measures (--best) that select the
+  // best design. The command line overrides the file. A design that loses
+  // acknowledged writes, or loses money in transfers, is never the best, unless
+  // a condition says how many writes may be lost.
   int SetGoals(const sim::MatrixSpec& spec) {
     std::vector<std::string> needs =
         options_.needs.empty() ? spec.where : options_.needs;
@@ -298,9 +299,9 @@ class Compare {
         ": the same requests and planned faults for each design\n"));
   }
 
-  // The plan of a sweep in which each design is a scenario. All designs run
-  // with one seed before the next seed starts, so that an interrupted
-  // comparison has complete seeds.
+  // Returns the plan of a sweep in which each design is a scenario. All designs
+  // run with one seed before the next seed starts. So an interrupted comparison
+  // still has seeds that all designs have run.
   sim::SeedPlan PlanOfDesigns() const {
     std::vector<sim::PlannedScenario> designs;
     for (std::size_t i = 0; i < matrix_.cells.size(); ++i) {
@@ -332,7 +333,8 @@ class Compare {
     return limits;
   }
 
-  // The runs are saved only if other processes make them.
+  // Opens the results folder. It is needed only if the runs are split into
+  // shards.
   absl::Status OpenFolder() {
     if (!options_.resume.empty()) {
       WR_ASSIGN_OR_RETURN(sim::ResultsDir results,
@@ -393,7 +395,8 @@ class Compare {
     return kHeld;
   }
 
-  // The number of runs at a time, if all shards can start at once.
+  // Returns the number of parallel runs, assuming that all shards start at
+  // once.
   int AtATime() const {
     const std::string& runner = options_.shards.runner;
     if (runner != "slurm" && runner != "parallel") return Limits().pool.workers;
@@ -455,7 +458,8 @@ class Compare {
     run.guarantees.fill(reports::GuaranteeState::kUndecided);
   }
 
-  // Drops seeds that not all designs have run. False if none is left.
+  // Drops seeds that not all designs have run. Returns false if no seed is
+  // left.
   bool KeepWholeSeeds() {
     std::size_t kept = 0;
     for (std::size_t seed = 0; seed < seeds_; ++seed) {
@@ -486,7 +490,7 @@ class Compare {
     return false;
   }
 
-  // Faults were planned, and none had an effect on any design.
+  // True if faults were planned, but none had an effect on any design.
   bool Undisturbed() const {
     std::uint64_t planned = 0;
     std::uint64_t effective = 0;
@@ -507,7 +511,7 @@ class Compare {
   reports::FailureRates rates_;    // --a-year
   bool usual_needs_ = false;       // kUsualNeeds were added to c_.needs
   std::vector<std::size_t> done_;  // number of designs that have run, by seed
-  std::map<std::string, std::size_t> numbers_;  // of designs, by NumberedName
+  std::map<std::string, std::size_t> numbers_;  // index, by NumberedName
   std::optional<sim::ResultsDir> results_;
   std::vector<sim::Shard> missing_;  // shards that did not end
   fiber::StackReserve stacks_;       // used in workers

@@ -29,8 +29,8 @@ using reports::GuaranteeState;
 using reports::kNoValue;
 using reports::Measure;
 
-// The number of values before the texts: seed, digest, faults, the client's
-// limit, the length of the first text, guarantees and measures.
+// The number of values before the texts: seed, digest, three fault fields,
+// `client_decides`, the length of the first text, guarantees and measures.
 constexpr std::size_t kNumbers =
     7 + reports::kGuaranteeCount + reports::kMeasureCount;
 
@@ -123,7 +123,7 @@ void CountFaults(const sim::Ledger& ledger, ComparedRun* run) {
   run->faults_hash = Hash64(hits);
 }
 
-// Failures that are bugs in every design.
+// Returns a failure that is a bug in every design, or "" if there is none.
 std::string DefectOf(const sim::Scenario& scenario,
                      const sim::RunResult& result) {
   if (!result.defects.empty()) return result.defects[0];
@@ -143,8 +143,8 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
-// Why the cluster did not serve again, whether or not its design promises that.
-// Empty if the cluster recovered.
+// Returns why the cluster did not recover, even if its design does not
+// guarantee recovery. Returns "" if the cluster recovered.
 std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
                    const sim::Streams& streams) {
   if (result.end == sim::RunEnd::kStuck) {
@@ -152,7 +152,7 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
                                         : result.stuck_because;
   }
   sim::Scenario judged = scenario;
-  // Judge all designs alike, whatever the scenario expects.
+  // Ignore [expect], so that all designs are judged by the same rules.
   judged.expect = {};
   sim::Verdict verdict;
   JudgeServing(judged, result, streams, &verdict);

@@ -20,8 +20,9 @@ reports::ComparedRun MeasureDesign(const sim::Scenario& scenario,
                                    std::uint64_t seed,
                                    fiber::StackReserve* stacks);
 
-// All numbers of the run in decimal, separated by blanks, then its texts.
-// Decoding returns an equal run; kDataLoss if the text is invalid.
+// Encodes all numbers of the run in decimal, separated by spaces, and then its
+// texts. DecodeComparedRun returns an equal run, or kDataLoss if the text is
+// invalid.
 std::string EncodeComparedRun(const reports::ComparedRun& run);
 absl::StatusOr<reports::ComparedRun> DecodeComparedRun(const std::string& text);
 

@@ -1,5 +1,5 @@
-// Describes in words what a comparison tested. Its result is valid only for
-// this workload, this hardware, these clocks and these faults.
+// Describes in words what a comparison tested. The result of a comparison is
+// valid only for its workload, hardware, clocks and faults.
 #ifndef WR_SIM_CLI_COMPARE_TESTED_H_
 #define WR_SIM_CLI_COMPARE_TESTED_H_
 
@@ -15,9 +15,9 @@ namespace wringer::cli {
 // the clocks. False for design choices, such as consistency levels.
 bool IsLoad(Slice key);
 
-// One sentence each for workload, hardware, clocks and faults, and one for the
-// classes of faults that were not tried. Values that differ between the designs
-// are called "varied".
+// Returns one sentence each for workload, hardware, clocks and faults, and one
+// for the classes of faults that were not tried. Values that differ between the
+// designs are called "varied".
 std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells);
 
 }  // namespace wringer::cli

@@ -73,8 +73,8 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
   return file;
 }
 
-// Looks for wringerd beside this program (an installation), then in its own
-// folder of a build tree.
+// Looks for wringerd beside this program (in an installation), then in
+// engine/daemon of the build tree.
 std::string FindBinary() {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -87,7 +87,7 @@ std::string FindBinary() {
   return "";
 }
 
-// Parses `add`, `replace n3` or `remove n3`. False if `words` has another form.
+// Parses `add`, `replace n3` or `remove n3`. Returns false for anything else.
 bool ReadChange(const std::vector<std::string>& words,
                 std::optional<deploy::Change>* change) {
   const std::string& verb = words.front();
@@ -104,8 +104,8 @@ bool ReadChange(const std::vector<std::string>& words,
   return true;
 }
 
-// The arguments for ReadChange. Empty unless the command makes or plans an
-// `add`, `replace` or `remove`.
+// Returns the arguments for ReadChange. Returns an empty list unless the
+// command executes or plans an `add`, `replace` or `remove`.
 std::vector<std::string> ChangeIn(const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
   if (options.verb != "plan") words.insert(words.begin(), options.verb);
@@ -165,7 +165,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
   return order;
 }
 
-// `backup` and `restore`, which name the folders of backups.
+// Runs `backup` or `restore`, whose arguments are backup folders, not nodes.
 int RunWithFolder(const Verb& verb, const DeployOptions& options,
                   deploy::Order* order) {
   const bool writes = verb.run == deploy::BackUp;
@@ -183,7 +183,8 @@ int CarryOutTask(const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
   words.insert(words.begin(), options.scenario);
   std::string input;
-  // The file of `import` comes through stdin as well.
+  // Tasks that get stdin as `input`. `import` is not listed, because it reads
+  // /dev/stdin itself.
   constexpr Slice kWithInput[] = {"format", "certify", "write", "start"};
   if (std::find(std::begin(kWithInput), std::end(kWithInput), words[0]) !=
       std::end(kWithInput)) {

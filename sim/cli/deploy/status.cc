@@ -1,4 +1,4 @@
-// wringer deploy status: how each node is doing.
+// wringer deploy status: shows the state of each node.
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
@@ -91,7 +91,7 @@ std::string LineOf(const Order& order, const DeployedNode& node,
   return line;
 }
 
-// What is wrong, and the commands that help.
+// Describes the problems of the cluster, and the commands that fix them.
 std::string Remarks(const Order& order, const std::vector<NodeState>& states,
                     const Service& service) {
   std::string text;

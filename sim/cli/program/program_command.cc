@@ -31,12 +31,12 @@ constexpr Slice kForPrograms[] = {
     "--also",   "--html",  "--junit",   "--ack",
 };
 
-// A program that gets a script as an argument, perhaps with a version behind
-// the name.
+// A program that gets a script as an argument. Its name may be followed by a
+// version, as in "python3".
 struct Interpreter {
   Slice name;
-  Slice code;    // letters of options that run something instead of a script
-  Slice values;  // letters of options that have a value
+  Slice code;    // options that run code instead of a script file
+  Slice values;  // options that take a value
 };
 constexpr Interpreter kInterpreters[] = {
     {"bash", "cs", "oO"},   {"sh", "cs", "o"},      {"dash", "cs", "o"},
@@ -44,14 +44,14 @@ constexpr Interpreter kInterpreters[] = {
     {"ruby", "e", "CEIr"},  {"php", "rBRE", "cdz"}, {"java", "", ""},
     {"Rscript", "e", ""},   {"lua", "e", "l"},      {"go", "", ""},
 };
-// Options that are whole words.
+// Options that are whole words, not single letters.
 constexpr Slice kCode[] = {"-", "--eval", "--print"};
 constexpr Slice kClassPath[] = {"-cp", "-classpath", "--class-path"};
 constexpr Slice kWithValue[] = {"--require",     "--import",    "--loader",
                                 "--env-file",    "--rcfile",    "--module-path",
                                 "--add-modules", "--add-opens", "-tags"};
 
-// Null if `command` is not an interpreter.
+// Returns null if `command` is not an interpreter.
 const Interpreter* FindInterpreter(Slice command) {
   const Slice name = command.substr(command.rfind('/') + 1);
   for (const Interpreter& known : kInterpreters) {
@@ -64,8 +64,8 @@ const Interpreter* FindInterpreter(Slice command) {
   return nullptr;
 }
 
-// Splits `command` at spaces that are not quoted. The words keep their quotes,
-// and two spaces have an empty word between them.
+// Splits `command` at spaces that are not quoted. The words keep their quotes.
+// Two spaces in a row produce an empty word.
 std::vector<std::string> WordsOf(Slice command) {
   std::vector<std::string> words(1);
   char quote = 0;
@@ -95,7 +95,7 @@ void Anchor(const std::string& from, std::string* word) {
   *word = ShellQuoted(path.lexically_normal().string());
 }
 
-// "LANG=C" before a command.
+// True for a variable assignment before a command, such as "LANG=C".
 bool IsAssignment(Slice word) {
   const std::size_t equals = word.find('=');
   return equals != Slice::npos && word.find('/') > equals;
@@ -106,12 +106,14 @@ bool Exists(const std::string& from, const std::string& name) {
   return std::filesystem::exists(std::filesystem::path(from) / name, error);
 }
 
-// Anchors the script among the arguments of an interpreter, which start at word
-// `i`. The script is the first argument that is not an option. Later arguments
-// are data: with an absolute path, the program would change the user's files.
+// Makes the script path absolute in the arguments of an interpreter, which
+// start at word `i`. The script is the first argument that is not an option.
+// Later arguments name data files and stay relative, because otherwise the
+// program would change the user's files.
 //
-// `java Notes` and `python3 -m notes` look for their code in the folder where
-// they run. Returns the variable that tells them where it is; empty for others.
+// `java Notes` and `python3 -m notes` look for their code in the working
+// directory. For such commands, returns an assignment of the environment
+// variable that points to the code. Otherwise returns "".
 std::string AnchorScript(const std::string& from,
                          const Interpreter& interpreter, std::size_t i,
                          std::vector<std::string>* words) {
@@ -154,7 +156,7 @@ std::string ProfileOf(Slice name) {
   return std::string(name);
 }
 
-// Prints an error and returns nothing if an option is wrong.
+// Prints an error and returns nullopt if an option is wrong.
 std::optional<sim::ProgramCheckOptions> Settled(
     const ProgramOptionsCli& options, const CrashcheckOptions& crashcheck) {
   if (options.run.empty() || options.verify.empty()) {

@@ -34,7 +34,7 @@ std::string PageHeader(const sim::ProgramCheckOptions& options,
       InTag("p", SummaryText(options, result)), "</div>\n</header>\n");
 }
 
-// What the program did, with the lost steps in red.
+// Lists the steps of the program, with the lost steps in red.
 std::string StepsTable(const sim::ProgramFinding& finding) {
   if (finding.steps.empty()) return "";
   std::string out = "<div><h2>What the program did</h2>\n<table><tbody>\n";

@@ -1,4 +1,4 @@
-// The result of a crash test of a program for browsers and for CI servers.
+// Formats the result of a program's crash test for browsers and for CI servers.
 #ifndef WR_SIM_CLI_PROGRAM_PROGRAM_PAGE_H_
 #define WR_SIM_CLI_PROGRAM_PROGRAM_PAGE_H_
 
@@ -9,12 +9,12 @@
 
 namespace wringer::cli {
 
-// A self-contained HTML page. `folders`: see FindingLines.
+// Returns a self-contained HTML page. For `folders`, see FindingLines.
 std::string ProgramPage(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result,
                         const std::vector<std::string>& folders);
 
-// One test case; it fails if there is a finding.
+// Returns JUnit XML with one test case, which fails if there is a finding.
 std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
                          const sim::ProgramCheckResult& result);
 

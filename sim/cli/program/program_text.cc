@@ -34,7 +34,7 @@ std::string Listed(const std::vector<std::string>& profiles) {
   return out;
 }
 
-// Whether the search found every folder that a power loss can leave.
+// True if the search found every folder state that a power loss can leave.
 bool FoundAll(const sim::ProgramCheckResult& result) {
   return result.sampled == 0 && result.left_out == 0;
 }

@@ -12,19 +12,22 @@
 
 namespace wringer::cli {
 
-// kFinding, kHeld, or kInconclusive if the tracer could not follow an operation
-// or the verify command gave unstable results.
+// Returns kFinding or kHeld. Without a finding, returns kInconclusive if the
+// tracer could not follow an operation or the verify command gave unstable
+// results.
 int ExitCodeOf(const sim::ProgramCheckResult& result);
 
-// Summarizes the test: the number of file operations, crash points and folders.
+// Summarizes the test: the number of file operations, of crash points, and of
+// folder states that a crash can leave.
 std::string SummaryText(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result);
 
 // Describes the additional tests of --also and --real; may be empty.
 std::string FurtherText(const sim::ProgramCheckResult& result);
 
-// The lines that describe finding `number`, as pairs of a label ("lost",
-// "cure", ...) and a text. `folders`: where the first findings were saved.
+// Returns the lines that describe finding `number`, as pairs of a label
+// ("lost", "cure", ...) and a text. `folders[i]` is the folder of finding i, if
+// it was saved.
 std::vector<std::pair<std::string, std::string>> FindingLines(
     const sim::ProgramCheckOptions& options,
     const sim::ProgramCheckResult& result, std::size_t number,

@@ -1,4 +1,5 @@
-// wringer query: runs a scenario, and queries the cluster after it has settled.
+// wringer query: runs a scenario, and queries the cluster after it has
+// recovered from all faults.
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,12 +20,12 @@
 namespace wringer::cli {
 namespace {
 
-// Why the scenario's replication model cannot answer the query, with the
-// remedy; nothing if it can.
+// If the scenario's replication model cannot answer the query, returns the
+// reason and a remedy. Otherwise returns nullopt.
 std::optional<std::pair<std::string, std::string>> Obstacle(
     const sim::Scenario& scenario, const query::Query& query) {
   const auto model = sim::CapabilitiesOf(scenario);
-  if (!model.ok()) return std::nullopt;  // the run reports it
+  if (!model.ok()) return std::nullopt;  // sim::Run reports the error
   const Slice name = settings::NameOf(scenario.replication.model);
   if (!absl::c_linear_search(model->operations, wire::OpKind::kQuery)) {
     return std::pair(absl::StrCat("model \"", name, "\" has no queries"),

@@ -22,7 +22,7 @@ using query::Total;
 using query::Verb;
 using Cells = std::vector<std::string>;
 
-constexpr std::size_t kWidest = 40;  // columns of a cell
+constexpr std::size_t kWidest = 40;  // maximum width of a cell
 
 std::string CellOf(Slice value) {
   std::string text = reports::PrintableText(value);
@@ -56,8 +56,8 @@ std::string Aligned(const std::vector<Cells>& lines) {
   return text;
 }
 
-// Has one column per field that any row has, and a `value` column if any row is
-// a plain string.
+// The table has a column for each field that occurs in any row, and a `value`
+// column if any row is a plain string.
 std::string RowTable(const Answer& answer) {
   std::set<std::string> fields;
   bool strings = false;

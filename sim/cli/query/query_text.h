@@ -10,8 +10,9 @@
 
 namespace wringer::cli {
 
-// The table, and a footer with the keys read and the log position of each
-// group. Prints `seed`, so that the query can be repeated on the same data.
+// Returns the table, and a footer with the number of keys read and the log
+// position of each group. Includes `seed`, so that the query can be repeated on
+// the same data.
 std::string AnswerText(std::uint64_t seed, const query::Query& query,
                        const query::Answer& answer, std::int64_t took_ns);
 

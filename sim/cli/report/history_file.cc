@@ -21,8 +21,8 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
              "give the path of a file");
     return false;
   }
-  // Test with another file, so that an existing one is kept until the new
-  // history is ready.
+  // Test with a temporary file, so that an existing file is kept until the new
+  // content is ready.
   const std::string probe = path + ".tmp";
   const bool writable = std::ofstream(probe).is_open();
   std::filesystem::remove(probe, error);

@@ -8,9 +8,9 @@
 
 namespace wringer::cli {
 
-// Whether the file given by `flag` can be written. Otherwise prints an error
-// and returns false. Call this before the run, which may take minutes. True if
-// `path` is empty.
+// Returns true if `path`, the value of `flag`, is empty or can be written.
+// Otherwise prints an error and returns false. Call this before the run, which
+// may take minutes.
 bool CanWriteTo(const std::string& path, const std::string& flag);
 
 // Writes the history if there is a path. Returns `code`, or kToolFailed after

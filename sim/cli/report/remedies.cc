@@ -16,7 +16,7 @@ namespace wringer::cli {
 namespace {
 
 constexpr std::size_t kRemediesMost = 3;
-constexpr std::uint64_t kEventsMost = 2'000'000;  // of all runs
+constexpr std::uint64_t kEventsMost = 2'000'000;  // summed over all runs
 
 struct Choice {
   const char* model;  // the model that the choice applies to; null: all
@@ -52,8 +52,8 @@ const std::vector<Choice>& Choices() {
   return *choices;
 }
 
-// The scenario with `choice` applied. Returns nothing if the choice is invalid
-// or changes nothing.
+// Returns the scenario with `choice` applied, or nullopt if the choice is
+// invalid or changes nothing.
 std::optional<sim::Scenario> With(const sim::Scenario& scenario,
                                   const std::string& text,
                                   const Choice& choice) {
@@ -78,7 +78,7 @@ bool AnyViolated(const sim::Verdict& verdict) {
 }
 
 struct Price {
-  std::int64_t write_ns = 0;   // the median
+  std::int64_t write_ns = 0;   // median write latency
   std::int64_t outage_ns = 0;  // the longest time without a write
 };
 

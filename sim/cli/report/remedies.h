@@ -10,8 +10,8 @@
 
 namespace wringer::cli {
 
-// The choices with which no check finds a violation, at most three. Empty if
-// none helps, or if the run is so long that trying them takes too much time.
+// Returns at most three choices with which no check finds a violation. Returns
+// an empty list if no choice helps, or if the run is too long to repeat.
 // REQUIRES: checks found violations that the design allows.
 std::vector<reports::ReportRemedy> RemediesFor(const PrintedRun& run);
 

@@ -35,8 +35,8 @@ using reports::RunReport;
 constexpr std::size_t kStoriesMost = 4;
 constexpr Nanos kBeforeOracle = 500 * kMillisecond;
 
-// Says what the fault changed, or why it changed nothing. Leaves out the number
-// of fibers that a crash ended, because it tells a reader nothing.
+// Describes what the fault changed, or why it changed nothing. Omits the number
+// of fibers that a crash ended, because it does not help the reader.
 std::string OutcomeText(const sim::LedgerEntry& entry) {
   if (!entry.fired) return "it did not fire";
   if (!entry.effect.masked.empty() && entry.effect.count == 0) {
@@ -128,7 +128,7 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
   }
 }
 
-// The violations of the same rule as the main finding, on all keys.
+// Returns the main finding, and findings of the same check on other keys.
 std::vector<const reports::Finding*> FindingsToTell(const PrintedRun& run) {
   std::vector<const reports::Finding*> out;
   const reports::Finding* main = MainFinding(run);
@@ -226,8 +226,8 @@ std::string WhatWasDone(const PrintedRun& run) {
   return out;
 }
 
-// Returns the log position of the write that an explanation is about, or
-// nothing in a model without a log.
+// Returns the log position of the write that `story` explains, or nullopt in a
+// model without a log.
 std::optional<LogPosition> EntryOf(const sim::RunResult& result,
                                    const ReportStory& story) {
   if (story.subject == reports::kNoPlace) return std::nullopt;
@@ -246,9 +246,10 @@ Nanos LastAnswer(const reports::History& history) {
   return last;
 }
 
-// If a run has no story, the page animates the time after this fault. It is the
-// fault `wanted`, else the first fault. If the run failed, the default is the
-// first fault after the last successful answer. Null if no fault fired.
+// If a run has no story, the page animates the time after a fault. Returns this
+// fault: the one with the id `wanted`, else the first one. If the run failed,
+// the default is instead the first fault after the last successful answer.
+// Returns null if no fault fired.
 const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
                                Slice wanted) {
   const Nanos after =
@@ -265,9 +266,9 @@ const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
   return found;
 }
 
-// The time window that the page animates: the first story, else the time after
-// a fault, else the slowest part. To keep the page small, a long window is cut
-// to its end.
+// Returns the time window that the page animates: the first story, else the
+// time after a fault, else the slowest part. To keep the page small, only the
+// end of a long window is used.
 std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
                                     const RunReport& report, Slice wanted) {
   constexpr Nanos kAround = 20 * kMillisecond;

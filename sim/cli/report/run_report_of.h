@@ -15,10 +15,10 @@
 namespace wringer::cli {
 
 // Repeats the run to record what a RunResult does not keep (second_look.h).
-// `fault`: see Reporter.
+// For `fault`, see Reporter.
 reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 
-// For a caller that repeats the run anyway:
+// Like RunReportOf, for a caller that repeats the run itself:
 //
 //   Reporter reporter(run);
 //   options.witnesses = reporter.witnesses();
@@ -28,14 +28,15 @@ reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 class Reporter {
  public:
   // The objects that `run` points to must outlive the reporter. For a run
-  // without a failure, the page animates the time after the fault with the id
-  // `fault`, or after the first fault if no id matches.
+  // without a failure, the page animates the time after a fault. `fault` is the
+  // id of this fault; if no id matches, the first fault is used.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }
   void OnTrace(const sim::TraceLine& line) { look_->OnTrace(line); }
-  // `repeated`: a second run was made, and had the same digest as the first.
-  // Otherwise the report has no `scene` and its stories no `copies`. Call once.
+  // `repeated` is true if a second run had the same digest as the first. If it
+  // is false, the report has no `scene`, and its stories have no `copies`. Call
+  // only once.
   reports::RunReport Finish(bool repeated);
 
  private:

@@ -85,7 +85,7 @@ void SecondLook::OnInstalling(const replica::SnapshotInstalling& installing) {
   Begin(installing.node, ReportWork::kInstall);
 }
 
-// A snapshot replaced the log up to this entry.
+// A snapshot has replaced the log up to `installed.position`.
 void SecondLook::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");
   for (const LogPosition& wanted : entries_) {
@@ -107,7 +107,8 @@ void SecondLook::OnDeath(const sim::DeathNotice& death) {
   }
 }
 
-// A node finds out at its recovery that its disk lost log entries.
+// Log entries that the disk lost in a crash are detected only after recovery,
+// when the replica starts to serve.
 void SecondLook::OnServing(const replica::ReplicaView& view) {
   for (const LogPosition& wanted : entries_) {
     if (view.log_last.index >= wanted.index) continue;

@@ -44,7 +44,7 @@ class SecondLook final : public sim::RunWitness {
 
  private:
   struct Copy {
-    bool in_log = false;  // given to the disk
+    bool in_log = false;  // appended, but perhaps not yet synced
     Nanos durable_at = -1;
     Nanos gone_at = -1;
     std::string end{};

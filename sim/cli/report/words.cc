@@ -32,8 +32,8 @@ struct RuleWords {
   const char* rule;
   const char* guarantee;
   const char* broken;  // a headline
-  // What the node did wrong; follows its name in a sentence. Null if the
-  // violation is a consequence and not a cause.
+  // Describes the node's mistake; it is printed after the node's name. Null if
+  // the violation is a consequence and not a cause.
   const char* cause;
 };
 
@@ -176,7 +176,8 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
   return "";
 }
 
-// A failure that a client can notice is named before a rule that a node broke.
+// The headline prefers a failure that a client can notice to a rule that a node
+// broke.
 std::string FailHead(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
   const CheckResult* lost = FindCheck(v, "lost-acks");
@@ -350,7 +351,8 @@ std::string WorkIn(const reports::RunReport& report,
         std::min(work.to_ns, time.to_ns) - std::max(work.from_ns, time.from_ns);
     if (both > 0) taken[{work.kind, work.node}] += both;
   }
-  // Check stalls first: a stall explains a delay better than its merge does.
+  // Check stalls first: a stall explains a delay better than the compaction
+  // that caused the stall.
   for (const Work::Kind kind : {Work::kStall, Work::kInstall, Work::kCheckpoint,
                                 Work::kMerge, Work::kFlush}) {
     for (const auto& [work, took] : taken) {

@@ -12,7 +12,8 @@
 
 namespace wringer::cli {
 
-// The finding whose story is told first; null if the clients saw nothing wrong.
+// Returns the finding that the report explains first, or null if the clients
+// saw nothing wrong.
 const reports::Finding* MainFinding(const PrintedRun& run);
 
 // Capitalizes the first letter, unless `text` starts with a node name: "n1".
@@ -25,8 +26,8 @@ std::string Headline(const PrintedRun& run);
 // entry".
 std::string GuaranteeOf(const std::string& rule);
 
-// What an oracle saw a node do that caused the damage: "n2 lost its disk and
-// voted nevertheless."; empty if no oracle saw a cause.
+// Describes the cause of a failure as an oracle observed it: "n2 lost its disk
+// and voted nevertheless." Returns "" if no oracle observed a cause.
 std::string CauseSeen(const sim::RunResult& result);
 
 // A fault in the present and past tense: "n2 loses power", "n2 lost power".
@@ -41,8 +42,8 @@ FaultWords WordsFor(const sim::LedgerEntry& entry);
 std::vector<reports::ReportEvidence> SlowPartsOf(
     const PrintedRun& run, const reports::RunReport& report);
 
-// Reasons to trust a run that passed. The rest of `report` must be filled in
-// already. `slow`: the result of SlowPartsOf for this run.
+// Returns the reasons to trust a run that passed. The rest of `report` must be
+// filled in already. `slow` is the result of SlowPartsOf for this run.
 std::vector<reports::ReportEvidence> EvidenceFor(
     const PrintedRun& run, const reports::RunReport& report,
     std::vector<reports::ReportEvidence> slow, bool repeated);

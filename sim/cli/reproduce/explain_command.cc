@@ -90,11 +90,11 @@ std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
   return rules;
 }
 
-// Collects the events on the nodes shortly before a failure: elections, views,
-// suspicions, recoveries. Shown if an oracle found the failure, because then
-// there are no client operations to show. Leaves out the first start of the
-// cluster and followers that only learn of a new term. Equal events on several
-// nodes are merged into one line.
+// Collects the events on the nodes shortly before a failure: elections,
+// membership changes, suspected failures, recoveries. They are shown if an
+// oracle found the failure, because then there are no client operations to
+// show. Leaves out the first start of the cluster and followers that only learn
+// of a new term. Equal events on several nodes are merged into one line.
 class NodesStory {
  public:
   explicit NodesStory(Nanos until) : until_(until) {}
@@ -162,7 +162,8 @@ void AddFaults(const sim::RunResult& result, Nanos until, Explanation* out) {
                       [](const auto& a, const auto& b) { return a.at < b.at; });
 }
 
-// Which nodes were candidates since the last leader was elected, and how often.
+// Returns the nodes that were candidates since the last leader was elected, and
+// how often each was one.
 std::vector<LostElections> ElectionsLost(const sim::RunResult& result,
                                          Nanos until) {
   std::map<std::string, LostElections> by_node;
@@ -216,13 +217,14 @@ void AddSteps(const sim::CausalPath& path, const sim::PathQuestion& question,
   }
 }
 
-// What the second run has to record.
+// Specifies the data that the second run must record.
 struct Question {
   sim::PathQuestion path;
   Nanos until = 0;
-  // Found by an oracle, so there are no client operations.
+  // True if an oracle found the failure, so there are no client operations.
   bool of_nodes = false;
-  // The failure is something that did not happen before the end.
+  // True for a liveness failure: an expected event had not happened when the
+  // run ended.
   bool of_end = false;
 };
 
@@ -257,7 +259,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   for (Slice line : absl::StrSplit(nodes.text(), '\n', absl::SkipEmpty())) {
     std::string& text =
         out->nodes.emplace_back(absl::StripLeadingAsciiWhitespace(line));
-    // A node has replicas of several groups, and its line shows only one.
+    // A node may have replicas of several groups, but its line shows only one.
     const Slice node = Slice(text).substr(0, text.find(' '));
     const bool halted =
         absl::c_any_of(out->halts, [node](const std::string& halt) {

@@ -142,7 +142,8 @@ std::string StepsText(const Explanation& e, const Style& style) {
   return out;
 }
 
-// `what` and `more` are the JSON keys for the step's fields of the same names.
+// The parameters `what` and `more` are the JSON keys for ExplainedStep::what
+// and ExplainedStep::more.
 void WriteSteps(Slice key, const std::vector<ExplainedStep>& steps, Slice what,
                 Slice more, JsonWriter* json) {
   json->Key(key).Array();

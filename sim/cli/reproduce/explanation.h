@@ -1,5 +1,5 @@
-// What `wringer explain` found out about a failure, as plain data, and its two
-// forms: text for people and JSON for programs.
+// The result of `wringer explain` as plain data, and its two output formats:
+// text for people and JSON for programs.
 #ifndef WR_SIM_CLI_REPRODUCE_EXPLANATION_H_
 #define WR_SIM_CLI_REPRODUCE_EXPLANATION_H_
 
@@ -13,7 +13,7 @@
 
 namespace wringer::cli {
 
-// Something that happened at one time on one node.
+// An event at one time on one node.
 struct ExplainedStep {
   Nanos at = 0;
   std::string node;

@@ -1,4 +1,4 @@
-// Says where the logs of the replicas differ at a given time.
+// Reports where the logs of the replicas differ at a given time.
 #ifndef WR_SIM_CLI_REPRODUCE_LOG_DIFFERENCES_H_
 #define WR_SIM_CLI_REPRODUCE_LOG_DIFFERENCES_H_
 
@@ -18,8 +18,9 @@ class LogDifferences final : public sim::RunWitness {
   // the run ends earlier.
   LogDifferences(Nanos at, std::uint64_t last) : at_(at), last_(last) {}
 
-  // A sentence for each replica whose log differs from the longest one of the
-  // newest term. A log that is only shorter does not differ.
+  // Returns a sentence for each replica whose log differs from the longest log
+  // of the newest term. A log that is a prefix of that log does not count as
+  // different.
   const std::vector<std::string>& texts() const { return texts_; }
 
   void Attach(const sim::World* world, LookAt look) override {

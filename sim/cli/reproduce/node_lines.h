@@ -15,8 +15,8 @@ namespace wringer::cli {
 // The replicas, then the members of the config service.
 std::vector<NodeId> NodesOf(const sim::Scenario& scenario);
 
-// "n2    follower, term 7   log to 17 (durable 17)   applied 15", including
-// the line break. Without a view the node is down.
+// Returns "n2    follower, term 7   log to 17 (durable 17)   applied 15",
+// including the line break. An empty `view` means that the node is down.
 std::string NodeLine(NodeId node,
                      const std::optional<replica::ReplicaView>& view);
 

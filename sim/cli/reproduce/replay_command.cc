@@ -81,16 +81,16 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
                   "--log all --trace-window FROM..TO");
 }
 
-// Only warns about another build. Whether the run is the same is decided by
-// the digest.
+// A capsule from a different build gives only a warning, because the digest
+// decides whether the run is the same.
 void WarnOfBuild(const sim::CapsuleSpec& capsule) {
   if (capsule.build == BuildLine()) return;
   Err(absl::StrCat("warning: the capsule is from ", capsule.build, ", this is ",
                    BuildLine(), "\n"));
 }
 
-// Returns kHeld if the run is the same as the capsule's; otherwise prints
-// where they begin to differ. `say` is Out or Err, because stdout may be
+// Returns kHeld if the run is the same as the capsule's run. Otherwise prints
+// where the two begin to differ. `say` is Out or Err, because stdout may be
 // reserved for a JSON document.
 int CompareWithCapsule(const sim::Scenario& scenario,
                        const sim::RunResult& result, bool force,
@@ -139,9 +139,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   return kHeld;
 }
 
-// Whether the capsule is complete. An incomplete one would give a different
-// run. Prints an error if rows are missing, or if the [capsule] table, the last
-// one in the file, is missing.
+// Returns true if the capsule is complete; an incomplete capsule would give a
+// different run. Prints an error if rows are missing, or if the file lacks its
+// last table, [capsule].
 bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   if (options.force) return true;
   if (scenario.capsule) {

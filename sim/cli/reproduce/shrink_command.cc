@@ -141,8 +141,8 @@ class ShrinkSession {
   // Runs the scenario once in a worker, because the engine may crash. Then
   // fills `starts_` with the run's operations and faults as an explicit list.
   int FindFailure();
-  // The number of events before the engine crashes, found by bisection in
-  // workers.
+  // Returns the number of events before the engine crashes. Uses a binary
+  // search, and runs each attempt in a worker.
   std::uint64_t EventsSurvived() const;
 
   bool Tick() {
@@ -223,8 +223,9 @@ class ShrinkSession {
   std::unique_ptr<sim::ParallelProber> prober_;
   const sim::Shrinker* shrinker_ = nullptr;
   sim::Failure failure_;
-  // Starting points for shrinking, tried in order: the run with all operations
-  // and faults listed; with only the faults listed; the original scenario.
+  // Starting points for shrinking, tried in this order: a scenario that lists
+  // all operations and faults of the run, one that lists only the faults, and
+  // the original scenario.
   std::vector<sim::Scenario> starts_;
   std::string digest_;
   std::vector<std::string> besides_;

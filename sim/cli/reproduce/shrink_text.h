@@ -27,14 +27,15 @@ struct ShrinkStory {
 
 // Operations and faults ordered by time, one per line.
 std::string NeededText(const ShrinkStory& story);
-// "Not needed: ..."; may have several lines, or none if everything was needed.
+// Returns "Not needed: ...", perhaps on several lines. That part is left out if
+// everything was needed.
 std::string NotNeededText(const ShrinkStory& story);
 
 // The regression file: a comment, the scenario in short form, and its
 // expectation. If the scenario has mutants or expected this violation, the file
 // expects it. Otherwise the file fails until the bug is fixed.
 std::string RegressionToml(const ShrinkStory& story);
-// The scenario in that file.
+// Returns the scenario that RegressionToml writes.
 sim::Scenario RegressionScenario(const ShrinkStory& story);
 
 }  // namespace wringer::cli

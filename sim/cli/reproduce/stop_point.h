@@ -1,11 +1,12 @@
 // The point of a run at which a debugger takes over: an event number or a
 // simulated time.
 //
-// The witness calls WringerStopHere() after every event from that point on.
-// gdb has a breakpoint on that function, asks the functions below about the
-// state of the run, and moves the point with WringerStopNext(). They are plain
-// functions with plain numbers, so that gdb can call them in a build that has
-// line tables but no type information. Only scripts/gdb/wringer.py calls them.
+// StopPoint calls WringerStopHere() after every event from that point on. gdb
+// has a breakpoint on that function. It reads the state of the run through the
+// C functions at the end of this file, and moves the point with
+// WringerStopNext(). These functions take only pointers and numbers, so that
+// gdb can call them in a build that has line tables but no type information.
+// Only scripts/gdb/wringer.py calls them.
 #ifndef WR_SIM_CLI_REPRODUCE_STOP_POINT_H_
 #define WR_SIM_CLI_REPRODUCE_STOP_POINT_H_
 
@@ -24,8 +25,8 @@ namespace wringer::cli {
 
 class StopPoint final : public sim::RunWitness {
  public:
-  // Parses an event number ("48123") or a time ("7.2s"). Nothing if `text` is
-  // neither.
+  // Parses an event number ("48123") or a time ("7.2s"). Returns nullopt if
+  // `text` is neither.
   static std::optional<StopPoint> Parse(const std::string& text,
                                         const sim::Scenario& scenario);
 

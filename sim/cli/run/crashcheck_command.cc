@@ -47,8 +47,8 @@ bool AllApply(const CrashcheckOptions& options) {
   return true;
 }
 
-// Converts the options for the library. If one is invalid, prints an error and
-// returns nothing.
+// Converts the options for sim::CheckStorage. If an option is invalid, prints
+// an error and returns nullopt.
 std::optional<sim::StorageCheckOptions> Settled(
     const CrashcheckOptions& options) {
   sim::StorageCheckOptions check;

@@ -2,16 +2,17 @@
 // additional power loss.
 //
 // A crash point is a moment at which the disk of a replica has changed: a write
-// or a sync returned, or the name or size of a file changed. At this moment
-// each unsynced piece may survive or not. Every combination that the file
-// system allows is one state, and each run tries one of them. The replica then
-// recovers while the load goes on, and the run is judged like any other.
+// or a sync returned, or the name or size of a file changed. If the power fails
+// at this moment, each unsynced change may survive or be lost. Every
+// combination that the file system allows is one state, and each run tries one
+// state. The replica then recovers while the load continues, and the run is
+// judged like any other.
 //
 // The power loss is an ordinary fault of the scenario (`power-loss` with
 // `state`), so a failing run can be replayed and shrunk like any other. The
 // scenario's timing and availability expectations are ignored, because they
 // were written without this power loss. Safety must hold, and the cluster must
-// settle.
+// recover.
 //
 // At most half of the runs try one state per crash point: the state that loses
 // the most data. A quarter cut the power again during the recovery from such a
@@ -60,7 +61,7 @@ constexpr Slice kSecondCrashId = "crashcheck-again";
 // A power loss of `node` after the n-th change of its disk.
 struct CrashCase {
   NodeId node;
-  std::uint64_t change = 0;          // n, from 1
+  std::uint64_t change = 0;          // n; the first change is 1
   std::uint64_t state = kLosesMost;  // see FaultSpec::state
 };
 
@@ -85,8 +86,8 @@ struct JudgedRun {
   std::int64_t real_ns = 0;
 };
 
-// True if `node` had no role between the two power losses: it was still
-// recovering from the first one when the second one hit.
+// True if the second power loss hit `node` while it was still recovering from
+// the first, that is, before it had a role again.
 bool HitsRecovery(const sim::RunResult& result, NodeId node) {
   const sim::LedgerEntry& first = *result.ledger.Find(kCrashId);
   const sim::LedgerEntry& second = *result.ledger.Find(kSecondCrashId);
@@ -163,7 +164,7 @@ class CrashSweep {
   }
 
   const CrashCounts& counts() const { return counts_; }
-  // The run that failed, or nothing.
+  // The run that failed, or nullopt.
   const std::optional<JudgedRun>& failed() const { return failed_; }
 
  private:
@@ -226,9 +227,10 @@ class CrashSweep {
     return absl::OkStatus();
   }
 
-  // Cuts the power a second time, during recovery. Each run takes the next
-  // crash point and cuts one disk change later than the previous run. When a
-  // cut misses the recovery, the delay restarts at 1. So a few runs reach every
+  // Cuts the power a second time, during recovery. The delay of the second cut
+  // is counted in disk changes. Each run takes the next crash point, and a
+  // delay that is greater by 1 than in the previous run. If a cut comes after
+  // the recovery has ended, the delay restarts at 1. So a few runs reach every
   // part of a recovery. Each new pass over the points starts with a longer
   // delay.
   absl::Status TryRecoveries(const std::vector<CrashCase>& points) {
@@ -293,7 +295,7 @@ class CrashSweep {
   const std::uint64_t seed_;
   const bool live_;
   fiber::StackReserve stacks_;
-  std::vector<std::uint64_t> changes_;  // of each disk
+  std::vector<std::uint64_t> changes_;  // number of changes per disk
   std::vector<CrashCase> more_;         // further states of the crash points
   std::uint64_t second_crashes_ = 0;    // runs with a second power loss
   absl::flat_hash_set<std::uint64_t> digests_;

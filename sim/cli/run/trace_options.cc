@@ -13,7 +13,7 @@
 namespace wringer::cli {
 namespace {
 
-// Parses "n2", "m1" or "c3"; 0 if it is not the name of a node.
+// Parses "n2", "m1" or "c3". Returns kNoNode if `word` is not a node name.
 NodeId NodeOf(Slice word) {
   std::uint32_t number = 0;
   if (word.size() < 2 || !absl::SimpleAtoi(word.substr(1), &number)) {

@@ -8,8 +8,8 @@
 
 namespace wringer::cli {
 
-// If a word is neither a node of `scenario` nor a part, prints an error and
-// returns false.
+// If a word of --log is neither a node of `scenario` nor a component, prints an
+// error and returns false.
 bool AddTraceOptions(const CommonOptions& common, const RunOptionsCli& options,
                      const sim::Scenario& scenario, sim::RunOptions* run);
 

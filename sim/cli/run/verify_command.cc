@@ -34,7 +34,7 @@ absl::StatusOr<sim::RunResult> Once(const CommonOptions& common,
 // Two runs, and the events where they begin to differ.
 struct Comparison {
   std::array<sim::RunResult, 2> runs;
-  // False if the time limit stopped a run: then they were not compared.
+  // False if the time limit stopped a run, so that the runs were not compared.
   bool compared = true;
   std::optional<sim::EventWindow> window;
 

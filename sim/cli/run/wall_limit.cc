@@ -20,11 +20,12 @@
 namespace wringer::cli {
 namespace {
 
-// The timer ends the process if events that began before the limit use this
-// much CPU time.
+// After the limit, the timer ends the process if the run has used this much CPU
+// time since it last checked the limit.
 constexpr std::int64_t kGrace = 2'000'000'000;
-// If these events use little CPU time, the machine is busy and the database is
-// not the cause. Then the timer ends the process only after this time.
+// If the run uses less CPU time than kGrace, the machine is busy and the
+// database is not the cause. Then the timer ends the process only this long
+// after the limit.
 constexpr std::int64_t kPatience = 60'000'000'000;
 
 // The end of the allowed time, by the host's clock.
@@ -101,10 +102,10 @@ void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
 
 void EndWallLimit() {
   SetTimer(0);
-  // A last signal may still arrive, so the handler stays. Without a handler it
-  // would kill the process.
+  // Keep the handler installed, because a last SIGALRM may still arrive and
+  // would otherwise kill the process.
   wall_end = std::numeric_limits<std::int64_t>::max() - kGrace;
-  // Warn if the run exceeded its limit with less than half of a CPU.
+  // Warn if the run exceeded its limit and got less than half of one CPU core.
   const std::int64_t real_ns = std::exchange(late_real_ns, 0);
   if (late_cpu_ns >= real_ns / 2) return;
   Err(absl::StrCat(

@@ -12,8 +12,8 @@
 
 namespace wringer::cli {
 
-// Starts to measure the time. REQUIRES: `run` has its trace sink. Call
-// EndWallLimit after the run.
+// Starts to measure the time. REQUIRES: `run->trace_sink`, if any, is already
+// set. Call EndWallLimit after the run.
 void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run);
 void EndWallLimit();
 

@@ -93,7 +93,7 @@ MutantScore ScoreBoard::Of(std::size_t mutant) const {
   if (runs == runs_.end()) return score;
   for (const auto& [seed, record] : runs->second) {
     const RunRecord* clean = Clean(mutant, seed);
-    // Interrupted before the clean run was done.
+    // Skip the seed if the command was interrupted before its clean run ended.
     if (clean == nullptr) continue;
     const bool detects = Detects(mutant, seed, record);
     const bool reached = Reached(record);

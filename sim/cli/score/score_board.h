@@ -1,17 +1,17 @@
-// Collects the results of a score. For each mutant it shows whether the swarm
-// executed it, whether it changed a run, and which check detected it.
+// Collects the results of `wringer score`. For each mutant, it shows whether
+// the swarm executed the mutant, whether the mutant changed a run, and which
+// check detected it. A "clean" run is one without mutants.
 //
 //   not reached   the changed line was never executed: the search is weak
-//   reached       the line was executed, but every run was equal to that of
-//                 the clean build
-//   infected      a run differed from the clean one, but no check failed: the
+//   reached       the line was executed, but every run was equal to the clean
+//                 run
+//   infected      a run differed from the clean run, but no check failed: the
 //                 checks are weak
-//   detected      a run failed that passes without the mutant
+//   detected      a run fails with the mutant and passes without it
 //
-// Every seed also runs without mutants. If that clean run fails, it is a false
-// alarm: the seed is ignored for all mutants, and the score fails. If the
-// clean run was inconclusive, because it reached a limit, the seed is ignored,
-// too.
+// Every seed also has a clean run. If that run fails, it is a false alarm: the
+// seed is ignored for all mutants, and the command fails. The seed is also
+// ignored if the clean run reached a limit and is therefore inconclusive.
 #ifndef WR_SIM_CLI_SCORE_SCORE_BOARD_H_
 #define WR_SIM_CLI_SCORE_SCORE_BOARD_H_
 
@@ -37,8 +37,8 @@ struct MutantScore {
   std::uint64_t reached = 0;
   std::uint64_t infected = 0;
   std::uint64_t detected = 0;
-  // The first seed that detects the mutant, the violation it showed, and the
-  // simulated time of all runs up to it.
+  // The first seed that detects the mutant, the violation of that run, and the
+  // total simulated time of all runs up to that seed.
   std::optional<std::uint64_t> seed;
   std::string check;
   std::int64_t simulated_ns = 0;
@@ -69,8 +69,8 @@ class ScoreBoard {
   MutantScore Of(std::size_t mutant) const;
   // All zero if no mutant was detected.
   Effort EffortOfDetection() const;
-  // The number of clean runs; the clean runs that failed; the number of clean
-  // runs that have no verdict or tested nothing.
+  // These return the number of clean runs, the clean runs that failed, and the
+  // number of clean runs that have no verdict or tested nothing.
   std::uint64_t clean_runs() const;
   std::vector<sim::RunRecord> FalseAlarms() const;
   std::uint64_t clean_inconclusive() const;
@@ -88,8 +88,8 @@ class ScoreBoard {
 // "not reached", "reached", "infected", "detected".
 Slice StageName(const MutantScore& score);
 std::string ScoreText(const ScoreBoard& board, const reports::Style& style);
-// `passed`: whether the command succeeds. `complete`: every mutant was detected
-// or got all its runs.
+// `passed` is true if the command succeeds. `complete` is true if every mutant
+// was detected or had its maximum number of runs.
 std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete);
 
 }  // namespace wringer::cli

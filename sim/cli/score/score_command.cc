@@ -54,10 +54,10 @@ std::optional<std::vector<Mutant>> Asked(const std::vector<std::string>& names,
   return mutants;
 }
 
-// One run of the score. Without a mutant it is a clean run.
+// One run of `wringer score`. Without a mutant it is a clean run.
 struct Job {
   std::string model;
-  std::optional<std::size_t> mutant;  // index on the board
+  std::optional<std::size_t> mutant;  // index in ScoreBoard::mutants()
   std::uint64_t seed = 0;
 };
 
@@ -74,7 +74,7 @@ class Score {
   }
 
   const ScoreBoard& board() const { return board_; }
-  // Every mutant was detected or got all its runs.
+  // True if every mutant was detected or had its maximum number of runs.
   bool complete() const { return next_ == jobs_.size() && interrupted == 0; }
 
   void Run() {
@@ -97,8 +97,8 @@ class Score {
   }
 
  private:
-  // The order of jobs: for each seed the clean runs of all models, then all
-  // mutants.
+  // For each seed, plans first the clean runs of all models, then the runs of
+  // all mutants.
   void PlanJobs() {
     std::set<std::string> models;
     for (const Mutant mutant : board_.mutants()) models.insert(ModelOf(mutant));
@@ -158,8 +158,8 @@ class Score {
     ShowDetected();
   }
 
-  // A detection needs the run with the mutant and the clean one. Either may end
-  // first.
+  // Checks all mutants, because a detection needs both the run with the mutant
+  // and the clean run, and either may end first.
   void ShowDetected() {
     shown_.resize(board_.mutants().size());
     for (std::size_t mutant = 0; mutant < shown_.size(); ++mutant) {
@@ -169,8 +169,8 @@ class Score {
     }
   }
 
-  // A failed check inside the engine, which stops the process, counts as
-  // detection.
+  // Decodes the worker's result. A worker that died, for example on a failed
+  // assertion in the engine, counts as a failed run.
   static sim::RunRecord RecordOf(const sim::JobResult& result) {
     if (result.fate == sim::JobFate::kAnswered) {
       auto record = sim::DecodeRecord(result.output);

@@ -52,8 +52,8 @@ class StateChecker {
   }
 
  private:
-  // The id of the second check of a state is the number of the state plus the
-  // number of all states.
+  // The first check of state i has the id i. Its second check has the id
+  // crashes_.size() + i.
   absl::Status StartMore(const std::function<bool()>& is_over) {
     while (verifier_.running() < verifier_.limit()) {
       std::size_t id = next_;
@@ -100,7 +100,7 @@ class StateChecker {
   const std::vector<std::string>& promises_;
   Verifier& verifier_;
   std::size_t next_ = 0;
-  std::vector<std::size_t> again_;  // failed once
+  std::vector<std::size_t> again_;  // states that need a second check
   std::map<std::size_t, std::string> messages_;
   StateVerdicts result_;
 };

@@ -14,11 +14,12 @@
 
 namespace wringer::sim {
 
-// Replaces each number by '#'. Failures with equal results are of one kind.
+// Replaces each number in `message` by '#'. Two failures are of the same kind
+// if this function returns the same text for both.
 std::string KindOfMessage(const std::string& message);
 
 struct FailedStates {
-  std::string message;               // of the first of `crashes`
+  std::string message;               // from the first of `crashes`
   std::vector<std::size_t> crashes;  // indexes; the fewest losses first
 };
 
@@ -29,10 +30,10 @@ struct StateVerdicts {
   std::map<std::string, FailedStates> failures;  // by kind
 };
 
-// Checks in the given order until `is_over`, which may be empty. A state that
-// fails is checked a second time. `recording`: the source of `crashes`.
-// `promises[n]`: contents of $WRINGER_ACKS after n promises. `progress` is
-// called after each state and may be empty.
+// Checks `crashes` in order until `is_over` returns true. A state that fails is
+// checked a second time. `crashes` were found in `recording`. `promises[n]` is
+// the content of $WRINGER_ACKS after n promises. `progress` is called after
+// each state. `is_over` and `progress` may be empty.
 absl::StatusOr<StateVerdicts> CheckStates(
     const Recording& recording, const std::vector<ProgramCrash>& crashes,
     const std::vector<std::string>& promises, Verifier* verifier,

@@ -24,11 +24,13 @@ using Kind = FileOperation::Kind;
 constexpr std::uint64_t kWorkOfFile = 16;
 // Each page of each state costs a pointer in memory.
 constexpr std::uint64_t kPagesHeldMax = 100'000'000;
-// Over a limit, each moment gets only so many states.
+// The number of states per crash point when OverLimit() is true.
 constexpr std::size_t kStatesLeast = 4;
-// Then power also fails only at promises and after each so many operations,
+// When OverLimit() is true, power fails only at promises and after every
+// kStride operations.
 constexpr std::size_t kStride = 64;
-// and after the first operation of each kind on each file, up to so many times.
+// Power also fails after the first operation of each kind on each file, at most
+// kFirstsMax times.
 constexpr std::size_t kFirstsMax = 200;
 
 bool IsPrefix(const std::vector<bool>& kept) {
@@ -80,7 +82,8 @@ class Finder {
     if (file_system == 0) out_.last = replay->disk().VisibleImage();
     if (const FileOperation* sync = replay->widened_sync())
       out_.widened_sync = Describe(*sync);
-    // So rare that only those are told who ask for this file system.
+    // LookAfterCommit tests a very rare case, so run it only if the user asked
+    // for this file system alone.
     if (options_.profiles.size() > 1) return absl::OkStatus();
     for (const Replay::LoggedName& name : replay->written_names()) {
       WR_RETURN_IF_ERROR(LookAfterCommit(file_system, name));
@@ -130,10 +133,11 @@ class Finder {
             ranks_.size()};
   }
 
-  // On btrfs, the sync of another file can make a new name durable, but not if
-  // the periodic commit (every 30 s, at any moment) came just before the
-  // naming. This matters if the first promise after the naming follows that
-  // sync.
+  // On btrfs, the sync of another file can make a new name durable. This does
+  // not happen if the periodic commit (every 30 s, at any moment) came just
+  // before the name was created. This function replays the program with such a
+  // commit. It does so only if the first promise after the new name comes after
+  // that sync.
   absl::Status LookAfterCommit(std::size_t file_system,
                                const Replay::LoggedName& name) {
     const auto& all = recording_.operations;
@@ -243,8 +247,8 @@ class Finder {
   absl::flat_hash_set<std::size_t> left_out_;  // moments
   std::vector<Rank> ranks_;
   absl::flat_hash_map<std::string, std::size_t> alike_;
-  absl::flat_hash_set<std::string> committed_before_;     // kinds of names
-  absl::flat_hash_set<std::uint64_t> empty_files_;        // sets of them
+  absl::flat_hash_set<std::string> committed_before_;     // name patterns
+  absl::flat_hash_set<std::uint64_t> empty_files_;        // EmptyFiles() hashes
   absl::flat_hash_map<std::uint64_t, std::size_t> seen_;  // by digest
 };
 

@@ -21,7 +21,7 @@ struct ProgramCrash {
   std::size_t file_system = 0;
   std::uint32_t file_systems = 0;
   std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t promises = 0;   // made until then
+  std::size_t promises = 0;   // promises made before the power loss
   // The file system committed everything by itself after this many operations;
   // 0: never. See Replay::Start.
   std::size_t commit = 0;
@@ -34,24 +34,25 @@ struct CrashPointOptions {
   std::vector<std::string> profiles;  // sim/disk/README.md
   std::uint32_t tear_bytes = 4096;
   std::size_t states_per_point = 64;
-  std::size_t states_max = 20'000;  // of one file system, to limit memory
-  // A state costs time for each page and file. After so much of it, some
-  // seconds, moments are left out, and the others get only a few states.
-  // 0: this happens only when the states need too much memory.
+  std::size_t states_max = 20'000;  // per file system, to limit memory
+  // Limits the time for the search. Each state costs work for each of its pages
+  // and files. After this much work (a few seconds), some crash points are
+  // skipped and the others get only a few states. If 0, this happens only when
+  // the states need too much memory.
   std::uint64_t work_max = 20'000'000;
 };
 
 struct CrashPoints {
-  // No duplicates. In this order: states right after a promise in which no
+  // Distinct states, in this order: states right after a promise in which no
   // unsynced data survives; the first state with each set of empty files;
-  // states with few losses; prefixes; random states. Each kind is spread over
-  // the run.
+  // states with few losses; states that keep a prefix of the unsynced pieces;
+  // random states. The states of each kind are spread over the whole run.
   std::vector<ProgramCrash> crashes;
   std::size_t points = 0;    // moments at which the power was cut
-  std::size_t sampled = 0;   // moments with more states than the bound
+  std::size_t sampled = 0;   // moments with too many states to try all
   std::size_t left_out = 0;  // moments not tried, on one or more file systems
   std::string widened_sync;  // Replay::widened_sync in words; empty: none
-  DurableImage last;         // nothing lost, at the end
+  DurableImage last;         // the final state, with nothing lost
   DurableImage first;        // before the program started
 };
 

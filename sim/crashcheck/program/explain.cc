@@ -18,7 +18,7 @@ constexpr std::size_t kCommandShown = 50;  // characters
 struct LostBytes {
   std::uint64_t low = ~std::uint64_t{0};
   std::uint64_t high = 0;
-  std::size_t operation = 0;  // the first that wrote them
+  std::size_t operation = 0;  // the first operation that wrote these bytes
   bool all = true;            // no bytes of the file were kept
 };
 
@@ -31,8 +31,8 @@ bool HasSeveralCommands(const Recording& recording) {
                      });
 }
 
-// "  (save_state save.c:5)" if the source is known, or else "  (git
-// pack-refs)"; nothing if there is only one command.
+// Returns "  (save_state save.c:5)" if the source line is known. Otherwise
+// returns "  (git pack-refs)", or "" if there is only one command.
 std::string CommandOf(const Recording& recording, const FileOperation& op) {
   const std::string& line = op.place.line;
   if (!line.empty()) return absl::StrCat("  (", line, ")");

@@ -16,7 +16,7 @@ struct LossStory {
   std::vector<std::string> kept;  // names that changed after the first loss
 };
 
-// `units` are the pending units of the replay's disk, with the choice made.
+// `units` are the pending units of the replay's disk, with `kept` already set.
 LossStory TellLoss(const Recording& recording, Replay* replay,
                    const std::vector<CrashUnit>& units);
 

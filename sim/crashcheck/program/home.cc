@@ -62,7 +62,7 @@ absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
   // another process could find it unlocked and remove the folder.
   home->lock_ = Lock(path + "/new", O_CREAT);
   ::rename((path + "/new").c_str(), (path + "/lock").c_str());
-  // Open to other users as well: some databases refuse to run as root.
+  // Give other users access, because some databases refuse to run as root.
   ::chmod(path.c_str(), 0755);
   ::mkdir(home->folder().c_str(), 0755);
   ::chmod(home->folder().c_str(), 0755);

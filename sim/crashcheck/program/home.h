@@ -15,7 +15,8 @@ namespace wringer::sim {
 
 class Home {
  public:
-  // In $TMPDIR, or /tmp. kFailedPrecondition if that cannot be written to.
+  // Creates the folder in $TMPDIR, or in /tmp. Returns kFailedPrecondition if
+  // that location is not writable.
   static absl::StatusOr<std::unique_ptr<Home>> Make();
   ~Home();
   Home(const Home&) = delete;
@@ -24,9 +25,10 @@ class Home {
   const std::string& path() const { return path_; }
   std::string folder() const { return path_ + "/folder"; }
   std::string acks() const { return path_ + "/acks"; }
-  // A place for a copy of a large folder, beside this one.
+  // The path for a copy of a large test folder. It is next to path().
   std::string base() const { return path_ + ".base"; }
-  // The variables of all commands. `from` is where the user called wringer.
+  // The environment variables for all commands. `from` is the folder in which
+  // the user started wringer.
   std::vector<std::pair<std::string, std::string>> Environment(
       const std::string& from) const;
 

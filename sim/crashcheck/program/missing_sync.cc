@@ -44,7 +44,8 @@ class SyncWriter {
  public:
   explicit SyncWriter(const Recording& recording) : recording_(recording) {}
 
-  // Returns what is missing, in words.
+  // Adds syncs that prevent the loss of operation `lost`, and returns a
+  // description of them.
   std::string Repair(std::size_t lost) {
     const Op& op = recording_.operations[lost];
     return ChangesContents(op) ? SyncContents(lost) : SyncFolders(op);
@@ -53,7 +54,7 @@ class SyncWriter {
   Recording Take() {
     Recording out = recording_;
     out.operations.clear();
-    std::vector<std::size_t> moved;  // new number of operations before each
+    std::vector<std::size_t> moved;  // new index of each old operation
     const auto& all = recording_.operations;
     for (std::size_t i = 0; i <= all.size(); ++i) {
       for (const auto& [path, sync] : added_[i]) {

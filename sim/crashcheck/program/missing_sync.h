@@ -16,7 +16,7 @@ struct MissingSync {
   Recording recording;  // with this sync at all similar places
 };
 
-// Nothing if no sync would help, because nothing was lost.
+// Returns nullopt if no sync would help, because nothing was lost.
 std::optional<MissingSync> ProposeSync(const Recording& recording,
                                        const SmallestLoss& loss);
 

@@ -39,7 +39,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Messages of this many kinds are explained; the others are counted.
+// At most this many kinds of failure are explained; the others are only
+// counted.
 constexpr std::size_t kExplained = 5;
 // The maximum number of states that are checked to test an added sync.
 constexpr std::size_t kCureStates = 150;
@@ -50,7 +51,8 @@ constexpr std::size_t kRecoveries = 8;
 constexpr std::size_t kFailingRuns = 16;
 constexpr std::size_t kFurtherStates = 24;
 constexpr std::size_t kStepsShown = 12;
-// How much slower a check may be than that of the undamaged folder.
+// A check may take this many times as long as the check of the undamaged
+// folder.
 constexpr int kSlower = 10;
 // Larger folders are not written again for each check.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
@@ -90,7 +92,7 @@ std::string NotFinished(int seconds) {
   return absl::StrCat("not finished after ", seconds, " s (--verify-limit)");
 }
 
-// Waits until the process ends or the time is over. False in the second case.
+// Waits until the process ends. Returns false on timeout.
 bool EndsWithin(pid_t process, int seconds) {
   pollfd end{int(::syscall(SYS_pidfd_open, process, 0)), POLLIN, 0};
   const timespec limit{seconds, 0};
@@ -99,8 +101,8 @@ bool EndsWithin(pid_t process, int seconds) {
   return ended;
 }
 
-// One recorded run, the states that a power loss could leave of it, and what
-// the check says.
+// One recorded run, the disk states that a power loss could leave during it,
+// and the results of checking them.
 struct TestedRun {
   Recording recording;
   std::vector<std::string> promises = {""};  // contents of $WRINGER_ACKS
@@ -110,8 +112,8 @@ struct TestedRun {
   std::string advice;  // ProgramFinding::advice
 };
 
-// The contents of $WRINGER_ACKS after each promise. `ended_well`: the end is a
-// promise, too.
+// Returns the contents of $WRINGER_ACKS after each promise. If `ended_well` is
+// true, first adds the program's exit to `recording` as the promise "done".
 std::vector<std::string> PromisesOf(bool ended_well, Recording* recording) {
   constexpr auto kPromise = FileOperation::Kind::kPromise;
   auto& all = recording->operations;
@@ -282,7 +284,7 @@ class ProgramCheck {
   absl::Status SetUp() {
     if (options_.setup.empty()) return absl::OkStatus();
     const absl::Status done = RunPlainly("--setup", options_.setup, 0);
-    WriteAcks("");  // what setup promised is no promise of the program
+    WriteAcks("");  // discard the promises that the setup command wrote
     return done;
   }
 
@@ -312,8 +314,8 @@ class ProgramCheck {
     return traced;
   }
 
-  // Later commands may be kSlower times slower than the one that began at
-  // `start` and has just ended.
+  // Raises the timeout of later commands to kSlower times the duration of the
+  // command that began at `start` and has just ended.
   void AllowTimeSince(Clock::time_point start) {
     const auto allowed = std::chrono::duration_cast<std::chrono::seconds>(
         kSlower * (Clock::now() - start));
@@ -528,7 +530,7 @@ class ProgramCheck {
     return [this, until] { return options_.seconds > 0 && Elapsed() > until; };
   }
 
-  // Runs a further `test` on some of the states that passed the check.
+  // Runs the extra test `test` on some of the states that passed the check.
   absl::Status ForEachGood(absl::Status (ProgramCheck::*test)(
       const ProgramCrash&, std::size_t* done)) {
     const std::vector<ProgramCrash>& crashes = run_.points.crashes;
@@ -553,8 +555,8 @@ class ProgramCheck {
                       home_->folder());
   }
 
-  // Whether `run` works a second time if no power was lost. If it does not, it
-  // need not work after a power loss either.
+  // Returns true if `run` works a second time when no power was lost. If not,
+  // `run` is not required to work after a power loss either.
   bool CanRepeat() {
     ProgramCrash undamaged;
     undamaged.operation = run_.recording.operations.size();
@@ -572,7 +574,7 @@ class ProgramCheck {
     WR_RETURN_IF_ERROR(Restore(crash));
     const absl::Status recovered =
         RunPlainly("--verify", options_.verify, seconds_max_);
-    if (!recovered.ok()) return absl::OkStatus();  // it has become unstable
+    if (!recovered.ok()) return absl::OkStatus();  // flaky: it passed earlier
     WriteAcks("");
     TestedRun repeat;
     repeat.during = "when it runs again after an earlier power loss";
@@ -623,14 +625,15 @@ class ProgramCheck {
     }
     ++*done;
     ++result_.recoveries;
-    // The check may go on working, and add promises to those that it found.
+    // The verify command may write more data and append its own promises to the
+    // earlier ones.
     recovery.promises = PromisesOf(false, &recovery.recording);
     for (std::string& lines : recovery.promises) lines.insert(0, promised);
     return CheckRun(&recovery);
   }
 
-  // Returns the operation that call number `from` made in the run without
-  // failing calls.
+  // Returns the operation that corresponds to call number `from` in the
+  // original run, in which no call failed.
   const FileOperation* FirstToFail(bool full, std::size_t from) const {
     const Recording& recording = run_.recording;
     const auto& all = recording.operations;
@@ -644,8 +647,8 @@ class ProgramCheck {
     return found == all.end() ? nullptr : &*found;
   }
 
-  // Lets the disk be full from some moment on, or one sync fail. What was
-  // promised must still be there afterwards.
+  // Reruns the program with a disk that becomes full, or with one failing sync.
+  // All promised data must still be there afterwards.
   absl::Status CheckFailing(FailingCalls::Kind kind) {
     const bool full = kind == FailingCalls::Kind::kDiskFull;
     const std::size_t calls =
@@ -674,8 +677,8 @@ class ProgramCheck {
       WR_RETURN_IF_ERROR(
           Trace(options_.run, {kind, from}, &run.recording, &said));
       ++result_.failing_runs;
-      // Ending with exit code 0 is a promise, too, if the program has no
-      // others.
+      // If the program makes no explicit promises, exit code 0 counts as a
+      // promise.
       const bool well = run.recording.exit_code == 0 && result_.promises == 0;
       run.promises = PromisesOf(well, &run.recording);
       WR_RETURN_IF_ERROR(CheckRun(&run));
@@ -747,7 +750,7 @@ class ProgramCheck {
   TestedRun run_;
   std::unique_ptr<Verifier> verifier_;
   Clock::time_point started_ = Clock::now();
-  std::size_t explained_ = 1;  // failures that share the time for reasons
+  std::size_t explained_ = 1;  // failures that share the time for explaining
   int seconds_max_ = 0;  // for a command; 0 during the first run: no limit
   ProgramCheckResult result_;
 };

@@ -29,9 +29,9 @@
 namespace wringer::sim {
 
 struct ProgramCheckOptions {
-  std::string setup;   // runs before; its result counts as synced
+  std::string setup;   // runs first; its result counts as synced
   std::string run;     // the program
-  std::string verify;  // exit code 0: all that was promised is there
+  std::string verify;  // must exit with 0 if all promised data is there
   // Promises that `run` prints: see PrintedAcks. Empty: it writes them to
   // $WRINGER_ACKS.
   std::string printed_acks;
@@ -52,9 +52,9 @@ struct ProgramCheckOptions {
 
 // A missing sync, tested by adding it to the recording.
 struct TestedSync {
-  std::string what;            // empty: none was found
-  std::size_t checked = 0;     // states with this sync
-  std::size_t still_fail = 0;  // of them, in the same way
+  std::string what;            // empty: no missing sync was found
+  std::size_t checked = 0;     // states checked with the sync added
+  std::size_t still_fail = 0;  // states that still fail in the same way
 };
 
 // What the program did before the power failed.
@@ -66,10 +66,10 @@ struct ProgramStep {
 // States that fail with the same message, and the smallest loss that causes it.
 struct ProgramFinding {
   std::string message;
-  std::string during;  // of a further test: "while it recovers from ..."
+  std::string during;  // names an extra test: "while it recovers from ..."
   std::size_t states = 0;
-  std::size_t checked = 0;              // states of the same test
-  std::vector<std::size_t> by_profile;  // of `states`, allowed by each
+  std::size_t checked = 0;              // states checked in the same test
+  std::vector<std::size_t> by_profile;  // `states`, counted per file system
   std::string when;  // the last operation before the power loss
   std::vector<std::string> lost;
   std::vector<std::string> kept;   // unsynced names that changed later
@@ -95,26 +95,26 @@ struct ProgramCheckResult {
   std::size_t syncs = 0;
   std::size_t promises = 0;
   std::size_t points = 0;    // moments at which the power was cut
-  std::size_t states = 0;    // different ones that were found
-  std::size_t verified = 0;  // of them
-  std::size_t sampled = 0;   // moments of which only a sample was taken
+  std::size_t states = 0;    // distinct disk states found
+  std::size_t verified = 0;  // states that were checked
+  std::size_t sampled = 0;   // moments with too many states to try all
   std::size_t left_out = 0;  // moments that were not tried
   std::size_t failed = 0;
   std::size_t flaky = 0;  // failed first, but passed the second check
   bool explains = false;  // checks are done; causes are being searched
   std::vector<std::string> unfollowed;
   std::string outside;  // a file elsewhere that the program wrote; empty: none
-  bool asynchronous = false;  // asked for io_uring or io_submit, was refused
-  // First those that need no power loss, then the most frequent ones.
+  bool asynchronous = false;  // tried io_uring or io_submit (both are refused)
+  // Findings that need no power loss come first, then the most frequent ones.
   std::vector<ProgramFinding> findings;
   std::vector<RealResult> real;
   std::int64_t search_us = 0;      // CPU time, to find the states
-  std::size_t recoveries = 0;      // in which the power failed again
-  std::size_t repeats = 0;         // of `run`, after a recovery
+  std::size_t recoveries = 0;      // recoveries tested with a second power loss
+  std::size_t repeats = 0;         // reruns of `run` after a recovery
   std::string not_repeated;        // why `run` cannot be repeated
-  std::size_t failing_runs = 0;    // in which writes or syncs failed
+  std::size_t failing_runs = 0;    // runs with failing writes or syncs
   std::size_t further_states = 0;  // checked in these extra runs
-  std::int64_t milliseconds = 0;   // of real time, for all checks
+  std::int64_t milliseconds = 0;   // real time spent on all checks
 };
 
 // kInvalidArgument: an option is wrong. kFailedPrecondition: the program cannot

@@ -127,7 +127,8 @@ class RealDevice {
   }
 
   absl::Status Mount(const std::string& device) {
-    // btrfs refuses a copy while it remembers the original.
+    // btrfs refuses to mount a copy of an image while the kernel still has the
+    // original registered.
     if (file_system_ == "btrfs") {
       Command("btrfs device scan --forget").IgnoreError();
     }
@@ -189,7 +190,7 @@ absl::StatusOr<std::vector<RealCrash>> CutRealPower(
   const absl::Status traced = TraceProgram(trace, &recording);
   ::close(trace.output);
   WR_RETURN_IF_ERROR(traced);
-  if (device.copies() == 0) {  // the end is the one promise
+  if (device.copies() == 0) {  // the exit counts as the only promise
     device.CutPower();
     WR_ASSIGN_OR_RETURN(std::vector<RealCrash> crashes, device.Recover());
     for (RealCrash& crash : crashes) crash.promises = "done\n";

@@ -23,7 +23,7 @@ struct RealRun {
   std::string setup;
   std::string run;
   std::vector<std::pair<std::string, std::string>> environment;
-  std::string folder;  // an empty one, where the program runs
+  std::string folder;  // an empty folder in which the program runs
   std::string acks;
   std::string printed_acks;  // ProgramCheckOptions::printed_acks
   bool host_network = false;
@@ -38,9 +38,9 @@ struct RealCrash {
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
-// Two states for each promise, at most 16. A program without promises has one,
-// at its end. kFailedPrecondition: this needs root, loop devices, and the
-// program mkfs.
+// Returns two states for each promise, at most 16 in total. If the program
+// makes no promises, its exit counts as one. Returns kFailedPrecondition
+// without root, loop devices or the program mkfs.
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
     const std::string& file_system, const RealRun& run);
 

@@ -20,16 +20,18 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   options.seed = 1;
   options.tear_bytes = tear_bytes;
   options.capacity_bytes = std::uint64_t{1} << 44;
-  // Nothing is written back by time or by a full cache: a crash may lose
+  // Neither a timer nor a full cache starts a write-back, so a crash may lose
   // everything that the program did not sync.
   options.cache_bytes = std::uint64_t{1} << 42;
-  // Reverted bytes, as on btrfs, would differ from what the program saw.
+  // Do not revert the bytes after a failed sync, as btrfs does: the replay
+  // would then differ from what the program saw.
   options.profile.sync_failure = SyncFailure::kCleanButLost;
   options.profile.expire = options.profile.flusher_wake =
       365 * 24 * 3600 * kSecond;
   std::unique_ptr<Replay> replay(new Replay(recording, options, commit));
-  // The sync at the end of the setup covers these. A sync at their own place
-  // would also commit names that the program did not sync.
+  // Apply the `early` operations now, so that the sync at the end of the setup
+  // covers them. Syncing them at their position in the recording would also
+  // commit names that the program did not sync.
   for (const FileOperation& op : recording.operations) {
     if (op.early) WR_RETURN_IF_ERROR(replay->Apply(op));
   }
@@ -148,7 +150,8 @@ absl::Status Replay::Apply(const FileOperation& op) {
   return absl::OkStatus();
 }
 
-// Without the page cache, a power loss may cut a write at any sector.
+// A direct write bypasses the page cache, so a power loss may tear it at any
+// sector.
 absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   // The disk syncs a write only as a whole, so a sync of some pages needs one
   // write for each page.

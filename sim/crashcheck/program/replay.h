@@ -19,10 +19,11 @@ namespace wringer::sim {
 
 class Replay {
  public:
-  // `profile`: see sim/disk/README.md. A power loss tears writes at multiples
-  // of `tear_bytes`. The file system commits everything after `commit`
-  // operations, by itself; 0: never. kNotFound if there is no such profile.
-  // REQUIRES: `recording` outlives this object.
+  // For `profile`, see sim/disk/README.md. A power loss tears writes at
+  // multiples of `tear_bytes`. If `commit` is not 0, the file system makes
+  // everything durable after that many operations, without a sync call. Returns
+  // kNotFound for an unknown profile. REQUIRES: `recording` outlives this
+  // object.
   static absl::StatusOr<std::unique_ptr<Replay>> Start(
       const Recording& recording, const std::string& profile,
       std::uint32_t tear_bytes, std::size_t commit = 0);
@@ -35,7 +36,8 @@ class Replay {
   // Calls Step until `done` operations are done.
   absl::Status RunUntil(std::size_t done);
 
-  // A new name of a file on btrfs that the sync of another file made durable.
+  // On btrfs, a file's new name that became durable because another file was
+  // synced.
   // `synced`, `named` and `written` are indexes of operations.
   struct LoggedName {
     FileNumber file = 0;
@@ -43,14 +45,14 @@ class Replay {
     std::size_t named = 0;    // the new name
     std::size_t written = 0;  // the sync of the other file
   };
-  // In order. A commit between `synced` and `named` would have kept the name
-  // from becoming durable.
+  // Returns the names in the order in which they became durable. A commit
+  // between `synced` and `named` would have prevented that.
   const std::vector<LoggedName>& written_names() const {
     return written_names_;
   }
 
-  // The first sync of a part of a file for which the disk made more durable
-  // than that part. Null if there is none.
+  // Returns the first sync of a byte range for which the virtual disk also made
+  // bytes outside this range durable. Returns null if there is none.
   const FileOperation* widened_sync() const { return widened_sync_; }
 
   SimDisk& disk() { return disk_.disk(); }
@@ -73,12 +75,13 @@ class Replay {
   std::unique_ptr<SimFileSystem> files_;
   // All files of the recording stay open, with or without a name.
   absl::btree_map<FileNumber, std::unique_ptr<SimFile>> open_;
-  absl::btree_set<FileNumber> partly_synced_;  // at any time of the recording
+  absl::btree_set<FileNumber> partly_synced_;  // files ever synced in part
   const FileOperation* widened_sync_ = nullptr;
   std::size_t done_ = 0;
   std::vector<UnitSeq> changes_;  // last change of each operation
-  // For btrfs: the files that are unchanged since their last sync, with the
-  // index of that sync; and their later names, which any sync makes durable.
+  // For btrfs. synced_ maps each file that is unchanged since its last sync to
+  // the index of that sync. logged_names_ has the new names that these files
+  // got since then; any sync makes these names durable.
   absl::btree_map<FileNumber, std::size_t> synced_;
   std::vector<LoggedName> logged_names_;
   std::vector<LoggedName> written_names_;

@@ -25,7 +25,7 @@ struct SavedCase {
   std::string from;
 };
 
-// "" if the file cannot be read.
+// Returns "" if the file cannot be read.
 std::string ReadText(const std::string& path);
 
 // The present contents of a real folder.

@@ -22,8 +22,8 @@ bool IsSize(const CrashUnit& unit) {
 }
 
 // Removes the pieces that were lost only because an earlier piece was lost.
-// Keeps a lost size change if the file's data was lost, because it shows how
-// many bytes that was.
+// Exception: a lost size change stays if data of the same file was lost,
+// because the size shows how many bytes were lost.
 void DropConsequences(const DiskProfile& profile,
                       std::vector<CrashUnit>* units) {
   std::vector<CrashUnit> lost;

@@ -34,8 +34,8 @@ struct SmallestLoss {
 
 class LossReducer {
  public:
-  // All must outlive this object. `promises`: see CheckStates. `is_over`: no
-  // time is left to make a loss smaller; may be empty.
+  // All arguments must outlive this object. For `promises`, see CheckStates.
+  // `is_over` returns true when the time for reducing is over; it may be empty.
   LossReducer(const Recording& recording,
               const std::vector<std::string>& promises,
               std::uint32_t tear_bytes, Verifier* verifier,

@@ -9,17 +9,18 @@
 
 namespace wringer::sim {
 
-// Makes the files of `state` in `folder`, with modes, owners and times. Holes
-// stay holes. The folder has the files of `before`, or is empty.
+// Creates the files of `state` in `folder`, with modes, owners and times. Holes
+// in sparse files are preserved. REQUIRES: `folder` contains exactly the files
+// of `before` (by default, none).
 absl::Status WriteState(const DurableImage& state, const std::string& folder,
                         const DurableImage& before = {});
 
-// Empty if `folder` has exactly the names, bytes, modes and links of `state`;
-// otherwise the first difference, for people. Sockets and pipes do not count.
+// Returns "" if `folder` has exactly the names, bytes, modes and links of
+// `state`. Otherwise describes the first difference. Ignores sockets and pipes.
 std::string DifferenceFrom(const DurableImage& state,
                            const std::string& folder);
 
-// Removes everything in `folder`, which stays.
+// Removes everything in `folder`, but not the folder itself.
 void EmptyFolder(const std::string& folder);
 
 }  // namespace wringer::sim

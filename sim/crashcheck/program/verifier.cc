@@ -39,8 +39,8 @@ std::int64_t NowMs() {
   return now.tv_sec * std::int64_t{1000} + now.tv_nsec / 1'000'000;
 }
 
-// The folder shows `base_folder`, and changes stay in memory. False if this
-// system has no overlays.
+// Mounts an overlay of `base_folder` on `home`/folder; changes stay in memory.
+// Returns false if this system does not support overlays.
 bool MountOverlay(const std::string& home, const std::string& base_folder) {
   if (base_folder.empty() || !HasNamespaces()) return false;
   const std::string upper = home + "/upper";

@@ -19,7 +19,7 @@
 namespace wringer::sim {
 
 struct VerifierOptions {
-  std::string command;  // for /bin/sh; exit code 0 is good
+  std::string command;  // for /bin/sh; exit code 0 means the check passed
   // `home`/folder has the state, `home`/acks the promises. The check sees both
   // under the same paths as the program did.
   std::string home;
@@ -57,10 +57,10 @@ class Verifier {
   // Blocks until a check has ended. REQUIRES: running() > 0.
   std::pair<std::size_t, CheckOutcome> Wait();
   std::size_t running() const { return running_.size(); }
-  // How many may run at a time.
+  // The maximum number of checks that may run at the same time.
   std::size_t limit() const;
 
-  // Start and Wait. REQUIRES: running() == 0.
+  // Calls Start and then Wait. REQUIRES: running() == 0.
   absl::StatusOr<CheckOutcome> Check(const DurableImage& state,
                                      const std::string& promises);
   std::uint64_t checks() const { return checks_; }

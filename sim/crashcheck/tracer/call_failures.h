@@ -17,8 +17,8 @@
 namespace wringer::sim {
 
 struct FailingCalls {
-  // kDiskFull: all calls that need free space fail, from `from` on. kSyncFails:
-  // only sync number `from` fails, and the data that it should write is lost.
+  // kDiskFull: call number `from` and all later calls that need free space
+  // fail. kSyncFails: only sync number `from` fails, and its data is lost.
   enum class Kind : std::uint8_t { kNone, kDiskFull, kSyncFails };
   Kind kind = Kind::kNone;
   std::size_t from = 0;  // index in Recording::space_calls or sync_calls
@@ -35,9 +35,9 @@ class LostWrites {
     int descriptor = -1;
   };
 
-  // Writes to `file` were lost; file 0 stands for the whole file system, of
-  // which syncfs reports losses. `open`: the descriptors that have it open.
-  // `told`: the caller that gets the error now, if any.
+  // Records that writes to `file` were lost. File 0 means the whole file
+  // system, whose errors syncfs reports. `open` lists the descriptors that have
+  // the file open. `told` is the descriptor that gets the error now, if any.
   void Add(FileNumber file, std::vector<OpenFile> open,
            std::optional<OpenFile> told);
   // True if a sync by this descriptor must fail because of earlier losses.
@@ -56,7 +56,7 @@ class LostWrites {
 
 class CallFailures {
  public:
-  // All must outlive this object.
+  // All pointers must outlive this object.
   CallFailures(const FailingCalls& failing, CallReader* reader,
                FolderMirror* mirror, Recording* recording)
       : failing_(failing),
@@ -64,9 +64,9 @@ class CallFailures {
         mirror_(*mirror),
         recording_(*recording) {}
 
-  // Counts the call, which CallReader::Begin has seen. If the kernel must not
-  // carry it out, returns what the program gets instead of its result.
-  // `processes`: all that are traced.
+  // Counts the call. Call it after CallReader::Begin. If the call is to fail,
+  // returns the result that the program gets; the kernel must then skip the
+  // call. `processes` are all traced processes.
   std::optional<long> ResultOf(const TracedCall& call,
                                const absl::btree_set<pid_t>& processes);
   void NoteClose(const TracedCall& call);

@@ -26,8 +26,8 @@ namespace {
 
 using Kind = FileOperation::Kind;
 
-// A string in the memory of the traced process, read page by page because it
-// may end just before an unmapped one.
+// Reads a string from the memory of the traced process. No read crosses a page
+// boundary, because the next page may be unmapped.
 std::string ReadText(pid_t thread, std::uint64_t address) {
   std::string text;
   while (address != 0 && text.size() < PATH_MAX) {
@@ -58,7 +58,8 @@ std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
              : 0;
 }
 
-// The path that a call of bind creates. Empty for other kinds of addresses.
+// Returns the socket path that a bind() call creates, or "" if the address is
+// not a Unix socket.
 std::string SocketPath(const TracedCall& call) {
   const auto& a = call.arguments;
   sa_family_t family = 0;
@@ -157,7 +158,7 @@ void CallReader::ReadAcks() {
   }
 }
 
-// ------------------------------------------------------------------ places
+// ------------------------------------------------------------------- paths
 
 MirrorFile* CallReader::FileOf(pid_t thread, std::uint64_t descriptor) {
   struct stat stat;
@@ -294,7 +295,8 @@ void CallReader::BeginOutside(const TracedCall& call, std::uint64_t descriptor,
       file, each || (PositionOf(call.thread, descriptor).flags & O_DSYNC) != 0);
 }
 
-// The text is a path, a zero byte, and the place in the script.
+// The written text is a path, a zero byte, and the script's source line
+// (script_lines.h).
 void CallReader::NoteLine(const TracedCall& call) {
   const std::uint64_t text = call.arguments[1];
   const std::string path = ReadText(call.thread, text);
@@ -309,8 +311,8 @@ void CallReader::NoteLine(const TracedCall& call) {
 std::string CallReader::TakeLine(const TracedCall& call) {
   if (lines_.empty()) return "";
   const auto& a = call.arguments;
-  // The first argument that is a path: calls that end in "at" have a folder
-  // before it.
+  // Find the first argument that is a path. In calls such as openat(), it comes
+  // after a folder descriptor.
   bool at = true;
 #ifdef SYS_open
   for (const long without : {SYS_open, SYS_creat, SYS_rename, SYS_link,
@@ -616,7 +618,7 @@ void CallReader::EndOfWrite(const TracedCall& call, std::uint64_t n) {
   const bool appends =
       (position.flags & O_APPEND) != 0 ||
       (call.number == SYS_pwritev2 && (a[5] & RWF_APPEND) != 0);
-  // Linux appends even if the call names an offset.
+  // In append mode, Linux appends even if the call gives an offset.
   if (at_offset && appends) low = call.file->bytes.size();
   if (call.file->mapped) {
     // Another thread may have moved the offset meanwhile.

@@ -21,10 +21,10 @@ struct TracedCall {
   std::array<std::uint64_t, 6> arguments{};
   SourcePlace place;
   // ---- filled in by Begin ----
-  MirrorFile* file = nullptr;  // of a call on a descriptor
+  MirrorFile* file = nullptr;  // set if the call takes a descriptor
   bool acknowledges = false;   // it writes to the file of acknowledgements
-  std::size_t covers = 0;      // operations that were complete
-  ByteRange synced;            // by msync
+  std::size_t covers = 0;      // operations completed before the call
+  ByteRange synced;            // the range that msync syncs
 };
 
 class CallReader {
@@ -37,13 +37,12 @@ class CallReader {
   CallReader(const CallReader&) = delete;
   CallReader& operator=(const CallReader&) = delete;
 
-  // Called before the kernel executes the call. False if End need not be
-  // called.
+  // Call it before the kernel executes `call`. Returns false if End is not
+  // needed.
   bool Begin(TracedCall* call);
-  // True if the call may last until another process does something, or until
-  // the disk has written.
+  // True if the call may block, waiting for another process or for the disk.
   bool MayWait(const TracedCall& call);
-  // Whether the call makes bytes durable; a write does with O_SYNC.
+  // True if the call makes bytes durable. This includes writes with O_SYNC.
   bool IsSync(const TracedCall& call);
   static bool IsPlainSync(const TracedCall& call);
   // Whether the call fails on a full disk: it writes, makes a new file or
@@ -52,8 +51,8 @@ class CallReader {
   // Called after the call succeeded with `result`. `alone`: no other traced
   // call is running, so files can be compared with the recording.
   void End(const TracedCall& call, std::int64_t result, bool alone);
-  // The thread was killed during the call, so any part of it may have been
-  // done.
+  // Call it if the thread was killed during `call`. Any part of the call may
+  // have taken effect.
   void EndOfKilled(const TracedCall& call);
   // Reads acknowledgements that were written since the last call.
   void ReadAcks();
@@ -63,18 +62,19 @@ class CallReader {
   std::string TakeLine(const TracedCall& call);
 
  private:
-  // A place in the folder that a path argument names. `folder` is null if it is
-  // outside.
+  // The parent folder and the name that a path argument refers to. `folder` is
+  // null if the path is outside the tested folder.
   struct Place {
     MirrorFile* folder = nullptr;
     std::string name;
   };
   struct Position {
     std::uint64_t offset = 0;  // after the call
-    int flags = 0;             // of open
+    int flags = 0;             // the flags of open()
   };
 
-  // Where the call adds or replaces a name. Without a name if it does neither.
+  // Returns the name that the call adds or replaces. `name` is empty if the
+  // call does neither.
   Place PlaceAddedBy(const TracedCall& call);
   bool BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor);
   void BeginOutside(const TracedCall& call, std::uint64_t descriptor,
@@ -100,7 +100,8 @@ class CallReader {
   MirrorFile* FileAt(pid_t thread, std::uint64_t at, std::uint64_t path,
                      bool follow);
   MirrorFile* FileOf(pid_t thread, std::uint64_t descriptor);
-  // Null unless the mapping is shared. `offset`: of `address` in the file.
+  // Returns null unless the mapping is shared. Sets `offset` to the file offset
+  // of `address`.
   MirrorFile* FileMappedAt(pid_t thread, std::uint64_t address,
                            std::uint64_t* offset);
   Position PositionOf(pid_t thread, std::uint64_t descriptor);
@@ -112,7 +113,7 @@ class CallReader {
   int acks_ = -1;
   FileKey acks_key_;
   std::uint64_t acks_read_ = 0;
-  std::string line_;  // the beginning of an acknowledgement
+  std::string line_;  // the last, incomplete line of the acks file
   std::size_t promises_ = 0;
 };
 

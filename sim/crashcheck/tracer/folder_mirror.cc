@@ -21,7 +21,8 @@ using Kind = FileOperation::Kind;
 using Type = FileAttributes::Type;
 
 constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
-// Larger files are compared at the end only, and larger mappings at syncs only.
+// Files above this size are compared only at the end. Mapped files above this
+// size are compared only at syncs.
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
 constexpr std::size_t kOutsideMax = 100;
@@ -36,7 +37,8 @@ std::string ReadTarget(int descriptor) {
   return n < 0 ? "" : std::string(target, std::size_t(n));
 }
 
-// Only attributes in the name space "user": others need privileges.
+// Reads only the extended attributes in the "user" namespace, because the
+// others need privileges.
 std::vector<std::pair<std::string, std::string>> ReadExtended(int descriptor) {
   std::vector<std::pair<std::string, std::string>> out;
   const std::string path = SelfPath(descriptor);
@@ -136,7 +138,7 @@ FileOperation& FolderMirror::Record(Kind kind, const MirrorFile* file) {
 MirrorFile* FolderMirror::Adopt(int folder, const std::string& path,
                                 bool* is_new) {
   *is_new = false;
-  // A path below /proc leads to an open file; that last step is a link.
+  // A path in /proc is a symbolic link to an open file, so follow it.
   const int follow = absl::StartsWith(path, "/proc/") ? 0 : O_NOFOLLOW;
   int descriptor = ::openat(folder, path.c_str(), O_PATH | O_CLOEXEC | follow);
   struct stat stat;
@@ -264,7 +266,7 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   const bool replaces = file != nullptr && file->type != Type::kFolder &&
                         old != nullptr && old->type != Type::kFolder;
   if (replaces) DropName(folder, name);
-  // Devices are not followed, but one may replace a file.
+  // The mirror ignores devices, but a device may have replaced a known file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
   // A rename that was not recorded, because the thread was killed in the call.
@@ -331,7 +333,7 @@ void FolderMirror::NoteRemoval(MirrorFile& folder, const std::string& name) {
   RecordLeaving(folder, name);
 }
 
-// Removes a name and, if it is that of a folder, everything in it.
+// Removes a name. If it names a folder, first removes everything in the folder.
 void FolderMirror::RecordLeaving(MirrorFile& folder, const std::string& name) {
   MirrorFile* file = Child(folder, name);
   if (file == nullptr) return;

@@ -1,5 +1,5 @@
-// A copy of the traced folder that follows the program call by call, and writes
-// the recording.
+// Keeps an in-memory copy of the traced folder. Updates the copy after each
+// system call of the program, and adds the changes to the recording.
 //
 // After a call that may have changed a file, the mirror reads the state of the
 // real file. Files are identified by device and inode number, not by path, and
@@ -38,12 +38,14 @@ struct MirrorFile {
   FileNumber number = 0;
   FileKey key;
   FileAttributes::Type type = FileAttributes::Type::kFile;
-  // For reading; of all other types only a handle (O_PATH). -1: none.
+  // Open for reading if this is a regular file; otherwise opened with O_PATH.
+  // -1: not open.
   int descriptor = -1;
   FileAttributes attributes;
   PageTable bytes;
-  // The program changes the bytes without calls that say which ones: through a
-  // mapping, or because several threads share an offset.
+  // True if the program can change bytes without a call that shows their
+  // position: through a mapping, or because several threads share a file
+  // offset.
   bool mapped = false;
   bool read_only_mapping = false;  // mprotect may make it writable
   bool changed = false;            // since the last comparison
@@ -52,7 +54,7 @@ struct MirrorFile {
   std::string name;
   std::uint32_t names = 0;
   SourcePlace made_at;
-  // ---- of a folder ----
+  // ---- only for folders ----
   absl::btree_map<std::string, MirrorFile*> entries;
   std::uint64_t name_bytes = 0;  // as Inode::name_bytes
 };
@@ -68,7 +70,7 @@ class FolderMirror {
   // Records the present contents as the state before the program starts.
   absl::Status Import();
 
-  // Null if the file is not in the folder.
+  // Returns null if the file is not in the folder.
   MirrorFile* Find(const FileKey& key) const;
   static MirrorFile* Child(const MirrorFile& folder, const std::string& name);
   static std::string PathOf(const MirrorFile& file);
@@ -76,10 +78,10 @@ class FolderMirror {
   // The Note functions record the effect of a completed call. Each reads the
   // result from the file system.
   //
-  // There is a new name: of a new file or folder, of a known file, or of one
-  // that came from outside.
+  // Records a new name. It may belong to a new file or folder, to a known file,
+  // or to a file that was moved in from outside.
   void NoteName(MirrorFile& folder, const std::string& name);
-  // A new file without a name; `link` leads to it (/proc/PID/fd/N).
+  // Records a new file without a name. `link` is its path /proc/PID/fd/N.
   void NoteUnnamed(const std::string& link);
   void NoteOutside(const std::string& path);
   // `to_folder` is null if the file left the folder.
@@ -108,12 +110,12 @@ class FolderMirror {
   void NoteMapping(MirrorFile& file, bool writable);
   // Files for which NoteMapping was called only with !writable.
   std::vector<MirrorFile*> ReadOnlyMappings() const;
-  // Records what changed through mappings. `all`: also in large files, which
-  // takes time.
+  // Records the bytes that changed through mappings. Large files are checked
+  // only if `all` is true, because that is slow.
   void RecordMappedWrites(bool all);
   bool has_mapped() const { return !mapped_.empty(); }
 
-  // Looks at all names, because a thread was killed within a call.
+  // Rescans all names. Needed after a thread was killed during a call.
   void Rescan();
 
   // Compares the file with the recorded bytes if it changed. Call it only while
@@ -130,8 +132,8 @@ class FolderMirror {
   const std::string& mismatch() const { return mismatch_; }
 
  private:
-  // The file at `path`, which is added if it is new: with its contents, but
-  // without a name. Null if it is gone, or a device.
+  // Returns the file at `path`. A new file is added with its contents, but
+  // without a name. Returns null if the file does not exist or is a device.
   MirrorFile* Adopt(int folder, const std::string& path, bool* is_new);
   void AdoptContents(MirrorFile& file, const struct stat& stat,
                      const std::string& name);

@@ -14,7 +14,7 @@ namespace wringer::sim {
 class OutsideFiles {
  public:
   enum class State : std::uint8_t {
-    kSynced,    // or the program did not change it
+    kSynced,    // all bytes are synced, or the file is unchanged
     kUnsynced,  // none of its bytes are synced
     kMixed,     // some of its bytes are synced
     kMapped,    // its bytes may change without a call
@@ -26,7 +26,7 @@ class OutsideFiles {
     return S_ISREG(file.st_mode) && file.st_dev == device_;
   }
 
-  // `file` is as it was before the call. REQUIRES: CanMoveIn(file).
+  // `file` is the result of stat() before the call. REQUIRES: CanMoveIn(file).
   void NoteWrite(const struct stat& file, bool synced);
   void NoteMapping(const struct stat& file);
   void NoteSync(const struct stat& file);

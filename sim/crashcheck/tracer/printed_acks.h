@@ -15,10 +15,10 @@ namespace wringer::sim {
 
 class PrintedAcks {
  public:
-  // Copies each complete line of the file `output` that matches `pattern`, an
-  // extended regular expression, to the end of the file `acks`; if the pattern
-  // has a group, only what the first group matches. kInvalidArgument: the
-  // pattern is wrong.
+  // The new object copies each complete line of the file `output` that matches
+  // `pattern` to the end of the file `acks`. If the pattern has a group, only
+  // the text of the first group is copied. Returns kInvalidArgument if
+  // `pattern` is not a valid extended regular expression.
   static absl::StatusOr<std::unique_ptr<PrintedAcks>> Make(
       const std::string& pattern, int output, std::string acks);
   ~PrintedAcks() { ::regfree(&pattern_); }
@@ -28,7 +28,7 @@ class PrintedAcks {
   bool IsOutput(const struct stat& file) const {
     return file.st_ino == file_.st_ino && file.st_dev == file_.st_dev;
   }
-  // Looks at what was printed since the last call.
+  // Copies the matching lines that were printed since the last call.
   void Copy();
 
  private:

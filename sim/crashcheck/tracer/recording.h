@@ -13,7 +13,8 @@
 
 namespace wringer::sim {
 
-// Identifies a file or directory of a recording, also after a rename. From 1.
+// Identifies a file or directory of a recording, even after a rename. Numbers
+// start at 1.
 using FileNumber = std::uint32_t;
 
 // A place in the code of a program: an address within the executable file.
@@ -25,7 +26,7 @@ struct CodeAddress {
 // Where in the source a call came from, as far as that is known.
 struct SourcePlace {
   std::vector<CodeAddress> callers;  // the innermost first
-  std::string line;  // as a script reported it: "save save.py:9"
+  std::string line;  // reported by a script: "save.py:9 in save"
 
   bool known() const { return !callers.empty() || !line.empty(); }
 };
@@ -50,13 +51,12 @@ struct FileOperation {
     kWrite,       // `data` at `offset`
     kResize,      // to `offset` bytes
     kAttributes,  // `data`: all attributes, of the file or the folder at `path`
-    kClose,       // after it was truncated and written
+    kClose,       // first close after a truncation and a write
     kSync,        // fsync of a file
     kDataSync,    // fdatasync
     kSyncFolder,  // fsync of the folder at `path`
     kSyncAll,
-    kFailedSync,  // the contents that it covers are not written; `file` 0: of
-                  // all files, but names are
+    kFailedSync,  // loses unsynced data (`file` 0: all files; names survive)
     kPromise,     // `data`: a line that the program wrote to $WRINGER_ACKS
   };
 
@@ -66,23 +66,23 @@ struct FileOperation {
   std::string to;
   std::uint64_t offset = 0;
   std::string data;
-  // Syncs, also failed ones: how many operations were complete when the call
-  // began. Only these are covered.
+  // For syncs, including failed ones: the number of operations that were
+  // complete when the call began. The sync covers only these operations.
   std::size_t covers = 0;
   // kSync, kDataSync: msync and a write with O_SYNC sync only their pages.
   ByteRange synced;
   bool direct = false;      // kWrite: with O_DIRECT
-  bool first_name = false;  // kLink: of a new file
+  bool first_name = false;  // kLink: the first name of a new file
   // kLink: the file comes from outside, and replaces a file of this name in one
   // step.
   bool moved_in = false;
-  // It makes a file that came from outside with synced contents. The replay
-  // does this before the program starts.
+  // True if this operation creates a file that was moved in from outside with
+  // synced contents. The replay applies it before the program starts.
   bool early = false;
-  std::int64_t modified =
-      0;                     // kWrite: then the time of the file, ns since 1970
-  std::uint32_t origin = 0;  // index in Recording::origins
-  // Of a change of names or a truncation. Of a write: where the file was made.
+  std::int64_t modified = 0;  // kWrite: mtime afterwards, ns since 1970
+  std::uint32_t origin = 0;   // index in Recording::origins
+  // The source line that changed the name or truncated the file. For a write,
+  // the source line that created the file.
   SourcePlace place;
 
   bool is_sync() const {
@@ -98,18 +98,18 @@ struct Recording {
   std::size_t setup = 0;
   std::vector<std::string> origins = {""};  // command lines of the callers
   std::vector<std::string> code_files;
-  // What the tracer could not follow, as text. If not empty, the check cannot
-  // pass.
+  // Descriptions of the actions that the tracer could not record. If there are
+  // any, the check cannot pass.
   std::vector<std::string> unfollowed;
   // Files outside the folder that the program opened for writing; at most 100.
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
   std::size_t promise_writes = 0;  // calls that wrote one or more promises
-  int exit_code = 0;       // of the program; 128 + signal if one ended it
+  int exit_code = 0;       // 128 + signal if a signal killed the program
   bool timed_out = false;  // the tracer killed it at its time limit
-  // For each call that needed free space, and for each that synced: how many
-  // operations were recorded before it.
+  // One element per call that needed free space, and one per call that synced.
+  // Each is the number of operations recorded before that call.
   std::vector<std::size_t> space_calls;
   std::vector<std::size_t> sync_calls;
 };

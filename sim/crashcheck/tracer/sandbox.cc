@@ -26,7 +26,7 @@ namespace {
 
 constexpr unsigned long kOwn = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC;
 
-// As fork, with new namespaces.
+// Like fork(), but creates the namespaces that `flags` names.
 pid_t ForkWith(unsigned long flags) {
   return pid_t(::syscall(SYS_clone, flags | SIGCHLD, 0, 0, 0, 0));
 }

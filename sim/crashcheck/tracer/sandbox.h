@@ -22,26 +22,29 @@ struct SandboxOptions {
   std::vector<std::pair<std::string, std::string>> environment;  // additions
   int output = -1;  // stdout and stderr; -1: /dev/null
   bool host_network = false;
-  // Called in the new process before the command starts, with its mounts.
-  // Returns an error message, or nothing.
+  // Called in the new process, inside its mount namespace, before the command
+  // starts. Returns an error message, or "" on success.
   std::function<std::string()> prepare;
-  // Empty, or the filter of a traced command.
+  // The seccomp filter for a traced command; empty if it is not traced.
   std::vector<sock_filter> filter;
-  // The command starts when a byte can be read from here; -1: at once.
+  // The command starts when a byte can be read from this descriptor. -1: start
+  // at once.
   int gate = -1;
   std::uint64_t open_files = 0;  // limit of descriptors; 0: as in this process
 };
 
-// Exit codes of the process, if the command was not started.
+// The exit code of the process if the command could not be started.
 inline constexpr int kPrepareFailed = 125;
 
-// True if this process may make namespaces. Otherwise commands run without
-// them: one at a time, and only their process group is ended.
+// True if this process may create namespaces. Otherwise commands run without
+// namespaces, one at a time, and only the command's process group is killed at
+// the end.
 bool HasNamespaces();
 
-// Returns the first process. It ends with the command and has its exit code
-// (128 + signal if one ended it); all other processes are killed before. The
-// caller waits for it, and may kill it at any time.
+// Returns the id of the sandbox's first process. When the command ends, all
+// other processes are killed, and the first process exits with the command's
+// exit code (128 + signal if a signal killed it). The caller must wait for this
+// process, and may kill it at any time.
 absl::StatusOr<pid_t> StartInSandbox(const SandboxOptions& options);
 
 }  // namespace wringer::sim

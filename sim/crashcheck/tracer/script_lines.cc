@@ -11,9 +11,8 @@
 namespace wringer::sim {
 namespace {
 
-// An audit hook sees each call before it is made. Frames of the standard
-// library are left out, because the user can change the program, but not
-// Python.
+// A Python audit hook sees each call before it is made. It skips stack frames
+// of the standard library, because users need the line in their own program.
 constexpr char kPython[] = R"py(
 import os
 import sys

@@ -1,10 +1,10 @@
-// Lets Python and Node programs tell the tracer which of their lines is about
-// to change a file: their stacks show only the interpreter.
+// Lets Python and Node programs tell the tracer which source line is about to
+// change a file. Their native stacks show only the interpreter.
 //
-// Each interpreter loads a small module before the program. It calls write()
-// with a descriptor that cannot exist, so the call has no effect, but the
-// tracer sees its text: a path, a zero byte, and the place, such as "save
-// save.py:9".
+// Each interpreter loads a small module before the program. The module calls
+// write() with a descriptor that cannot exist, so the call has no effect. The
+// tracer still sees the text: a path, a zero byte, and the source line, such as
+// "save.py:9 in save".
 #ifndef WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 #define WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 
@@ -17,8 +17,8 @@ namespace wringer::sim {
 
 inline constexpr std::uint64_t kLineDescriptor = 2'000'000'011;
 
-// Writes the modules to `folder`, which it makes. Returns the variables of the
-// environment that make the interpreters load them.
+// Creates `folder` and writes the modules into it. Returns the environment
+// variables that make the interpreters load the modules.
 std::vector<std::pair<std::string, std::string>> WriteLineModules(
     const std::string& folder);
 

@@ -37,7 +37,7 @@ bool IsInterpreter(const std::string& path) {
                             "ruby", "php", "java"}) {
     if (absl::StartsWith(name, known)) return true;
   }
-  return absl::StrContains(name, ".cpython-");  // its modules in C
+  return absl::StrContains(name, ".cpython-");  // Python's C modules
 }
 
 bool IsSystemLibrary(const std::string& path) {
@@ -129,7 +129,8 @@ std::string Quoted(const std::string& word) {
   return out + "'";
 }
 
-// Go and Rust programs contain their standard library, with its lines.
+// Go and Rust programs include their standard library, so addr2line also
+// returns lines of this library.
 bool IsStandardLibrary(const std::string& line) {
   if (absl::StrContains(line, "/rustc/")) return true;
   if (!absl::StrContains(line, ".go:")) return false;
@@ -158,7 +159,8 @@ std::string Shortened(std::string line) {
                       line.substr(0, at));
 }
 
-// By file and address; empty if the line is unknown or of no interest.
+// Maps a file and an address to a source line. The line is empty if it is
+// unknown or in a standard library.
 using SourceLines =
     absl::btree_map<std::pair<std::string, std::uint64_t>, std::string>;
 

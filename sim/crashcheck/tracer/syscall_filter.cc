@@ -136,7 +136,7 @@ class FilterWriter {
     Return(SECCOMP_RET_ALLOW);
   }
 
-  // mmap of a file that may write to the file, now or after mprotect.
+  // Traces mmap calls whose mapping can change a file, now or after mprotect.
   void TraceSharedMappings() {
     Add(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 5);
     LoadArgument(3);

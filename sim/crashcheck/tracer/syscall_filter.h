@@ -19,9 +19,9 @@ inline constexpr unsigned kAsynchronousCall = 2;
 
 std::vector<sock_filter> MakeSyscallFilter();
 
-// Installs it for the calling process and all its children. Async-signal-safe.
-// Returns 0 or errno. Without privileges, programs cannot gain any afterwards
-// (PR_SET_NO_NEW_PRIVS), so sudo and su fail.
+// Installs `filter` for the calling process and all its children.
+// Async-signal-safe. Returns 0 or errno. If the process is unprivileged, this
+// sets PR_SET_NO_NEW_PRIVS, so sudo and su fail afterwards.
 int InstallSyscallFilter(const std::vector<sock_filter>& filter);
 
 }  // namespace wringer::sim

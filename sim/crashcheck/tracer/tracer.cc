@@ -35,8 +35,8 @@ namespace {
 
 constexpr std::size_t kCommandMax = 120;  // characters of a command line
 
-// The mirror keeps every file open and needs many descriptors. Returns the old
-// limit.
+// Raises the limit of open descriptors, because the mirror keeps every file
+// open. Returns the old limit.
 std::uint64_t RaiseFileLimit() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
@@ -59,7 +59,8 @@ std::string CommandLineOf(pid_t thread) {
   return line;
 }
 
-// The source line is looked up only for these calls, because this is slow.
+// The source line is looked up only for these calls, because the lookup is
+// slow.
 bool ChangesNames(long call) {
   switch (call) {
     case SYS_openat:
@@ -86,8 +87,8 @@ bool ChangesNames(long call) {
   }
 }
 
-// The kernel does not execute the call at which the thread is stopped, and
-// returns `result`. True if that worked.
+// Makes the kernel skip the call at which the thread is stopped; the program
+// gets `result` instead. Returns true on success.
 bool SkipCall(pid_t thread, long result) {
   user_regs_struct registers{};
 #if defined(__x86_64__)
@@ -108,8 +109,9 @@ bool SkipCall(pid_t thread, long result) {
 
 volatile std::sig_atomic_t alarm_rang = 0;
 
-// Interrupts waitpid after some seconds; 0: never. It then rings again and
-// again, because a signal that arrives just before waitpid does not wake it.
+// Interrupts waitpid with SIGALRM after `seconds`; 0: never. The signal then
+// repeats, because a signal that arrives just before waitpid does not interrupt
+// it.
 class Alarm {
  public:
   explicit Alarm(int seconds) {
@@ -129,7 +131,7 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  // Whether it rang since the last call.
+  // True if the alarm has fired since the last call.
   bool Rang() const {
     if (alarm_rang == 0) return false;
     alarm_rang = 0;
@@ -212,7 +214,8 @@ class Tracer {
   void KillAll() {
     recording_.timed_out = true;
     const auto kill = [](pid_t process) {
-      // This fails if the process has ended, and another one has its number.
+      // This fails if the process has ended, so we never kill an unrelated
+      // process that reuses the pid.
       if (::ptrace(PTRACE_INTERRUPT, process, nullptr, 0L) != 0) return;
       ::kill(process, SIGKILL);
     };
@@ -274,7 +277,8 @@ class Tracer {
         WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
   }
 
-  // kReport: the result is of interest. kWait: another call must end before.
+  // kReport: stop the thread again when the call returns, to read the result.
+  // kWait: another call must finish first.
   enum class Next : std::uint8_t { kContinue, kReport, kWait };
   Next OnCall(pid_t thread) {
     __ptrace_syscall_info info{};
@@ -313,9 +317,9 @@ class Tracer {
     return Next::kReport;
   }
 
-  // Calls that change files are made one after the other: the order in which
-  // they end is then the order of their changes. A call that may wait for
-  // another process does not delay the others.
+  // True if `call` must wait. Calls that change files run one at a time, so
+  // that they finish in the order of their changes. A call that may block
+  // (MayWait) does not delay the others.
   bool Overlaps(const TracedCall& call) {
     if (under_way_.empty() || reader_.MayWait(call)) return false;
     return absl::c_any_of(under_way_, [this](const auto& other) {
@@ -369,7 +373,7 @@ class Tracer {
   CallFailures failures_;
   pid_t first_ = 0;
   absl::btree_map<pid_t, TracedCall> under_way_;
-  std::vector<pid_t> waiting_;  // stopped at a call, the first one first
+  std::vector<pid_t> waiting_;  // threads stopped at a call, oldest first
   absl::btree_map<pid_t, std::uint32_t> origins_;
   absl::btree_set<pid_t> processes_;
 };

@@ -19,14 +19,14 @@ namespace wringer::sim {
 
 struct TraceOptions {
   std::string command;  // for /bin/sh
-  std::string folder;   // is recorded; the command runs here
+  std::string folder;   // the recorded folder; the command runs in it
   std::string acks;     // each line that is written to this file is a promise
   std::string printed_acks;  // PrintedAcks::Make; empty: none. Needs `output`
   std::vector<std::pair<std::string, std::string>> environment;
   int output = -1;  // descriptor for stdout and stderr of the command
   bool host_network = false;
   FailingCalls failing;
-  int seconds_max = 0;  // the command is killed then; 0: never
+  int seconds_max = 0;  // timeout for the command; 0: none
   // Called after each promise, while the process that made it is stopped. May
   // be empty.
   std::function<void()> on_promise;

@@ -27,7 +27,7 @@ namespace {
 constexpr std::int64_t kCollectEvery = 1'000'000'000;
 constexpr timespec kShardPause = {0, 50'000'000};
 
-// A program that runs beside this process, and ends with it.
+// A child program that runs in the background and ends with this process.
 class BackgroundProgram {
  public:
   BackgroundProgram() = default;
@@ -39,7 +39,7 @@ class BackgroundProgram {
   // program that was started before.
   void Start(const std::vector<std::string>& words, const std::string& log);
   bool Running();
-  // Sends SIGTERM and waits for the end.
+  // Sends SIGTERM and waits until the program has ended.
   void Stop();
 
   pid_t pid_ = -1;

@@ -1,9 +1,9 @@
 // Starts the shards of a campaign in processes of their own, here or on other
 // machines, and collects their records.
 //
-// A shard appends its records to the results directory and marks its end there.
-// Only these files count, not the exit codes of other programs, so a shard may
-// be killed and started again at any time.
+// A shard appends its records to the results directory and creates an end file
+// there when it is complete. The runner relies only on these files, not on exit
+// codes, so a shard may be killed and started again at any time.
 #ifndef WR_SIM_EXPLORE_SHARDS_SHARD_RUNNER_H_
 #define WR_SIM_EXPLORE_SHARDS_SHARD_RUNNER_H_
 
@@ -47,7 +47,8 @@ class ShardRunner {
               const ResultsDir* results);
 
   // Blocks until all shards have ended or `keep_going` returns false.
-  // kUnavailable; kFailedPrecondition if a shard was run by another build.
+  // Returns kUnavailable on an I/O error, kFailedPrecondition if a shard was
+  // run by another build.
   absl::Status Run(const Campaign::OnRecord& on_record, const OnShards& tick,
                    const KeepGoing& keep_going);
 

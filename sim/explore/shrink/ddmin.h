@@ -5,9 +5,9 @@
 // fails, continue with the rest; if no chunk can be removed, halve the chunks.
 // The result is 1-minimal: no single element can be removed from it.
 //
-// This code runs nothing itself: the caller gets an ordered batch of proposals
-// and returns the first that still fails. How many of them it tries in
-// parallel does not change the result.
+// This code runs nothing itself. It passes an ordered batch of proposals
+// (smaller lists) to the caller's FirstHit, which returns the first one that
+// still fails. The result does not depend on how many are tried in parallel.
 #ifndef WR_SIM_EXPLORE_SHRINK_DDMIN_H_
 #define WR_SIM_EXPLORE_SHRINK_DDMIN_H_
 
@@ -21,8 +21,8 @@ namespace wringer::sim {
 // Indexes of the chosen elements, ascending.
 using Subset = std::vector<std::size_t>;
 
-// Returns the index of the first proposal that still fails; nothing if none
-// does or the search should stop.
+// Returns the index of the first proposal that still fails. Returns nullopt if
+// none fails, or if the search should stop.
 using FirstHit =
     std::function<std::optional<std::size_t>(const std::vector<Subset>&)>;
 

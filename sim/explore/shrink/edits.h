@@ -1,6 +1,6 @@
-// Small changes to a scenario, each a pure function. The result need not be
-// valid: the prober checks every proposal like a scenario file, and an invalid
-// one counts as not failing.
+// Pure functions that each make a small change to a scenario. The result need
+// not be valid: the Prober validates it like a scenario file, and an invalid
+// scenario counts as not failing.
 #ifndef WR_SIM_EXPLORE_SHRINK_EDITS_H_
 #define WR_SIM_EXPLORE_SHRINK_EDITS_H_
 
@@ -15,12 +15,13 @@ namespace wringer::sim {
 
 // ---- faults ----
 
-// Keeps only the faults in `kept`, and drops the others from heal faults.
+// Keeps only the faults in `kept`, and removes references to the other faults
+// from heal faults.
 Scenario WithFaults(const Scenario& scenario, const Subset& kept);
 // Weaker or simpler forms of one fault, the greatest simplification first.
 std::vector<Scenario> WeakerFaults(const Scenario& scenario, std::size_t fault);
 // Replaces two faults of the same kind by one that covers both time spans or
-// both victims.
+// both sets of target nodes.
 std::vector<Scenario> MergedFaults(const Scenario& scenario);
 
 // ---- operations ----
@@ -28,10 +29,11 @@ std::vector<Scenario> MergedFaults(const Scenario& scenario);
 Scenario WithOperations(const Scenario& scenario, const Subset& kept);
 // Keeps only the operations of these clients (indexes in 0 .. clients - 1).
 Scenario WithClients(const Scenario& scenario, const Subset& kept);
-// Simpler forms of one operation: get or put instead of cas, a shorter value.
+// Simpler forms of one operation: a put instead of a delete or cas, or a
+// shorter value.
 std::vector<Scenario> SimplerOperations(const Scenario& scenario,
                                         std::size_t op);
-// Lets client `to` make the operations of client `from`.
+// Moves the operations of client `from` to client `to`.
 Scenario WithClientMerged(const Scenario& scenario, std::uint32_t from,
                           std::uint32_t to);
 // Renumbers clients, keys and ids from the start, without gaps.
@@ -49,8 +51,8 @@ std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node);
 // All scheduled times: those of scripted operations and of faults with a fixed
 // time, ascending, without duplicates.
 std::vector<Nanos> MomentsOf(const Scenario& scenario);
-// Moves everything from time `from` on earlier by `by`, and shortens the run
-// by as much.
+// Moves all operations and faults at time `from` or later earlier by `by`, and
+// shortens the run by the same amount.
 Scenario WithShift(const Scenario& scenario, Nanos from, Nanos by);
 // Moves the operations and faults at time `from` to time `to`.
 Scenario WithMoment(const Scenario& scenario, Nanos from, Nanos to);

@@ -110,7 +110,8 @@ std::string ParallelProber::Answer(const std::string& text) const {
 
 std::vector<std::optional<Sight>> ParallelProber::Ask(
     const std::vector<Scenario>& proposals, bool first_only) {
-  // Check first, because writing out long scenarios takes time, too.
+  // Check the time budget first, because DumpScenario is slow for long
+  // scenarios.
   if (!KeepOn()) return std::vector<std::optional<Sight>>(proposals.size());
   std::vector<std::string> texts;
   for (const Scenario& proposal : proposals) {
@@ -148,7 +149,7 @@ std::optional<std::size_t> ParallelProber::FirstFailing(
     const std::vector<Scenario>& proposals) {
   const auto answers = Ask(proposals, true);
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    // Stopped before this answer arrived.
+    // The search was stopped before this answer arrived.
     if (!answers[i]) return std::nullopt;
     if (answers[i]->same) return i;
   }

@@ -1,8 +1,8 @@
-// A prober that runs proposals in parallel worker processes. A crash of the
-// engine is a normal answer, and no proposal runs twice.
+// A Prober that runs proposed scenarios in parallel worker processes. A crash
+// of the engine counts as a normal result. No proposal runs twice.
 //
-// The number of workers does not change which proposal is taken: a hit is
-// final only when every proposal before it has been answered.
+// The number of workers does not change which proposal is chosen: a failing
+// proposal (a "hit") is accepted only when all earlier proposals have results.
 #ifndef WR_SIM_EXPLORE_SHRINK_PARALLEL_PROBER_H_
 #define WR_SIM_EXPLORE_SHRINK_PARALLEL_PROBER_H_
 

@@ -32,11 +32,11 @@ class Prober {
  public:
   virtual ~Prober() = default;
 
-  // Runs one scenario. Nothing if the search should stop.
+  // Runs one scenario. Returns nullopt if the search should stop.
   virtual std::optional<Sight> Look(const Scenario& scenario) = 0;
-  // Returns the first proposal, in the given order, that shows the failure;
-  // nothing if none does or the search should stop. The order in which
-  // proposals are run does not matter.
+  // Returns the index of the first proposal that shows the failure, or nullopt
+  // if none does or the search should stop. The proposals may be run in any
+  // order.
   virtual std::optional<std::size_t> FirstFailing(
       const std::vector<Scenario>& proposals) = 0;
   // Whether each proposal shows the failure. After a stop, proposals that were

@@ -1,5 +1,5 @@
-// Measures which values of a shrunk scenario matter: for every fault, every
-// operation and the seed, which other values show the same failure.
+// Measures which values of a shrunk scenario matter. It varies each fault, each
+// operation and the seed, and checks whether the failure remains.
 #ifndef WR_SIM_EXPLORE_SHRINK_RANGES_H_
 #define WR_SIM_EXPLORE_SHRINK_RANGES_H_
 
@@ -33,7 +33,7 @@ struct Tolerance {
 // stops, returns what is known so far.
 Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober);
 
-// "any time in 112ms..131ms", "any later time", "exactly at 118ms".
+// Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".
 std::string RangeText(const TimeRange& range, Nanos written);
 
 }  // namespace wringer::sim

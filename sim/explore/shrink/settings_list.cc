@@ -47,8 +47,8 @@ void Walk(const Table& table, const void* object, const void* standard,
   }
 }
 
-// Whether the run uses the option even if the model or engine that it belongs
-// to is not chosen.
+// True if the run uses the option at `path` even when the option's own model or
+// engine is not selected.
 bool HasSecondUse(const Scenario& scenario, std::string_view path) {
   const ConfigServiceKind config = scenario.cluster.config_service;
   if (config != ConfigServiceKind::kNone &&

@@ -23,8 +23,8 @@ struct ChangedSetting {
 // another test (the replication model, the number of nodes and clients).
 std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario);
 
-// Resets these settings to their defaults; nothing if the result would not be
-// a valid scenario.
+// Resets these settings to their defaults. Returns nullopt if the result would
+// not be a valid scenario.
 std::optional<Scenario> WithDefaults(const Scenario& scenario,
                                      const std::vector<ChangedSetting>& which);
 

@@ -99,7 +99,7 @@ void Shrinker::Minimise(std::size_t size,
   });
 }
 
-// Edits that cannot be made count as not failing.
+// If `edit` returns nullopt for a subset, that subset counts as not failing.
 template <typename Edit>
 void Shrinker::MinimiseBy(std::size_t size, const Edit& edit) {
   MinimalSubset(

@@ -4,15 +4,14 @@
 //   Shrinker shrinker(&prober, &log);
 //   ShrinkResult result = shrinker.Run(Materialise(scenario, run));
 //
-// The order of passes is chosen to make runs cheap early: faults, clients,
-// operations, the length of the run, nodes, settings towards their defaults,
-// then details (kinds, values, times, numbers). All passes repeat until a
-// round changes nothing. Every step must keep the violation and the
-// fingerprint of the failure, so the search cannot move from one bug to
-// another.
+// The order of the passes makes runs cheap early: faults, clients, operations,
+// the length of the run, nodes, settings (reset to defaults), then details
+// (kinds, values, times, numbers). A round runs all passes. Rounds repeat until
+// one changes nothing, at most kRoundsMost times. Every step must keep the
+// violation and the fingerprint, so the search cannot switch to another bug.
 //
-// The operations may also be drawn at random (an empty script). Then they
-// cannot be removed one by one, only by fewer clients and a shorter run.
+// If the script is empty, operations are drawn at random and cannot be removed
+// one by one. The shrinker can then only use fewer clients and a shorter run.
 //
 // Deterministic: with the same answers of the prober the result is the same,
 // however many proposals run in parallel. If the search stops early, the
@@ -34,9 +33,9 @@
 namespace wringer::sim {
 
 struct ShrinkOptions {
-  // The failure is a cluster that does not recover or a client without an
-  // answer. Such a failure depends on the waiting time, so the shrinker does
-  // not shorten it.
+  // True if the failure is that the cluster did not recover or a client got no
+  // answer. Such a failure depends on the waiting time (run.settle), so the
+  // shrinker does not shorten this time.
   bool liveness = false;
 };
 
@@ -64,7 +63,7 @@ struct ShrinkResult {
   bool reproduced = false;
   // RunFirst: index of the scenario that was shrunk.
   std::size_t start = 0;
-  bool complete = false;  // false: stopped before a round changed nothing
+  bool complete = false;  // false: the prober stopped the search early
   Scenario scenario;
   Sight sight;  // result of running `scenario`
   ShrinkSize before;

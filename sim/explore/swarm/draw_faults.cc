@@ -2,9 +2,9 @@
 // how long.
 //
 // For most families this file sets only weights and ranges; the nemesis draws
-// the faults themselves from the seed of the run. Damage and membership
-// changes are written into the timeline here, because they must all hit the
-// same node.
+// the faults themselves from the seed of the run. Disk damage and membership
+// changes are written into the timeline here, because their related faults must
+// hit the same node.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -18,8 +18,8 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// A family of faults: first draws whether it is active, then the values of
-// each kind. All kinds of a family are drawn in the same way.
+// A family is a set of related fault kinds, such as all clock faults. This
+// class draws whether the family is active, then the values of each kind.
 class Family {
  public:
   Family(std::uint64_t seed, SwarmGroup group, std::uint32_t percent)
@@ -113,7 +113,7 @@ void DrawHangs(std::uint64_t seed, RandomFaultsSpec* random) {
   random->io_hang.weight = on ? draw.Count(1, 3) : 0;
 }
 
-// Only drawn where damage to several disks is allowed.
+// Called only with `beyond`, which allows damage to several disks.
 void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kDamage, 101);
   const bool on = draw.Percent(15);
@@ -156,8 +156,9 @@ NodeId OneNode(Draw* draw, const Scenario& s) {
   return NodeId(static_cast<std::uint32_t>(draw->Between(1, s.cluster.nodes)));
 }
 
-// An operator restores an old copy of a disk, which lacks the latest
-// acknowledged writes. The clients use sessions, or connect through a gateway.
+// In some runs, turns the wipe `fault` into the restore of an old disk copy,
+// which lacks the latest acknowledged writes. These runs also limit the number
+// of sessions, or connect the clients through a gateway.
 void BringBackOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 103);
   const bool on = draw.Percent(40);
@@ -175,7 +176,7 @@ void BringBackOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
   }
 }
 
-// Wipes the disk of one node, or damages places on it.
+// Wipes the disk of one node, or damages some of its bytes.
 void DrawDamage(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage);
   const bool on = draw.Percent(30);
@@ -202,15 +203,16 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
     fault.files = bits.Of(kFiles);
     const std::uint32_t count = bits.Count(1, 8);
     fault.bits = {count, count};
-    // Some damaged places become unreadable. A separate stream leaves the other
-    // draws unchanged.
+    // Sometimes make the sector unreadable instead. A separate stream leaves
+    // the other draws unchanged.
     Draw kind(seed, SwarmGroup::kDamage, 110 + i);
     if (kind.Percent(25)) {
       fault.kind = FaultKind::kBadSector;
       fault.bits = FaultSpec{}.bits;
     }
     s->faults.timeline.push_back(std::move(fault));
-    // Damage is found when it is read, which is at the next boot.
+    // Restart the node, because it finds the damage only when it reads its
+    // files at boot.
     const bool soon = bits.Percent(60);
     const Nanos last =
         soon ? std::min(at + 300 * kMillisecond, s->run.length) : s->run.length;
@@ -250,8 +252,8 @@ void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(unplugged));
 }
 
-// In half of the rounds the change has no fixed time, but is requested from a
-// newly elected leader.
+// With probability 1/2, triggers `change` after a leader change instead of at a
+// fixed time.
 void AskNewLeader(Draw* draw, FaultSpec* change) {
   const std::uint64_t count = draw->Count(1, 6);
   const Nanos waits[] = {draw->Between(0, 3), draw->Between(0, 20),
@@ -265,8 +267,8 @@ void AskNewLeader(Draw* draw, FaultSpec* change) {
   change->trigger.after = after;
 }
 
-// A node fails in the middle of the change, most often the leader that carries
-// it out.
+// With probability 1/2, adds a node failure in the middle of `change`. It most
+// often hits the leader, which carries out the change.
 void DrawFollower(Draw* draw, const FaultSpec& change, Scenario* s) {
   const bool on = draw->Percent(50);
   FaultSpec fault = FailureBehind(draw, change.id, *s);
@@ -334,8 +336,8 @@ void DrawJointChanges(std::uint64_t seed, Scenario* s) {
   }
 }
 
-// Requests the grant from the new leader of the config service, right after
-// the old one failed.
+// Crashes the leader of the config service, and triggers `grant` right after a
+// new leader is elected.
 void AskSuccessor(Draw* draw, std::uint32_t round, FaultSpec* grant,
                   Scenario* s) {
   FaultSpec fails = At(absl::StrCat("swarm-judge-", round), FaultKind::kCrash,
@@ -346,7 +348,7 @@ void AskSuccessor(Draw* draw, std::uint32_t round, FaultSpec* grant,
   grant->trigger = {};
   grant->trigger.kind = FaultTrigger::Kind::kMark;
   grant->trigger.mark = Mark::kConfigLeaderChanged;
-  grant->trigger.count = 1 + round;  // the first leader has no predecessor
+  grant->trigger.count = 1 + round;  // skip the initial election
   grant->trigger.after = draw->Between(0, 50) * kMillisecond;
   s->faults.timeline.push_back(std::move(fails));
 }

@@ -1,5 +1,5 @@
-// Draws faults of a swarm run that are triggered by an event: an election, a
-// sync, an acknowledged write, a rare path of the code, another fault.
+// Draws "moments": faults of a swarm run that are triggered by an event, such
+// as an election, a sync, an acknowledged write, a mark or another fault.
 //
 // Protocols are weakest right after such an event: a vote was just given, a
 // new leader has not committed yet, the end of a log is on one replica only.
@@ -33,7 +33,7 @@ bool HitsConfig(const FaultSpec& fault) {
          fault.nodes.front() == Target::Of(Role::kConfigLeader);
 }
 
-// Separates the victim alone, or one group of nodes from the rest.
+// Returns a partition that isolates `victim`, or splits the nodes at random.
 PartitionParams CutOff(Draw* draw, const Target& victim, std::uint32_t nodes) {
   PartitionParams cut;
   const bool alone = draw->Percent(60);
@@ -101,7 +101,8 @@ class Moment {
     }
   }
 
-  // Mostly the leader, unless the trigger belongs to a certain node.
+  // Usually returns the leader. If the trigger watches one node, returns that
+  // node.
   Target Victim() {
     const std::uint32_t whom = draw_.Count(0, 99);
     const bool own = fault_.trigger.node.has_value();
@@ -166,8 +167,8 @@ class Moment {
   static constexpr std::uint64_t kWrites = 1000;
 
   Draw draw_;
-  // The trigger is a disk write. Written bytes may still be torn, synced ones
-  // not.
+  // If true, a disk trigger waits for a write instead of a sync. Written bytes
+  // can still be torn, but synced bytes cannot.
   const bool written_;
   const std::uint32_t number_;
   const Scenario& s_;

@@ -126,7 +126,8 @@ void DrawGroups(std::uint64_t seed, ClusterSpec* cluster) {
   balancer.split_above = draw.Doubling(1 * kKiB, 64 * kKiB);
   balancer.hot = draw.Count(10, 300);
   const Nanos silence = draw.Between(2, 12) * 100 * kMillisecond;
-  // Shorter than many failures, so that nodes return after they were replaced.
+  // replace_after is shorter than many failures, so that some nodes return
+  // after they were replaced.
   balancer.replace_after = draw.Percent(60) ? silence : 0;
   cluster->balancer = balancer;
   const bool hashed = draw.Percent(35);
@@ -168,7 +169,8 @@ void FitGroups(Scenario* s) {
 
 void DrawShards(std::uint64_t seed, Scenario* scenario) {
   if (scenario->cluster.groups == 1) return;
-  // Draw transactions more often, because only here can they span groups.
+  // Draw transactions more often, because only runs with several groups test
+  // cross-group transactions.
   DrawTransactions(seed, /*percent=*/60, &scenario->workload);
   std::vector<FaultSpec>& timeline = scenario->faults.timeline;
   Draw draw(seed, SwarmGroup::kMembership, kOrders);

@@ -1,39 +1,42 @@
 // Draws situations of a swarm run that need several faults, each at the right
 // moment. Independently drawn faults almost never produce them.
 //
-//   late      answers to a leader arrive seconds later, when it was replaced
-//             and leads again
-//   client    a client stands still for seconds, its requests under way
-//   quiet     all clients stand still: nothing is written for a while
-//   bridge    two halves of the cluster reach each other through one node only,
-//             and that node restarts
-//   rolling   one node after another fails, each when the last one returns
-//   slow      a disk is slow while the state is large, so that a checkpoint or
-//             a snapshot takes long, and the node dies in the middle of it
-//   return    a leader that was cut off returns while its successor fails
-//   outrun    a follower that was cut off returns when the leader fails
-//   amnesia   a leader loses power and soon leads again, while answers to what
-//             it has forgotten are still under way
-//   deaf      clients get no answers while a range moves or a leader changes,
-//             so their retries meet another node
-//   deaf-move clients get no answers, and then a range moves
-//   copies    copies of requests arrive when their clients have gone on
-//   parts     parts of transactions reach a node so late that the other groups
-//             have ended these transactions
-//   orders    what a node had sent while a range moved arrives seconds later
-//   frozen    a disk is slow while a range must not be written
-//   tables    writes of a storage engine fail, and soon the node restarts
-//   upgrade   all nodes begin with an old program, and restart with the new one
-//   tight     leases are as long as they may be, and clocks drift as much as
-//             leases allow for, while a leader is cut off from all but clients
-//   segments  much data in a journal of many small files, each write synced
-//   rollback  SQLite with a rollback journal, with each replication model
-//   hot       a node computes so slowly that its answers come too late, but it
-//             never stops
-//   suspect   a node stands still until a failure detector suspects it, and
-//             restarts when it has proved that it lives
-//   left-out  a replica of a chain is cut off from all but the clients, until
-//             the others go on without it
+//   late      Replies to a leader arrive seconds late, after it was replaced
+//             and became leader again.
+//   client    A client pauses for seconds while its requests are in flight.
+//   quiet     All clients pause, so nothing is written for a while.
+//   bridge    Only one node connects two halves of the cluster, and that node
+//             restarts.
+//   rolling   Nodes fail in turn, each when the previous one has restarted.
+//   slow      A slow disk and a large state make a checkpoint or a snapshot
+//             take long, and the node crashes in the middle of it.
+//   return    An isolated leader reconnects just as its successor fails.
+//   outrun    An isolated follower reconnects just as the leader fails.
+//   amnesia   A leader loses power and soon leads again, while replies about
+//             the entries that it lost are still in flight.
+//   deaf      Clients get no replies while a range moves or a leader changes,
+//             so their retries go to another node.
+//   deaf-move Clients get no replies, and then a range moves.
+//   copies    Duplicates of requests arrive after their clients have finished
+//             these requests.
+//   parts     Parts of transactions reach a node so late that the other groups
+//             have already ended these transactions.
+//   orders    Messages that a node sends during a range move arrive seconds
+//             late.
+//   frozen    A disk is slow while a range is closed for writes.
+//   tables    Writes of a storage engine fail, and soon the node restarts.
+//   upgrade   All nodes start with an old version and restart with the new one.
+//   tight     Leases and clock drift are at their allowed maximum, while only
+//             clients can reach the leader.
+//   segments  Much data goes into many small WAL segments; each write is
+//             synced.
+//   rollback  SQLite uses a rollback journal, with any replication model.
+//   hot       A node's CPU is so slow that its replies come too late, but the
+//             node never stops.
+//   suspect   A node pauses until a failure detector suspects it. It resumes,
+//             shows that it is alive, and then restarts.
+//   left-out  Only clients can reach one replica of a chain, until the other
+//             replicas continue without it.
 #include <string>
 #include <utility>
 
@@ -350,8 +353,8 @@ void DrawChanges(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(*faults[which % 3]));
 }
 
-// Replies are lost while a shard moves, so clients retry at the new owner
-// requests that the old owner has already executed.
+// Replies are lost while a shard moves. So clients send retries to the new
+// owner, although the old owner has already executed these requests.
 void DrawDeafMoves(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kMoments, kDeafMoveStream);
   const bool on = s->cluster.groups > 1 && draw.Percent(60);
@@ -436,7 +439,8 @@ void DrawLeftOut(std::uint64_t seed, Scenario* s) {
   FaultSpec cut = Fault("left-out", FaultKind::kPartition,
                         draw.Between(1000, 3000) * kMillisecond);
   cut.partition.shape = PartitionShape::kIsolate;
-  // The end of the chain, unless it is the primary.
+  // Isolate the last node, which is the tail of the chain unless it is the
+  // primary.
   cut.partition.isolate = {Target::Node(NodeId(s->cluster.nodes))};
   cut.partition.except = {Target::Of(Role::kClients)};
   StrikesAt(draw.Moment(s->run.length / 2), &cut);

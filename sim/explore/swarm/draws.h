@@ -1,4 +1,4 @@
-// The random draws of the swarm, one function per group, and the functions
+// The random draws of the swarm, one function per SwarmGroup, and the functions
 // that make their results fit together.
 //
 // Each function fills in its part of the scenario from its own random stream.
@@ -29,15 +29,15 @@ inline bool HasLargeState(const WorkloadSpec& workload) {
   return workload.preload && workload.keys.count >= 200;
 }
 
-// The choices of one group. `part` tells several streams of a group apart.
+// Draws the values of one SwarmGroup. `part` selects one of its random streams.
 class Draw : public Chooser {
  public:
   Draw(std::uint64_t seed, SwarmGroup group, std::uint64_t part = 0)
       : Chooser(
             RandomStream(seed, Purpose("swarm"), std::uint64_t(group), part)) {}
 
-  // A random time for a fault, `last` at the latest. It is not within the first
-  // kQuiet unless `last` is.
+  // A random time for a fault between kQuiet and `last`. Returns `last` if it
+  // is below kQuiet.
   Nanos Moment(Nanos last) { return Between(std::min(kQuiet, last), last); }
 };
 
@@ -59,7 +59,7 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload);
 // percentage also has them at every higher one.
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload);
-// In some runs: many keys with large values.
+// In some runs, sets many keys with large values.
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload);
 void DrawLevels(std::uint64_t seed, LevelsSpec* levels);
 void DrawNetwork(std::uint64_t seed, NetworkSpec* network);
@@ -73,15 +73,16 @@ void DrawClocks(std::uint64_t seed, ClockSpec* clocks);
 // times.
 void DrawFaults(std::uint64_t seed, const SwarmOptions& options,
                 Scenario* scenario);
-// The part of DrawFaults that concerns shards. REQUIRES: FitGroups.
+// The part of DrawFaults that concerns shards. REQUIRES: FitGroups was called.
 void DrawShards(std::uint64_t seed, Scenario* scenario);
 // The part of DrawFaults that draws faults which wait for an event.
 void DrawMoments(std::uint64_t seed, Scenario* scenario);
 // The part of DrawFaults that draws situations of several faults.
 void DrawSituations(std::uint64_t seed, Scenario* scenario);
-// A failure at the leader or a node, right after the fault `id`.
+// Draws a failure of the leader or another node that follows right after the
+// fault `id`.
 FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s);
-// The group of a fault in the timeline.
+// The SwarmGroup to which a timeline fault belongs.
 SwarmGroup GroupOf(const FaultSpec& fault);
 
 // Uses one group if the design has no shards; otherwise adds groups until every

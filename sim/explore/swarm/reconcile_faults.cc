@@ -134,8 +134,8 @@ void WidenDriftBound(Scenario* s) {
   }
 }
 
-// A wipe and the rolling failures happen at fixed times, which may overlap.
-// Only one node at a time may be down.
+// Removes the rolling failures if a node loses its disk. Both happen at fixed
+// times, which may overlap, but only one node at a time may be down.
 void OneNodeDown(std::vector<FaultSpec>* timeline) {
   if (std::none_of(timeline->begin(), timeline->end(), LosesDisk)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -158,8 +158,8 @@ void OnePartition(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// If other faults can leave an acknowledged write on one disk only, damage to
-// this disk would lose it. So damage is removed then.
+// Removes disk damage if other faults can leave an acknowledged write on only
+// one disk, because damage to that disk would lose the write.
 void OneDamageOnly(Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
   const bool others_fail =
@@ -198,8 +198,8 @@ void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
   if (damaged) std::erase_if(*timeline, IsLostWrite);
 }
 
-// The node that lost writes loses power at a fixed time. Only one node at a
-// time may be down, so no others fail at fixed times.
+// If a node loses writes, it later loses power at a fixed time. Only one node
+// at a time may be down, so remove the other node failures at fixed times.
 void FailAlone(std::vector<FaultSpec>* timeline) {
   if (std::none_of(timeline->begin(), timeline->end(), IsLostWrite)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -246,7 +246,8 @@ void LeaveOutRefusals(Scenario* s) {
       return IsDamage(fault) && !LosesDisk(fault);
     });
   }
-  // If a file never syncs again, its node stays down for good.
+  // With kSticky, a file can never be synced again, so its node would stay down
+  // permanently.
   if (s->disk.after_fsync_error == AfterFsyncError::kSticky) {
     s->disk.after_fsync_error = AfterFsyncError::kCleanButLost;
   }

@@ -3,14 +3,15 @@
 //
 // Some designs are drawn rarely, and after a few thousand runs most seeds reach
 // nothing new. Drawing the scenario of a seed is much cheaper than running it.
-// So of kCandidates consecutive seeds only one is run: the one with a trait (a
-// model, an engine, a situation) whose runs still reach new pairs of marks.
+// So of kCandidates consecutive seeds only one is run. The guide picks the seed
+// with the trait (a model, an engine, a situation) whose recent runs reached
+// the most new pairs of marks.
 // Fuzzers choose their inputs in this way (Böhme, Pham, Roychoudhury:
 // Coverage-based Greybox Fuzzing as Markov Chain, CCS 2016).
 //
-// The guide learns after each round, in the order of the seeds. So its choice
-// does not depend on the number of workers or on which run ends first, and a
-// campaign that was interrupted continues with the same seeds.
+// The guide learns after each round (kRound runs), in the order of the seeds.
+// So its choice does not depend on the number of workers or on which run ends
+// first, and an interrupted campaign continues with the same seeds.
 #ifndef WR_SIM_EXPLORE_SWARM_SEED_GUIDE_H_
 #define WR_SIM_EXPLORE_SWARM_SEED_GUIDE_H_
 
@@ -37,12 +38,13 @@ class SeedGuide {
 
   // The seeds to run next, ascending.
   const std::vector<std::uint64_t>& round() const { return round_; }
-  // Reports the marks that the run of a seed reached; none if it has no result.
+  // Reports the marks that the run of `seed` reached (empty if it has no
+  // result).
   // The run may belong to a later round, because a resumed campaign reports all
   // its earlier runs at the start.
   void Learn(std::uint64_t seed, std::vector<std::string> marks);
-  // Begins the next round. Returns false and does nothing while runs of the
-  // present one are missing.
+  // Begins the next round. Returns false and does nothing if Learn has not been
+  // called for all seeds of the current round.
   bool Advance();
 
  private:

@@ -10,8 +10,8 @@
 namespace wringer::sim {
 namespace {
 
-// Restores the settings that the base scenario states, and groups that are not
-// to be drawn.
+// Restores the values from the base scenario for settings that it sets
+// explicitly, and for groups that must not be drawn.
 class Restorer {
  public:
   Restorer(const Scenario& base, const SwarmOptions& options)

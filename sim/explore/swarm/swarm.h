@@ -28,13 +28,13 @@
 namespace wringer::sim {
 
 enum class SwarmGroup : std::uint8_t {
-  kRun,          // length of load and settling
+  kRun,          // duration of the load and of the recovery time
   kCluster,      // nodes, config service
   kModel,        // which replication model
   kReplication,  // options of all models, detector
   kStorage,
   kWal,
-  kWorkload,  // all but the levels
+  kWorkload,  // all workload options except the levels
   kLevels,
   kNetwork,
   kDisk,
@@ -44,9 +44,9 @@ enum class SwarmGroup : std::uint8_t {
   kNetworkFaults,  // partition, link
   kClockFaults,    // clock-step, clock-drift, clock-freeze
   kDiskFaults,     // slow-disk, io-error, io-hang, disk-full
-  kDamage,         // wipe, damaged places, lost writes, old disks
+  kDamage,         // wipe, damaged bytes, lost writes, old disks
   kMembership,     // nodes leave and come back; operators grant epochs
-  kCore,           // nodes that fail for good when the load ends
+  kCore,           // nodes that fail permanently after the load
   kMoments,        // faults triggered by events; power loss of all nodes
 };
 inline constexpr std::size_t kSwarmGroupCount =
@@ -60,19 +60,20 @@ struct SwarmOptions {
   // Groups that are not drawn: their options stay as in the base, and their
   // fault families stay off.
   std::set<SwarmGroup> without;
-  // Whether the design still promises anything after faults of this kind. If
-  // not, they are left out unless `beyond`. Unset: always true.
+  // Returns false if the design guarantees nothing after faults of this kind.
+  // Such faults are left out unless `beyond` is set. If unset, all kinds are
+  // allowed.
   std::function<bool(const Scenario&, FaultKind)> survives;
   // Overrides drawn values before they are made to fit together. Unset:
   // changes nothing.
   std::function<void(Scenario*)> adjust;
 };
 
-// Draws the scenario of `seed`, with the seed set. Tables of `base` that
-// differ from the format's defaults stay as they are; all others are drawn. So
-// an empty base gives the full swarm, and a base that sets only its faults is
-// run with many designs. Marks and violations that `base` expects, its script
-// and its mutants stay.
+// Draws the scenario of `seed`, with the seed set. Tables of `base` that differ
+// from the format's defaults stay as they are; all others are drawn. So an
+// empty base gives the full swarm, and a base that sets only its faults is run
+// with many designs. The script and the mutants of `base` stay, but its
+// expectations are cleared.
 Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                    const SwarmOptions& options = {});
 

@@ -67,7 +67,7 @@ void AmnesiaOracle::CheckVotes(NodeId node) {
           owed.index);
       return true;
     }
-    // No further entries of the lost log can be committed.
+    // Stop checking a lost log once the commit index has reached its end.
     return committed_.last().index >= acknowledged.last().index;
   });
   if (it->second.empty()) lost_.erase(it);

@@ -1,16 +1,17 @@
 // Finds voters that vote too early after their disk was lost.
 //
-// A voter that loses its disk forgets which log entries it had acknowledged.
-// It may vote again only once its log holds all of them that are committed, or
-// once every candidate must hold them. Two votes given earlier can lose an
-// acknowledged write (openraft's FAQ, "wipe the data of one node"; Michael et
-// al., "Recovering Shared Objects Without Stable Storage", DISC 2017).
+// A voter that loses its disk forgets which log entries it had acknowledged,
+// including committed ones. It may vote again only when its log holds these
+// committed entries again, or when every candidate must hold them. Two votes
+// given too early can lose an acknowledged write (openraft's FAQ, "wipe the
+// data of one node"; Michael et al., "Recovering Shared Objects Without Stable
+// Storage", DISC 2017).
 //
-// The oracle remembers the log that the node had acknowledged when its disk
-// was lost, by the terms of its entries. Whenever the node is willing to vote
-// later, the oracle compares this with the part of that log that is committed
-// by then. One such vote is not yet a majority, so this oracle reports bugs
-// that other checks would see only if that election really happened in the run.
+// When a node loses its disk, the oracle remembers the terms of the entries
+// that the node had acknowledged. Later, the node must not be willing to vote
+// for a log that lacks a committed one of these entries. So the oracle finds
+// the bug even if no harmful election happens in the run; other checks would
+// need that election.
 //
 // promise_oracle.h cannot check this, because a wiped disk voids all promises.
 #ifndef WR_SIM_ORACLE_ELECTION_AMNESIA_ORACLE_H_
@@ -29,8 +30,8 @@ namespace wringer::sim {
 
 class AmnesiaOracle final : public Oracle, public StatusWatcher {
  public:
-  // The shortest log that the node would vote for now; nothing if it is down
-  // or votes for no candidate.
+  // Returns the shortest log that the node would vote for now; nullopt if the
+  // node is down or would vote for no candidate.
   using VotesFrom = std::function<std::optional<LogPosition>(NodeId)>;
 
   AmnesiaOracle(const OraclePromises& promises, VotesFrom votes_from,
@@ -44,8 +45,8 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   void OnPromise(const replica::PromisingMessageSent& sent) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeath(const DeathNotice& death) override;
-  // The damaged disk may have lost entries before the wipe, so stop tracking
-  // it.
+  // A damaged disk may lose entries before a later wipe, so stop tracking the
+  // node's log.
   void OnDiskDamaged(NodeId node) override { now_.erase(node); }
   void AfterEvent(NodeId node, const replication::Status*) override {
     if (waits()) CheckVotes(node);
@@ -68,7 +69,7 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   const VotesFrom votes_from_;
   FindingLog* const log_;
   std::map<NodeId, Memory> now_;
-  // Logs of nodes whose disk was lost, up to what they had acknowledged.
+  // For each node that lost its disk: the acknowledged part of its lost logs.
   std::map<NodeId, std::vector<TermRuns>> lost_;
   TermRuns committed_;
   std::uint64_t checked_ = 0;

@@ -14,7 +14,7 @@ namespace {
 // groups.
 constexpr std::size_t kRivalsAmong = 10;
 
-// A predicate: whether the bit of a node is set.
+// Returns a predicate that tells whether bit i of `set` is set.
 auto In(std::uint64_t set) {
   return [set](std::size_t i) { return ((set >> i) & 1) != 0; };
 }
@@ -45,9 +45,9 @@ void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
   changed_ = false;
 }
 
-// After a silent loss a leader may have been elected without the last committed
-// entry. Once it has committed an entry of its own term, the old one cannot
-// come back.
+// After a silent loss, a leader may have been elected without the last
+// committed entry. Once this leader has committed an entry of its own term, the
+// old entry is lost for good.
 bool CommitOracle::WasLost(NodeId node,
                            const replication::Status& status) const {
   if (status.term <= committed_.term || status.commit >= committed_.index) {

@@ -2,11 +2,10 @@
 // Completeness, Ongaro and Ousterhout 2014, section 5.4.3).
 //
 // The oracle checks this before such an election happens. Whenever an entry
-// commits, a replica comes back or a leader is elected, it looks at each
-// replica that may become a candidate and lacks a committed entry: would a
-// majority of its voters, with their current logs, vote for it? This shows
-// entries that commit too early, logs that were cut too short, and
-// configurations that do not overlap.
+// commits, a replica restarts or a leader is elected, it examines each possible
+// candidate that lacks a committed entry: would a majority of its voters, with
+// their current logs, vote for it? This finds entries that commit too early,
+// logs that were truncated too far, and configurations that do not overlap.
 //
 // It also looks at pairs of possible candidates that know different voters:
 // could both win the same term, although each voter votes once? If so, a
@@ -63,14 +62,14 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   void Check();
   void CheckRivals();
   bool AgreeOnVoters() const;
-  // The voters of the two candidates; nothing if no split of the votes elects
-  // both.
+  // Bit masks of the nodes that vote for each of two candidates. BothWin
+  // returns nullopt if no split of the votes elects both.
   struct Votes {
     std::uint64_t one = 0;
     std::uint64_t other = 0;
   };
   std::optional<Votes> BothWin(std::size_t one, std::size_t other) const;
-  // Nodes are given as positions in nodes_ and electors_.
+  // `voter` and `candidate` are indexes into nodes_ and electors_.
   using VotesOf = absl::FunctionRef<bool(std::size_t voter)>;
   bool VotesFor(std::size_t voter, std::size_t candidate) const;
   // Whether the voter's damaged disk silently lost the committed entry, and the
@@ -78,7 +77,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   bool Lost(std::size_t voter) const;
   // Bit i is set if nodes_[i] would vote for nodes_[candidate].
   std::uint64_t VotersFor(std::size_t candidate) const;
-  // Whether `votes` contain a majority of each voting set that `status` knows.
+  // Whether `votes` contain a majority of each voter set in `status`.
   bool Majority(const replication::Status& status, VotesOf votes) const;
   std::string Names(VotesOf votes) const;
 

@@ -1,15 +1,15 @@
 // A leader commits only entries that are durable on a majority of its voters;
-// during a joint configuration, on a majority of each half (Ongaro, Consensus:
-// Bridging Theory and Practice, 2014, section 4.3).
+// during a joint configuration, on a majority of both the old and the new
+// voters (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.3).
 //
-// Checked when a leader's commit index moves, by the copies that voters ever
-// held (held_logs.h). This finds entries that were committed with too few
-// copies even if they reach the other replicas a moment later, before an
-// election could show the bug (commit_oracle.h).
+// Whenever a leader's commit index advances, the oracle counts the voters that
+// ever held the entry (held_logs.h). This finds entries that were committed
+// with too few copies, even if they reach the other replicas a moment later and
+// no election could expose the bug (commit_oracle.h).
 //
-// A leader's own copy counts once it is durable, like those of its followers.
-// A leader may commit and then change the membership within one event, so the
-// voters at its last commit are accepted, too.
+// A leader's own copy counts once it is durable, like the copies of followers.
+// A leader may commit and then change the membership within one event, so a
+// majority of the voters at its previous commit is also accepted.
 //
 // A witness stores no data. So a leader may count it only after detecting that
 // too few other voters keep up (Mark::kRaftWitnessNeeded). This is checked only
@@ -70,7 +70,7 @@ class MajorityOracle final : public Oracle, public StatusWatcher {
   std::uint64_t checked() const { return checked_; }
 
  private:
-  // One set, or the two halves of a joint configuration.
+  // `next` is empty, except in a joint configuration.
   struct Voters {
     std::uint64_t version = 0;
     std::vector<NodeId> now;
@@ -85,7 +85,7 @@ class MajorityOracle final : public Oracle, public StatusWatcher {
   };
   struct Leader {
     LogIndex commit;
-    Voters voters;  // at its last commit; none before
+    Voters voters;  // voters at its last commit; empty before the first
     std::deque<Append> open{};
   };
 

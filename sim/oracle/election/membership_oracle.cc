@@ -106,7 +106,7 @@ void MembershipOracle::AfterEvent(NodeId node,
   ++checked_;
   seen = {status->last, status->voters_version};
   const Voters& voters = changes_.empty() ? first_ : VotersBy(*log_of_(node));
-  // A node that joins again starts with the members of that time, not first_.
+  // A node that rejoins starts with the current members, not with first_.
   if (&voters == &first_ && returned_.contains(node)) return;
   if (voters.now == status->voters && voters.next == status->voters_next) {
     return;

@@ -1,12 +1,12 @@
 // Checks that a replica uses the voters of the last membership entry in its own
-// log: a change is in force as soon as it is appended, and is undone when its
+// log. A change takes effect as soon as it is appended, and is undone when its
 // entry is truncated (Ongaro, Consensus: Bridging Theory and Practice, 2014,
 // section 4.1).
 //
-//   voters  after each event of a replica, the voters it counts in elections
-//           and commits are what its log says
+//   voters     after each event, the voters that a replica counts for
+//              elections and commits match its log
 //   departure  a node deletes its replica only after the group has committed
-//              members without it
+//              a membership without that node
 //
 // The oracle records the membership entries that any replica appended, and
 // searches the replica's log for the last of them. In the part of the log that
@@ -27,7 +27,8 @@ namespace wringer::sim {
 
 class MembershipOracle final : public Oracle, public StatusWatcher {
  public:
-  // The log that the replica's model works with. REQUIRES: it is up.
+  // Returns the log that the node's replication model uses. REQUIRES: the node
+  // is up.
   using LogOf = std::function<const replication::LogView*(NodeId)>;
 
   // `nodes`: the initial voters, ascending.
@@ -48,7 +49,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
  private:
   struct Voters {
     std::vector<NodeId> now;
-    std::vector<NodeId> next;  // while joint
+    std::vector<NodeId> next;  // empty unless in a joint configuration
     bool executed = false;
   };
   // The state of a replica at its last check.

@@ -1,4 +1,5 @@
-// Log entries that a damaged disk lost without a trace.
+// Tracks silent losses: log entries that a damaged disk lost and whose loss
+// recovery cannot detect.
 //
 // Recovery detects damage to an entry only if a later record proves that the
 // entry was durable (LogStore::proven). Damage to later entries looks like a
@@ -23,7 +24,7 @@ namespace wringer::sim {
 
 class SilentLosses final : public Oracle {
  public:
-  // Returns the state of a node between events; nothing if it is down.
+  // Returns the state of a node between events; nullopt if it is down.
   using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
   // `on_loss` is called with the node for each loss, and must not be empty.
@@ -45,14 +46,15 @@ class SilentLosses final : public Oracle {
 
  private:
   struct Disk {
-    LogPosition durable;  // as last seen, like `proven`
+    LogPosition durable;  // this and `proven` are from the last OnLog
     LogPosition proven;
-    // Set at the second damage since the last start. A second bad place may
-    // have destroyed the record that says that the entries up to here were
-    // durable.
+    // Set when the disk is damaged a second time since the last start. That
+    // damage may have destroyed the record which proves that the entries up to
+    // this position were durable.
     LogPosition maybe_undetected;
     bool damaged = false;  // since the last start
-    // Damaged during the present boot, maybe after recovery had read the place.
+    // Damaged during the current boot, maybe after recovery had read these
+    // bytes.
     bool damaged_in_boot = false;
     LogPosition lost;
   };

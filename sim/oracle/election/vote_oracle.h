@@ -1,12 +1,12 @@
 // Checks that a new leader was elected by votes that are on disk.
 //
-//   election  a majority of each voting set of a new leader has stored its
-//             term and the vote for it, and so cannot vote again in that term
+//   election  a majority of each voter set of a new leader has stored the term
+//             and its vote for that leader, so it cannot vote again in the term
 //   election  no node votes for two candidates in one term
 //
-// Two leaders in one term appear only after a crash at the wrong moment. This
-// oracle needs no crash: it finds a vote that was counted too early, or not
-// stored durably, in every election.
+// Such a bug leads to two leaders in one term only if a node crashes at the
+// wrong moment. This oracle needs no crash: in every election it finds a vote
+// that was counted too early or not stored durably.
 #ifndef WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 
@@ -23,7 +23,8 @@ namespace wringer::sim {
 class VoteOracle final : public Oracle, public StatusWatcher {
  public:
   struct Ballot {
-    // The version that holds the term and vote of the status.
+    // The version of the hard state that holds the node's current term and
+    // vote.
     MetaVersion hard_state;
     MetaVersion durable;
   };
@@ -55,7 +56,7 @@ class VoteOracle final : public Oracle, public StatusWatcher {
   struct Voter {
     Term term;  // of the newest vote seen
     NodeId candidate;
-    std::vector<Vote> votes;  // the newest ones
+    std::vector<Vote> votes;  // its most recent votes
     bool writing = false;     // one of the votes is not durable yet
   };
 

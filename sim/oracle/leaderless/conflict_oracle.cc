@@ -16,7 +16,8 @@ bool IsMerged(Slice key) { return key.find('/') != Slice::npos; }
 
 }  // namespace
 
-// Forget the node's registers, because the boot reports the whole store again.
+// Forget which values the node held, because the boot reports its whole store
+// again.
 void ConflictOracle::OnBoot(NodeId node, Incarnation) {
   for (auto& [name, key] : keys_) key.came.erase(node);
 }

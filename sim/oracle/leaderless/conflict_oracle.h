@@ -1,24 +1,24 @@
-// Counts the acknowledged writes that were lost in conflicts: another write
-// replaced them although its coordinator had not seen them.
+// Counts the acknowledged writes that were lost in conflicts: they were
+// replaced by a write whose coordinator had not seen them.
 //
-// A write has "seen" the value that its coordinator's store held before it, and
-// everything that this value had seen. Values with dots
-// (engine/replication/dotted.h) carry this information themselves. A write is
-// lost if no value at the end of the run has seen it.
+// A write has "seen" the value that its coordinator's store held before the
+// write, and everything that this value had seen. Values with dots (dotted
+// version vectors, engine/replication/dotted.h) record this themselves. A write
+// is lost if no value at the end of the run has seen it.
 //
 // A store must never replace a value with dots by a value that has not seen it,
 // even after a disk fault. The oracle checks this at each change, because a
 // later write of the same node would hide the loss from a check at the end.
 //
-// The opposite is also an error: a value with dots comes back after a write
-// replaced it, although the write's coordinator held the value when the write
-// was called. Exception: after a tombstone has expired and was removed, a node
-// that was down may bring the deleted value back.
+// The opposite is also an error: a write replaced a value with dots that its
+// coordinator held when the write was called, but the value comes back.
+// Exception: after a tombstone has expired and was removed, a node that was
+// down may bring the deleted value back.
 //
 // Counters and sets ("counter/0") are not judged by versions. CompareMerges in
 // sim/workload compares their values at the end with what clients did.
 //
-// For designs in which each coordinator stores every key.
+// This oracle applies to designs in which each coordinator stores every key.
 #ifndef WR_SIM_ORACLE_LEADERLESS_CONFLICT_ORACLE_H_
 #define WR_SIM_ORACLE_LEADERLESS_CONFLICT_ORACLE_H_
 
@@ -46,7 +46,7 @@ struct WriteConflicts {
   std::uint64_t changes_wrong() const {
     return changes_missing + changes_doubled;
   }
-  // Lost in any way.
+  // Counts lost writes and missing updates together.
   std::uint64_t all_lost() const { return lost + changes_missing; }
 };
 
@@ -64,7 +64,7 @@ class ConflictOracle final : public Oracle {
   // `called` gives the event in which an acknowledged write was called.
   using CalledAt = absl::flat_hash_map<OpId, std::uint64_t>;
   WriteConflicts Count(const CalledAt& called) const;
-  // What counters and sets hold at the end, by key.
+  // Returns the final values of counters and sets, by key.
   std::map<std::string, std::string> Merged() const;
 
  private:
@@ -72,16 +72,17 @@ class ConflictOracle final : public Oracle {
   using Known = std::map<NodeId, std::uint64_t>;
   struct Held {
     replication::Version version;
-    Known known;                     // of values with dots
-    replication::Versioned value{};  // with dots, or of a counter or set
+    Known known;                     // only for values with dots
+    replication::Versioned value{};  // set if with dots, a counter or a set
   };
   struct Key {
     absl::btree_map<NodeId, Held> held;  // by store
-    // For each write without dots, what its coordinator held before it.
+    // For each write without dots: the version that its coordinator held
+    // before.
     absl::btree_map<replication::Version, replication::Version> before;
     std::vector<replication::Version> answered;
-    // By store: the registers that it held, and the event in which each
-    // arrived.
+    // For each store: the versions of the values that it held, and the event in
+    // which each one arrived.
     absl::btree_map<NodeId, std::map<replication::Version, std::uint64_t>> came;
     std::vector<Held> collected;  // removed tombstones
     std::set<replication::Version> dropped;
@@ -97,7 +98,7 @@ class ConflictOracle final : public Oracle {
 
   const World* const world_;
   absl::btree_map<std::string, Key> keys_;
-  std::set<NodeId> damaged_;  // lost data at some time
+  std::set<NodeId> damaged_;  // nodes that lost data at some time
 };
 
 }  // namespace wringer::sim

@@ -1,16 +1,16 @@
-// Acknowledged writes of a leaderless group have enough durable copies, and
-// durable copies stay.
+// Checks that acknowledged writes of a leaderless group have enough durable
+// copies, and that durable copies are not lost.
 //
-//   hint   at the acknowledgement, as many owners as the write level says hold
-//          the version or a newer one; where level and design let hints count,
-//          owners and hints together
-//   hint   a reply claims `any` only if the client asked for it, or hints
-//          count
+//   hint   when a write is acknowledged, as many owners as its level requires
+//          hold its version or a newer one. Hints count as copies if the level
+//          or the design allows that
+//   hint   a reply claims the level `any` only if the client asked for it, or
+//          if the design counts hints
 //   hint   a hint is dropped only when its owner has the version, or when the
 //          hint is too old
-//   store  a boot finds every version that was durable before, or a newer one;
-//          else the disk was damaged or restored from a copy, and the node says
-//          that it forgot
+//   store  a boot finds every version that was durable before, or a newer one,
+//          unless the disk was damaged or restored from a backup and the node
+//          reports the loss
 //
 // An owner that held a version counts even if it has lost its disk since: a
 // fault did that, not the design. Clocks that run fast let hints expire early,
@@ -31,8 +31,8 @@ namespace wringer::sim {
 
 class HintOracle final : public Oracle {
  public:
-  // `mirror` must get every event before this oracle does. Pointers must
-  // outlive it.
+  // `mirror` must get every event before this oracle does. `mirror`, `world`
+  // and `log` must outlive the oracle.
   HintOracle(const CopyPromises& promises, StoreMirror* mirror,
              const World* world, FindingLog* log)
       : promises_(promises), mirror_(mirror), world_(world), log_(log) {}

@@ -2,11 +2,11 @@
 // really held. This rule holds for all sizes of quorums, wrong clocks and
 // faults.
 //
-//   overlap  a read that asks r of n owners returns a version that is at least
-//            as new as the one that n - r + 1 of them held during the read,
-//            because the read asked at least one of these
+//   overlap  if n - r + 1 of the n owners held a version during a read, the
+//            read returns that version or a newer one, because it asks r
+//            owners and so reaches at least one of them
 //   store    a store never replaces a version by an older one, and removes only
-//            tombstones, after their time
+//            tombstones that have expired
 //
 // So a stale answer is accepted only if the copies were really missing, and an
 // acknowledged write can only be lost together with the disks of its owners:
@@ -33,8 +33,8 @@ namespace wringer::sim {
 
 class OverlapOracle final : public Oracle {
  public:
-  // What a client got for an operation, with the numbers of the world's events
-  // in which it was called and answered.
+  // The result that a client got. `called` and `answered` are the numbers of
+  // the simulator's events in which the operation was called and answered.
   struct Answer {
     OpId op;
     Slice key;
@@ -42,7 +42,7 @@ class OverlapOracle final : public Oracle {
     std::uint64_t answered = 0;
     Nanos at = 0;
     NodeId by{};  // the node that answered
-    OpId seen{};  // reads: the write whose version came back; 0: none
+    OpId seen{};  // reads: the write whose version was returned; 0: none
   };
 
   // `mirror` gives the owners of a key. A node keeps a tombstone for
@@ -76,8 +76,8 @@ class OverlapOracle final : public Oracle {
   // the check was strict enough to catch a read that misses an acknowledged
   // write.
   bool JudgeRead(const Answer& read);
-  // True if the write is newer than all that were acknowledged before it was
-  // called, and some owner holds it or a newer one.
+  // True if the write is newer than all writes that were acknowledged before it
+  // was called, and some owner holds its version or a newer one.
   bool JudgeWrite(const Answer& write) const;
 
  private:
@@ -103,9 +103,10 @@ class OverlapOracle final : public Oracle {
   void Forget(NodeId node);
   void Note(Copies* copies) const;
   Version VersionOf(OpId op) const;
-  // The value in force at the end of event `at`.
+  // Returns the version that was current at the end of event `at`.
   static Version At(const std::vector<Since>& values, std::uint64_t at);
-  // The least value in force between two events.
+  // Returns the oldest version that was current between the events `from` and
+  // `to`.
   static Version Least(const std::vector<Since>& values, std::uint64_t from,
                        std::uint64_t to);
 
@@ -115,8 +116,8 @@ class OverlapOracle final : public Oracle {
   const World* const world_;
   FindingLog* const log_;
   absl::btree_map<std::string, Copies> keys_;
-  std::set<NodeId> damaged_;  // since their last boot
-  // The greatest version that each write got. Look-up only.
+  std::set<NodeId> damaged_;  // nodes damaged since their last boot
+  // The greatest version that each write got. Never iterated.
   absl::flat_hash_map<OpId, Version> versions_;
 };
 

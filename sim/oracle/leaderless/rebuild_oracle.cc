@@ -51,8 +51,8 @@ void RebuildOracle::OnStoreRead(const replica::StoreRead& read) {
   ++checked_;
   const replication::Version& version = at->second.version;
   if (read.held != nullptr && read.held->version >= version) return;
-  // Other nodes no longer hold it: a tombstone was garbage collected
-  // everywhere, and the version with it.
+  // Skip the check if the other nodes no longer hold the version: the key was
+  // deleted, and its tombstone was garbage collected.
   if (!Rebuilds(read.node, read.key, version)) return;
   log_->Add(
       read.node, "rebuild",

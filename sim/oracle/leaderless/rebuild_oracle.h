@@ -1,12 +1,13 @@
 // An owner of a leaderless group that has lost its disk does not answer reads
 // before its data is rebuilt.
 //
-// The oracle remembers the versions that the node held when its disk was lost,
-// if enough other nodes hold them for the rebuild to find them. A later read
-// from the node must return these versions or newer ones. An older answer would
-// count toward a read quorum, and R owners would no longer overlap with W. Once
-// the node has stored and garbage collected a tombstone of the key, the key is
-// not checked, because other nodes may still hold the deleted value.
+// When a node loses its disk, the oracle remembers the versions that it held,
+// provided that enough other nodes hold them for the rebuild to find them. A
+// later read from the node must return these versions or newer ones. An older
+// answer would count toward a read quorum, so read and write quorums would no
+// longer overlap. A key is no longer checked once the node has stored and
+// garbage collected a tombstone for it, because other nodes may still hold the
+// deleted value.
 //
 // Only one lost disk is tracked at a time: if a second disk is lost or
 // damaged, the rebuild of the first may no longer find its data, so nothing is
@@ -26,8 +27,8 @@ namespace wringer::sim {
 
 class RebuildOracle final : public Oracle {
  public:
-  // `mirror` must get every event before this oracle does, and must outlive
-  // it. `w` is the write quorum of the design. Without `synced` nothing is
+  // `mirror` must get every event before this oracle does, and must outlive it.
+  // `w` is the write quorum of the design. If `synced` is false, nothing is
   // checked, because rebuilt data may be lost again.
   RebuildOracle(std::size_t w, bool synced, StoreMirror* mirror,
                 FindingLog* log)
@@ -46,7 +47,7 @@ class RebuildOracle final : public Oracle {
     bool deleted = false;  // the node now holds a tombstone that is newer
   };
 
-  // Whether enough other nodes hold the version that the rebuild is sure to ask
+  // True if so many other nodes hold `version` that the rebuild is sure to ask
   // one of them.
   bool Rebuilds(NodeId node, Slice key, const replication::Version& version);
 
@@ -55,7 +56,7 @@ class RebuildOracle final : public Oracle {
   StoreMirror* const mirror_;
   FindingLog* const log_;
   NodeId rebuilding_ = kNoNode;  // the last node that lost its disk
-  // What that node must return, by key.
+  // The oldest version that `rebuilding_` may return, by key.
   absl::btree_map<std::string, Expected> expected_;
   std::uint64_t checked_ = 0;
 };

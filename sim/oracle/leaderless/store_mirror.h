@@ -1,6 +1,6 @@
-// A copy of what every leaderless node's store holds, built from the reports
-// of the stores: which version of which key is durable where, and whether its
-// owners agree.
+// Tracks the contents of every leaderless node's store, from the reports of the
+// stores: which version of each key is durable on which node, and whether the
+// owners of the key agree.
 //
 // The data and hints of a node are cleared when it boots, because the boot
 // reports everything it finds. The numbers of keys whose owners differ are
@@ -39,20 +39,20 @@ class StoreMirror final : public Oracle {
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
 
-  // All owners of every key that was ever stored hold the same version of it.
+  // True if, for every key ever stored, all owners hold the same version.
   bool Agree() const { return apart_ == 0; }
-  // The keys of which `node` is an owner and does not hold the newest version
-  // that any owner holds.
+  // Counts the keys that `node` owns and for which another owner holds a newer
+  // version.
   std::size_t KeysBehind(NodeId node) const {
     return node.value() < behind_.size() ? behind_[node.value()] : 0;
   }
   // How often an owner received a newer version of a key, all nodes added up.
   // Grows while repair makes progress, and stops once the owners agree.
   std::uint64_t newer_versions() const { return newer_versions_; }
-  // No hint is left that would change the data of its owner.
+  // True if no remaining hint would change the data of its owner.
   bool HintsDelivered() const;
-  // Agree() and HintsDelivered() for the nodes in `nodes` only: their data,
-  // and the hints that one of them keeps for another. Visits all keys.
+  // Like Agree() && HintsDelivered(), but considers only the data of `nodes`
+  // and the hints that they keep for each other. Visits all keys.
   bool AgreeAmong(const std::set<NodeId>& nodes) const;
   // The acknowledged writes for which none of `nodes` holds that version of the
   // key or a newer one. A tombstone that expired and was removed counts as

@@ -1,7 +1,7 @@
-// The hybrid clock of last-writer-wins versions (Kulkarni et al., Logical
-// Physical Clocks, OPODIS 2014): a coordinator gives every write a version
-// that is greater than all versions it has given before and all in its own
-// store, even if its wall clock goes back.
+// Checks the hybrid clock of last-writer-wins versions (Kulkarni et al.,
+// Logical Physical Clocks, OPODIS 2014). A coordinator must give every write a
+// version that is greater than all versions that it has assigned or stored
+// before, even if its wall clock goes back.
 //
 // Otherwise an acknowledged write loses to an earlier one. A check of the
 // history cannot find this, because for concurrent writes the design lets the
@@ -32,8 +32,8 @@ class VersionOracle final : public Oracle, public StatusWatcher {
   struct Clock {
     // Greatest version known before the current event.
     std::uint64_t known = 0;
-    std::uint64_t heard = 0;     // like `known`, with the current event
-    std::uint64_t numbered = 0;  // the last version it gave since its boot
+    std::uint64_t heard = 0;     // like `known`, including the current event
+    std::uint64_t numbered = 0;  // last version assigned since the boot
   };
 
   Clock& Of(NodeId node) {

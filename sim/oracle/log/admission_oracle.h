@@ -1,8 +1,8 @@
-// A backup that is admitted to the in-sync set holds every acknowledged write:
-// it may be the next primary.
+// Checks that a backup holds every acknowledged write when it joins the in-sync
+// set, because it may become the next primary.
 //
-//   admission  when an epoch adds a backup to the in-sync set of a primary that
-//              stays, the backup has held all that was acknowledged by then
+//   admission  when an epoch keeps the primary and adds a backup to the in-sync
+//              set, the backup has held all writes acknowledged until then
 //
 // Applies to designs in which a write waits for every in-sync backup. A copy
 // counts even if a fault has destroyed it since (held_logs.h).
@@ -48,7 +48,7 @@ class AdmissionOracle final : public Oracle {
   FindingLog* const log_;
   HeldLogs logs_;
   replication::ClusterView view_;  // of the greatest epoch
-  LogPosition acknowledged_;       // the greatest
+  LogPosition acknowledged_;       // the greatest acknowledged position
   std::uint64_t checked_ = 0;
 };
 

@@ -4,10 +4,11 @@
 //   claim  when a write is acknowledged, at least as many replicas as its
 //          level names have held the log durably up to that write
 //
-// A replica that ever held the entry counts (held_logs.h). Levels that name a
-// number are checked against it. `quorum` is checked only where the copies are
-// counted for each write; with an agreed log it follows from the commit. `all`
-// is not checked, because the set it means changes with the configuration.
+// A replica counts if it ever held the entry (held_logs.h). A level that names
+// a number of copies is checked against that number. `quorum` is checked only
+// in designs that count copies for each write; with a consensus log it follows
+// from the commit rule. `all` is not checked, because its set of replicas
+// changes with the configuration.
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 
@@ -56,7 +57,7 @@ class ClaimOracle final : public Oracle, public WorldObserver {
   const std::size_t quorum_;
   FindingLog* const log_;
   HeldLogs logs_;
-  // Claims of the current event that the copies known so far do not support.
+  // Claims of the current event for which too few copies are known so far.
   std::vector<Claim> doubtful_;
   std::uint64_t checked_ = 0;
 };

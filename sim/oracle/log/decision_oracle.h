@@ -1,11 +1,10 @@
 // Rules that hold across groups. A transaction takes effect in all its groups
 // or in none, and any other request in one group only.
 //
-//   decision  two groups that had a part in a transaction carry out the same
-//             decision. Pins of queries do not count: they write nothing
-//   once      no request changes a key at two places: when the key moves to
-//             another group while the answer is lost, its client sends the
-//             request again
+//   decision  all groups of a transaction carry out the same decision. Pins of
+//             queries do not count, because they write nothing
+//   once      no request changes a key in two groups. This could happen if the
+//             reply is lost, the key moves, and the client retries the request
 #ifndef WR_SIM_ORACLE_LOG_DECISION_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_DECISION_ORACLE_H_
 
@@ -18,7 +17,7 @@
 
 namespace wringer::sim {
 
-// One oracle for the replicas of all groups.
+// One instance checks the replicas of all groups.
 class DecisionOracle final : public Oracle {
  public:
   // `final`: an executed entry is never replaced by another one.
@@ -44,8 +43,8 @@ class DecisionOracle final : public Oracle {
 
   bool final_;
   FindingLog* const log_;
-  // Whether it was committed, by transaction. Never iterated, because the order
-  // of a hash table is undefined.
+  // For each transaction, whether it was committed. Never iterated, because the
+  // order of a hash table is undefined.
   absl::flat_hash_map<std::uint64_t, bool> decisions_;
   absl::flat_hash_set<std::uint64_t> pins_;
   // Keyed by operation id, because a request has a different number in each

@@ -42,7 +42,7 @@ void HeldLogs::Held(const replica::ReplicaView& view) {
   Held(view.id, view.durable.log);
   Copy* const copy = Find(view.id);
   if (copy == nullptr) return;
-  // A durable checkpoint covers what was dropped from the log.
+  // A durable checkpoint covers the entries that were dropped from the log.
   copy->covered = std::max(copy->covered, view.log_base.index);
 }
 

@@ -21,7 +21,7 @@ namespace wringer::sim {
 
 class HeldLogs {
  public:
-  // Returns the state of a replica between events; nothing if it is down.
+  // Returns the state of a replica between events; nullopt if it is down.
   using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
   // `replicas` in ascending order.
@@ -32,13 +32,13 @@ class HeldLogs {
 
   // The replica has appended entries; they need not be durable yet.
   void Appended(const replica::EntriesAppended& appended);
-  // Its log is durable up to this entry.
+  // Records that the node's log is durable up to `upto`.
   void Held(NodeId node, LogPosition upto);
   void Held(const replica::ReplicaView& view);
   // A snapshot replaced the log. The entries that it covers count as held.
   void Installed(const replica::SnapshotInstalledAt& installed);
-  // Looks at every replica, because one may hold entries that it has not
-  // acknowledged yet.
+  // Reads the durable position of every replica, because a replica may hold
+  // entries that it has not acknowledged yet.
   void LookAround() {
     for (const NodeId replica : replicas_) LookAt(replica);
   }
@@ -53,10 +53,10 @@ class HeldLogs {
 
  private:
   struct Copy {
-    TermRuns log;                             // durable or not
+    TermRuns log;                             // all entries, durable or not
     absl::btree_map<Term, LogIndex> durable;  // last entry of older terms
-    LogPosition newest;                       // durable, of the greatest term
-    LogIndex covered;                         // by the last snapshot installed
+    LogPosition newest;                       // durable end of the newest term
+    LogIndex covered;                         // end of the last snapshot
   };
   // Null if the node is not a replica.
   Copy* Find(NodeId node) {

@@ -1,14 +1,14 @@
 // Records the log that each leader had when its term began.
 //
-// A leader continues its own log. So every replica that follows it drops the
-// entries that the leader lacks, and the failover explains their loss. Entries
+// A leader only appends to its own log. So its followers drop the entries that
+// the leader lacks; this loss is an expected result of the failover. Entries
 // that the leader had must stay.
 //
 // The first replica that appends an entry of a term leads that term, because a
-// leader appends before it sends. After a power loss it may have neither that
-// entry nor the term on disk, and may begin the same term again with another
-// log. Receiving old entries of the term from another leader does not count as
-// beginning it again.
+// leader appends before it sends. A power loss may erase both that entry and
+// the term from its disk; the replica may then begin the same term again with
+// another log. Receiving old entries of the term from another leader does not
+// count as beginning the term again.
 #ifndef WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 #define WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 
@@ -39,10 +39,10 @@ class LeaderLogs final : public Oracle {
 
  private:
   struct Log {
-    TermRuns entries;    // durable or not
+    TermRuns entries;    // all entries, durable or not
     bool boots = false;  // recovery has not reported its result yet
-    // When the term of the last entry changed: the new term, and the log before
-    // that entry was appended.
+    // Set when an entry with a different term is appended: that term, and the
+    // log as it was before the entry.
     Term newest;
     TermRuns before_newest;
   };

@@ -68,8 +68,8 @@ void LineageOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   Stand(installed.node, installed.position, installed.state_digest);
 }
 
-// A replica may have died after it stored a snapshot and before it reported
-// that.
+// A replica may have died after it stored a snapshot and before it reported the
+// installation.
 void LineageOracle::OnServing(const replica::ReplicaView& view) {
   const auto standing = last_executed_.find(view.id);
   if (standing == last_executed_.end()) return;

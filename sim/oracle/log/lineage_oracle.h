@@ -1,12 +1,12 @@
 // Decides which acknowledged writes the cluster has lost, independent of what
 // clients have read.
 //
-// Executed entries form a tree: the parent of an entry is the entry that its
-// replica executed before it. Replicas that agree follow the same branch. A
-// primary that was replaced may have a branch of its own, whose end is dropped
-// when the replica is rebuilt. At the end of a run, an acknowledged write is
-// lost if its entry is on none of the branches that the serving replicas
-// follow.
+// Executed entries form a tree: the parent of an entry is the entry that the
+// same replica executed just before. Replicas that agree follow the same
+// branch. A replaced primary may have its own branch, which is dropped when the
+// replica is rebuilt. The survivors are the replicas that serve at the end of
+// the run. An acknowledged write is lost if its entry is on no survivor's
+// branch.
 //
 // Memory: 24 bytes for each entry that was ever executed, shared by all
 // replicas, 16 for each operation in them, and 16 for each answered write.
@@ -48,8 +48,8 @@ class LineageOracle final : public Oracle {
     LogPosition entry;
     // Term of the survivors' first entry after the fork; 0: there is none.
     Term instead;
-    // The survivors have executed the operation in another entry, and this one
-    // had no effect.
+    // The survivors have executed the operation in another entry, and the
+    // dropped entry had no effect.
     bool repeated = false;
     // The survivors have executed the operation after the fork, with an effect.
     bool takes_effect = false;
@@ -59,10 +59,10 @@ class LineageOracle final : public Oracle {
     // Terms of which the survivors have executed an entry.
     std::vector<Term> kept;
   };
-  // Nothing if the history of a survivor is not known to its beginning.
+  // Returns nullopt if a survivor's history is not known back to its start.
   std::optional<Forks> ForksFrom(const Survivors& survivors) const;
 
-  using Place = std::uint32_t;  // in entries_; 0: before the first entry
+  using Place = std::uint32_t;  // index in entries_; 0: the tree's root
   static constexpr Place kUnknown = ~Place{0};
 
   // The entry that the replica has executed last; kUnknown if it is not known.
@@ -95,8 +95,8 @@ class LineageOracle final : public Oracle {
   // The entries that the survivors have executed.
   struct Line {
     std::vector<bool> kept;  // by place
-    // Entries up to this index are not judged, because a survivor's history
-    // before it is not known.
+    // Entries below this index are not judged, because a survivor's history
+    // before this index is not known.
     std::uint64_t known_from = 0;
     Place last = 0;  // last entry of the most advanced survivor
   };
@@ -112,7 +112,7 @@ class LineageOracle final : public Oracle {
   std::vector<Place> ForksOf(const Line& line) const;
   // The terms of the kept entries.
   std::vector<Term> TermsOf(const Line& line) const;
-  // The entry at `index` on the way from `place` back to the first.
+  // Returns the ancestor of `place` that has the log index `index`.
   Place Ancestor(Place place, std::uint64_t index) const;
   // The only entry that any replica executed at `index`; kUnknown if there are
   // none or several.
@@ -126,7 +126,7 @@ class LineageOracle final : public Oracle {
   std::vector<Place> at_index_;  // by index; 0: none yet
   // The last entry that each replica executed.
   absl::btree_map<NodeId, Place> last_executed_;
-  std::vector<std::pair<Place, OpId>> ops_;  // by place
+  std::vector<std::pair<Place, OpId>> ops_;  // sorted by Place
   std::vector<std::pair<OpId, Place>> answered_;
 };
 

@@ -1,11 +1,12 @@
-// Log matching: entries of one index and term are the same entry, and so are
+// Log matching: two entries with the same index and term are equal, and so are
 // all entries before them (Ongaro and Ousterhout, In Search of an
 // Understandable Consensus Algorithm, ATC 2014, section 5.3).
 //
-// Checked when a replica appends an entry, executed or not: its contents and
-// the term of the entry before it must be those that other replicas appended
-// under the same index and term. By induction over the index this covers the
-// whole log. Valid in every design with one leader per term or epoch.
+// Whenever a replica appends an entry, the oracle compares it with the entries
+// that other replicas appended with the same index and term. The contents and
+// the term of the previous entry must match. By induction over the index this
+// covers the whole log. Valid in every design with one leader per term or
+// epoch.
 //
 // When a leader dies, the oracle forgets the entries that only this leader
 // held: a primary that had not stored its epoch yet may lead the same epoch
@@ -38,7 +39,7 @@ class LogOracle final : public Oracle {
     Term term;
     Term before;  // term of the previous entry; 0: not known
     std::uint64_t hash = 0;
-    NodeId node;          // the first that appended it
+    NodeId node;          // the first node that appended the entry
     bool shared = false;  // another replica appended it, too
   };
 

@@ -2,8 +2,8 @@
 // sent: the network may deliver it twice, and a client sends it again when no
 // answer came, often to a new leader.
 //
-//   once  no replica executes a second entry of one (client, request) with an
-//         effect, behind a first one that had an effect
+//   once  a replica never executes two entries of the same (client, request)
+//         that both have an effect
 //
 // A request may take effect again on a replica that never executed the first
 // entry, because an old primary did not replicate it. So the entries are
@@ -38,8 +38,8 @@ class OnceOracle final : public Oracle {
 
   const LineageOracle* const lineage_;
   FindingLog* const log_;
-  // By place: whether the entry is in effects_. All replicas execute the same
-  // entries, so most calls end here.
+  // Indexed by LineageOracle::Place: whether the entry is in effects_. All
+  // replicas execute the same entries, so most calls of OnApplied return early.
   std::vector<bool> known_;
   // Entries that changed the data, by request. Never iterated, because the
   // order of a hash table is undefined.

@@ -16,9 +16,9 @@ class TermRuns {
   // Drops the whole log. The new one begins with `base`, of which only the
   // position is known.
   void Restart(LogPosition base);
-  // Adds an entry. Returns false if it replaced an entry of another term; the
-  // entries behind that one are dropped, too. If there is a gap between the end
-  // of the log and `at`, the entries in it count as entries of the last term.
+  // Adds an entry. If it replaces an entry of another term, also drops all
+  // later entries and returns false. If there is a gap between the end of the
+  // log and `at`, the entries in the gap get the term of the last entry.
   bool Append(LogPosition at);
   void TruncateAfter(LogIndex index);
 
@@ -33,7 +33,7 @@ class TermRuns {
       visit(LogPosition{runs_[i - 1].term, runs_[i].first.prev()});
     }
   }
-  // The last position that both hold, or {}.
+  // Returns the last position that both logs hold, or {}.
   LogPosition Common(const TermRuns& other) const;
 
  private:
@@ -41,7 +41,8 @@ class TermRuns {
     LogIndex first;
     Term term;
   };
-  // The run that holds `index`; null if none does.
+  // Returns the Run (consecutive entries of one term) that contains `index`;
+  // null if there is none.
   const Run* Find(LogIndex index) const;
 
   std::vector<Run> runs_;  // by ascending `first`

@@ -8,7 +8,7 @@
 
 namespace wringer::sim {
 
-// False if the target does not exist; an error is reported then.
+// Reports an error and returns false if the target does not exist.
 bool CheckTarget(const Scenario& scenario, const Target& target, Slice path,
                  DiagnosticsByPath* diagnostics);
 

@@ -52,7 +52,8 @@ void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// Real nodes refuse to start with such addresses.
+// Reports public addresses without a password or certificates. Real nodes would
+// refuse to start with them.
 void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const DeploymentSpec& d = *s.deployment;
   const auto is_public = [&s, &d](Slice address) {
@@ -74,8 +75,8 @@ void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// Real nodes do not know which keys the workload uses, so the file must say
-// where a group begins.
+// Real nodes do not know which keys the workload uses, so the file must give
+// the first key of each group's range (deployment.split_at).
 void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<std::string> keys =
       absl::StrSplit(s.deployment->split_at, ' ', absl::SkipEmpty());

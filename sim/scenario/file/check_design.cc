@@ -84,12 +84,12 @@ bool Varies(const Scenario& s, Slice key) {
                         [key](const auto& axis) { return axis.key == key; });
 }
 
-// Warns about options of parts that are not chosen, because they have no
-// effect. `key` chooses one of `parts`; each part has its own table next to
-// `key`.
+// Warns about options for an engine or model ("part") that is not chosen,
+// because they have no effect. `key` chooses one of `parts`; each part has its
+// own table next to `key`.
 //
-// There is no warning if the parts are meant to be exchanged: if the file has
-// options for every one of them, or varies the key, or if --set chose another
+// There is no warning if the file is meant to run with different parts: it has
+// options for all of them, or its [matrix] varies `key`, or --set chose another
 // part than the file.
 void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
                    const std::vector<std::string>& parts,
@@ -139,7 +139,7 @@ void CheckParts(const Scenario& s, DiagnosticsByPath* diagnostics) {
                 diagnostics);
 }
 
-// Reports what this version cannot do with several groups.
+// Checks the settings of groups and shards.
 void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ClusterSpec& cluster = s.cluster;
   if (cluster.groups == 1) {

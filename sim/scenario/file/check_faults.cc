@@ -272,7 +272,7 @@ void CheckShardFault(const Scenario& s, const FaultSpec& fault,
   }
 }
 
-// The group that gets a shard, or whose members change.
+// Checks `fault.group`: the group that gets a shard, or whose members change.
 void CheckGroup(const Scenario& s, const FaultSpec& fault,
                 const std::string& path, DiagnosticsByPath* diagnostics) {
   const bool several = s.cluster.groups > 1;

@@ -1,6 +1,6 @@
-// Reports faults that can do nothing: their trigger never occurs, their links
-// do not exist, or the limits forbid them all. A run with such a plan tests
-// less than it seems to.
+// Reports faults that can have no effect: their trigger never occurs, their
+// links do not exist, or the limits forbid them all. A run with such a plan
+// tests less than it seems to.
 #include <algorithm>
 #include <map>
 #include <string>

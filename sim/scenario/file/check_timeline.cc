@@ -49,7 +49,7 @@ Nanos HealedAt(const Heals& heals, const FaultSpec& fault) {
       continue;
     }
     if (heal.trigger.kind != FaultTrigger::Kind::kAt) {
-      return fault.trigger.at;  // its time is unknown: assume the earliest
+      return fault.trigger.at;  // heal time unknown: assume the earliest
     }
     if (heal.trigger.at >= fault.trigger.at) {
       at = std::min(at, heal.trigger.at);
@@ -98,8 +98,8 @@ class NodeOutages {
     }
   }
 
-  // The first outage that keeps `fault`, number `i` of the timeline, from
-  // hitting `node`; null if there is none.
+  // Returns the first outage that prevents `fault` from affecting `node`; null
+  // if there is none. `i` is the index of `fault` in the timeline.
   const Outage* Covering(NodeId node, const FaultSpec& fault,
                          std::size_t i) const {
     const auto found = of_.find(node);

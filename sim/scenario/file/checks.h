@@ -1,10 +1,9 @@
 // Checks that involve several tables.
 //
 // A check runs only if every value of the tables that it reads is valid, so it
-// may rely on types and bounds. Only CheckFaults also runs when some faults
-// have mistakes; what it reports about these faults is dropped. Rules
-// that depend on the replication model are in the file of the model in
-// sim/design.
+// may rely on types and bounds. Exception: CheckFaults also runs when some
+// faults have mistakes; its diagnostics about those faults are dropped. Rules
+// that depend on the replication model are in the model's file in sim/design.
 #ifndef WR_SIM_SCENARIO_FILE_CHECKS_H_
 #define WR_SIM_SCENARIO_FILE_CHECKS_H_
 
@@ -20,14 +19,14 @@ void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 void CheckExpectations(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics);
 void CheckDeployment(const Scenario& scenario, DiagnosticsByPath* diagnostics);
-// Faults one by one: targets, triggers, ids.
+// Checks each fault by itself: targets, triggers, ids.
 void CheckFaults(const Scenario& scenario, DiagnosticsByPath* diagnostics);
-// Faults against each other: what is down at the same time, and the limits of
-// random faults.
+// Checks faults against each other: which nodes are down at the same time, and
+// the limits of random faults.
 void CheckTimeline(const Scenario& scenario, DiagnosticsByPath* diagnostics);
-// Faults that can never fire or hit anything.
+// Reports faults that can never fire or have an effect.
 void CheckReach(const Scenario& scenario, DiagnosticsByPath* diagnostics);
-// Axes and baseline of [matrix], against the schema.
+// Checks the axes and the baseline of [matrix] against the schema.
 void CheckMatrix(const DocValue& document, DiagnosticLog* log);
 
 }  // namespace wringer::sim

@@ -17,7 +17,7 @@ namespace {
 
 // Whether a position in the text is inside a string or inside brackets.
 struct State {
-  Slice open_string;  // the closing quotes of a string over several lines
+  Slice open_string;  // quotes that will close the open string, if any
   int depth = 0;      // brackets and braces left open
 };
 
@@ -146,7 +146,7 @@ std::string Joined(const std::vector<Line>& lines) {
     const Line& line = lines[i];
     const bool blank = line.plain && line.text.empty();
     if (blank && (out.empty() || out.back().empty())) {
-      continue;  // at most one in a row, and none at the top
+      continue;  // no repeated blank lines, and none at the top
     }
     const bool header = line.plain && absl::StartsWith(line.text, "[");
     const bool after_comment =

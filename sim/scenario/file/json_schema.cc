@@ -16,7 +16,7 @@ std::string Indented(std::size_t depth) { return std::string(depth * 2, ' '); }
 
 std::string JsonOf(const Table& table, std::size_t depth);
 
-// `schema` with a description put first.
+// Returns `schema` with a "description" property added in front.
 std::string Described(const std::string& schema, Slice about) {
   if (about.empty()) {
     return schema;
@@ -45,7 +45,7 @@ std::string JsonOf(const Table& table, std::size_t depth) {
   for (const Field& field : table.fields) {
     const std::string key(field.key);
     if (absl::c_linear_search(keys, key)) {
-      continue;  // several kinds of rows have this key: once is enough
+      continue;  // several kinds of rows share this key; list it once
     }
     keys.push_back(key);
     properties.push_back(absl::StrCat(Indented(depth + 2), Quoted(key), ": ",

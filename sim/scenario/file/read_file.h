@@ -1,4 +1,3 @@
-// Reads the files that users name.
 #ifndef WR_SIM_SCENARIO_FILE_READ_FILE_H_
 #define WR_SIM_SCENARIO_FILE_READ_FILE_H_
 
@@ -8,8 +7,9 @@
 
 namespace wringer::sim {
 
-// The whole contents of a file, pipe or device. kNotFound if it cannot be
-// opened, kInvalidArgument if it is a folder, kUnavailable if reading fails.
+// Returns the whole contents of a file, pipe or device. Fails with kNotFound if
+// it cannot be opened, kInvalidArgument if it is a folder, kUnavailable if
+// reading fails.
 absl::StatusOr<std::string> ReadWholeFile(const std::string& path);
 
 }  // namespace wringer::sim

@@ -44,8 +44,9 @@ std::vector<Slice> BrokenTables(const DocValue& document,
   return out;
 }
 
-// A mistake in one fault does not affect the others. So only the broken rows of
-// the timeline are muted, and other broken keys of [faults].
+// A mistake in one fault does not affect the others. So this suppresses further
+// diagnostics only for the invalid rows of the timeline, and for other invalid
+// keys of [faults].
 void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
                       DiagnosticsByPath* diagnostics) {
   const DocEntry* faults = document.Find("faults");
@@ -73,7 +74,7 @@ const std::vector<CrossCheck>& CrossChecks() {
       {CheckWorld, {"cluster", "network", "workload", "replication"}},
       {CheckWorkload, {"run", "cluster", "wal", "replication", "workload"}},
       {CheckFaults,
-       {"run", "cluster", "workload"}},  // and the faults without mistakes
+       {"run", "cluster", "workload"}},  // also reads the valid faults
       {CheckTimeline, {"run", "cluster", "faults"}},
       {CheckReach, {"run", "cluster", "network", "faults"}},
       {CheckExpectations,

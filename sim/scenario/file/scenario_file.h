@@ -1,5 +1,5 @@
-// The text of scenarios: read, check, dump, describe. scenario_folder.h reads
-// files.
+// Parses, checks, dumps and describes the text of scenarios. To read scenario
+// files, see scenario_folder.h.
 //
 //   ParseResult r = ParseScenario(text, "three_nodes.toml");
 //   if (!r.ok()) std::cerr << Render(r.diagnostics);
@@ -34,9 +34,10 @@ struct ParseOptions {
 struct ParseResult {
   // Set iff there is no error.
   std::optional<Scenario> scenario;
-  // Errors and warnings: those of the file by line, then those of --set. Either
-  // one syntax error, or every mistake against the schema. A check that
-  // involves several tables is skipped if one of them has a mistake.
+  // Errors and warnings: first those of the file, by line, then those of --set.
+  // After a syntax error, only that error is listed; otherwise all mistakes
+  // are. A check that involves several tables is skipped if one of them has a
+  // mistake.
   std::vector<Diagnostic> diagnostics;
 
   bool ok() const { return scenario.has_value(); }
@@ -46,16 +47,16 @@ struct ParseResult {
 ParseResult ParseScenario(Slice text, Slice file,
                           const ParseOptions& options = {});
 
-// The resolved form: canonical TOML, every value explicit, unset ones left
-// out. Parsing it gives a scenario equal to `scenario` with the seed set;
-// dumping that gives the same text.
+// Returns the resolved form: canonical TOML with all defaults written out;
+// unset values are omitted. Parsing the text gives `scenario` with the seed
+// set, and dumping that scenario gives the same text again.
 std::string DumpScenario(const Scenario& scenario, std::uint64_t seed);
 // Like the function above, with the scenario's own seed or none.
 std::string DumpScenario(const Scenario& scenario);
 
-// The short form: only what differs from the format's defaults. Parsing it
+// Returns the short form: only values that differ from the defaults. Parsing it
 // gives an equal scenario. If that is impossible, because a default depends on
-// another key (network.profile), this is the resolved form.
+// another key (network.profile), returns the resolved form.
 std::string DumpDifferences(const Scenario& scenario);
 
 // JSON Schema (2020-12) of the format, for editors.

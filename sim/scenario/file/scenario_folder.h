@@ -23,7 +23,7 @@ struct ScenarioEntry {
   std::string name;
   std::string about;
   std::vector<std::string> tags;
-  std::optional<std::string> violation;  // expected
+  std::optional<std::string> violation;  // the violation it expects
   bool regression = false;
   std::vector<Diagnostic> diagnostics;
 };

@@ -14,7 +14,8 @@
 namespace wringer::sim {
 namespace {
 
-// Reads a list of names through `find`, refusing repetitions.
+// Reads a list of names and looks each one up with `find`. Duplicates are
+// errors.
 template <typename T, typename Find>
 void ReadNames(const DocValue& value, const Field& field, Slice what,
                const std::vector<Slice>& known, Find find, std::vector<T>* out,
@@ -156,7 +157,8 @@ std::optional<std::string> TextListCodec::Write(
 }
 std::string TextListCodec::Json(const Field&) { return JsonStrings({}); }
 
-// `compare` parses the conditions, because only it knows the measures.
+// Stores the conditions as text. `compare` parses them, because only that
+// command knows the names of the metrics.
 void ConditionListCodec::Read(const DocValue& value, const Field& field,
                               std::vector<std::string>* out,
                               DiagnosticLog* log) {

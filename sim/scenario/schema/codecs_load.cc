@@ -18,8 +18,8 @@ void Malformed(const DocValue& value, Slice what, Slice help,
              std::string(help));
 }
 
-// "quorum(3)" with word "quorum" gives "3"; nothing if the text has another
-// form.
+// Argument("quorum(3)", "quorum") returns "3". Returns nullopt if the text has
+// another form.
 std::optional<Slice> Argument(Slice text, Slice word) {
   if (absl::ConsumePrefix(&text, word) && absl::ConsumePrefix(&text, "(") &&
       absl::ConsumeSuffix(&text, ")")) {

@@ -25,7 +25,7 @@ namespace wringer::sim {
 // --- The file ---
 WR_CODEC(FormatCodec, std::uint32_t, "integer", false);
 WR_CODEC(SeedCodec, std::uint64_t, "integer or \"0x...\"", true);
-// Written as a block if it has several lines.
+// Text with several lines is written as a multi-line TOML string.
 struct BlockTextCodec : TextCodec {
   static std::optional<std::string> Write(const std::string& value) {
     return QuotedText(value);
@@ -51,13 +51,13 @@ WR_CODEC(NodeLimitCodec, NodeLimit, "integer or \"minority\"", true);
 
 // --- World and workload ---
 WR_CODEC(DelayCodec, Delay, "delay", true);
-// 0 means that the link keeps its bandwidth; it is not written.
+// 0 means that the link keeps its bandwidth. Dumps omit this value.
 struct NewBandwidthCodec : BandwidthCodec {
   static std::optional<std::string> Write(const std::uint64_t& value) {
     return value == 0 ? std::nullopt : BandwidthCodec::Write(value);
   }
 };
-// Sets every quality of the network from the profile.
+// Sets all link properties (latency, loss, ...) from the profile.
 WR_CODEC(NetworkProfileCodec, NetworkSpec, "choice", true);
 WR_CODEC(KeyPickCodec, KeyPick, "\"uniform\", \"ascending\" or \"zipf T\"",
          true);

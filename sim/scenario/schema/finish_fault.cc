@@ -117,7 +117,7 @@ void FinishFault(const DocValue& row, void* object, DiagnosticLog* log) {
   }
   if (!Has(row, "do") || !row.Find("do")->value.is_string() ||
       !FindName<FaultKind>(row.Find("do")->value.text)) {
-    return;  // already reported; nothing else can be judged
+    return;  // already reported; the other checks need the kind
   }
   FinishTime(row, *fault, log);
   switch (fault->kind) {

@@ -1,4 +1,4 @@
-// Rows of [cluster].
+// The keys of [cluster].
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"

@@ -1,4 +1,4 @@
-// Rows of [faults]: the timeline and its triggers. Which keys a fault takes
+// The keys of [faults]: the timeline and its triggers. Which keys a fault takes
 // depends on its kind.
 #include "sim/scenario/schema/schema_faults.h"
 
@@ -97,8 +97,8 @@ const Table& TriggerTable() {
   return kTable;
 }
 
-// `when` shares FaultSpec::trigger with `at`: it is absent if the trigger is a
-// time.
+// The keys `when` and `at` both set FaultSpec::trigger. `when` is absent if the
+// trigger is a time.
 Field WhenField() {
   Field f = SubTable<&FaultSpec::trigger>("when", TriggerTable);
   f.find = [](const void* object) -> const void* {

@@ -1,4 +1,4 @@
-// Parts of the [faults] rows that are in files of their own.
+// Parts of the [faults] schema that are implemented in other files.
 #ifndef WR_SIM_SCENARIO_SCHEMA_SCHEMA_FAULTS_H_
 #define WR_SIM_SCENARIO_SCHEMA_SCHEMA_FAULTS_H_
 

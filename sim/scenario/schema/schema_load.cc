@@ -1,5 +1,5 @@
-// Rows of the top of the file, [run], [workload], [expect], [deployment],
-// [regression] and [matrix].
+// The top-level keys, and the keys of [run], [workload], [expect],
+// [deployment], [regression] and [matrix].
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"

@@ -1,4 +1,4 @@
-// Rows of [faults.random]: what the nemesis may draw.
+// The keys of [faults.random]: the faults that the nemesis may draw.
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
@@ -7,7 +7,7 @@
 namespace wringer::sim {
 namespace {
 
-// Returns `weight` and `for`, which every kind has in RandomFault, plus `more`.
+// Returns the fields `weight` and `for`, which all kinds have, plus `more`.
 template <typename S>
 std::vector<Field> KindFields(std::vector<Field> more) {
   std::vector<Field> out = {

@@ -1,4 +1,4 @@
-// Rows of [network], [disk], [clocks] and [cpu].
+// The keys of [network], [disk], [clocks] and [cpu].
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/scenario/regions.h"
@@ -28,9 +28,9 @@ void FinishLink(const DocValue& table, void* object, DiagnosticLog* log) {
   }
 }
 
-// `regions` is a shorthand for zones and links, which the resolved dump prints
-// instead. They depend on the number of nodes and clients, so SetRegions adds
-// them after the whole file is read.
+// `regions` is a shorthand for zones and links; a resolved dump prints only the
+// zones and links. They depend on the number of nodes and clients, so
+// SetRegions adds them after the whole file is read.
 struct RegionsCodec {
   using Type = NetworkSpec;
   static constexpr Slice kType = "choice";

@@ -1,6 +1,6 @@
-// The film of a run: operations, messages, what happened to each log, and the
-// state of the cluster at each moment. Times are milliseconds since the load
-// began.
+// A Film holds the data for the animation of a run: operations, messages,
+// changes of each log, and the state of the cluster at each moment. Times are
+// milliseconds since the load began.
 
 // Kinds of messages and events, as in reports/scene/scene.h.
 export const Say = {
@@ -22,7 +22,7 @@ export interface Operation {
   end: number;       // when the client had an answer or gave up
   answered: boolean;
   failed: boolean;   // not executed
-  node: string;      // that answered
+  node: string;  // the node that answered
   seen: number;      // the write that a read returned; 0: nothing
   lost: boolean;  // acknowledged, but missing at the end
 }
@@ -51,17 +51,18 @@ export interface FiredFault {
 export const Holds = { arrives: 1, owned: 2, leaves: 3 } as const;
 export interface Group { number: number; nodes: string[] }
 export interface Held { text: string; state: number }
-// Keys that went to another group. No group served them between the two times.
+// A move of keys from group `from` to group `to`. No group served the keys
+// between the times `stopped` and `began`.
 export interface KeysMoved { from: number; to: number; stopped: number; began: number }
 
 export interface NodeState {
   up: boolean;
   role: number;
   term: number;
-  log: number[];  // operation at index i + 1; 0: not a client's
+  log: number[];  // id of the operation at index i + 1; 0: not from a client
   disk: number;  // entries that the log reports as on disk
-  sure: number;  // entries that it had at its last start
-  begin: number;  // entries up to here are in the state, not the log
+  sure: number;  // number of entries at the node's last start
+  begin: number;  // entries up to here were compacted out of the log
   held: Map<number, number>;  // leaderless: the write stored under each key
 }
 
@@ -87,19 +88,19 @@ export interface FilmData {
   works?: Work[];
   groups?: [number, string[]][];  // none if there is only one
   shards?: [number, number, [string, string, number][]][];
-  clients?: number[];  // those in the picture; else all
-  sign?: string;       // before the number of a write, in sentences
+  clients?: number[];  // the clients to draw; default: all
+  sign?: string;  // prefix of a write's number in text
 }
 
 const ms = (us: number) => us / 1000;
 const kKeysNamed = 8;
-const kOfNodes = 2 ** 40;  // ids from here on are not from clients
+const kOfNodes = 2 ** 40;  // ids from this value up are not from clients
 
 // The typical latency of a write, and the longest gap between successful
 // writes.
 export interface Costs {
   confirmed: number;
-  write: number;     // the usual time of a write; 0: none
+  write: number;  // typical latency of a write; 0: no writes
   gap: number;
   gapFrom: number;
   gapTo: number;
@@ -122,9 +123,9 @@ export class Film {
   readonly groups: Group[];
   private readonly shards: NonNullable<FilmData['shards']>;
   private readonly keys: string[];
-  readonly trip: number;     // the usual time of a message
+  readonly trip: number;  // median latency of a message
   private readonly highest: number;  // highest write id in any log
-  readonly byKey: boolean;   // no log: each node has a value for each key
+  readonly byKey: boolean;  // leaderless: nodes store values by key, no log
   readonly lost: Set<number>;
   readonly violations: { id: string; summary: string; excused: boolean }[];
   // A read that returned an old value, and the write that it missed.
@@ -207,7 +208,7 @@ export class Film {
     }]));
   }
 
-  // The state after each event, in order of time.
+  // Yields the state after each event, in order of time.
   *states(): Generator<{ at: number; node: string; kind: number; nodes: Map<string, NodeState> }> {
     const nodes = this.fresh();
     for (const event of this.events) {
@@ -218,8 +219,8 @@ export class Film {
 
   private reached = { nodes: new Map<string, NodeState>(), next: 0, time: Infinity };
 
-  // For a later time, continues from the previous result and changes it in
-  // place.
+  // Returns the state of all nodes at `time`. If `time` is not earlier than in
+  // the previous call, updates the previous result in place.
   stateAt(time: number): Map<string, NodeState> {
     if (time < this.reached.time) this.reached = { nodes: this.fresh(), next: 0, time };
     const { events, reached } = this;
@@ -250,12 +251,12 @@ export class Film {
     return keys.reduce((a, b) => Math.max(a, b), String(this.highest).length);
   }
 
-  // The nodes that share a log with this one.
+  // Returns the nodes in the same group as `node`.
   nodesWith(node: string): string[] {
     return this.groups.find((group) => group.nodes.includes(node))?.nodes ?? this.nodes;
   }
 
-  // The keys of a group: each by its name if they are few, else as ranges.
+  // Returns the keys of a group: by name if there are few keys, else as ranges.
   heldAt(time: number, group: number): Held[] {
     const ranges = this.shards.findLast(([at, of]) => of === group && ms(at) <= time)?.[2] ?? [];
     return ranges.flatMap(([begin, end, state]) => {
@@ -289,7 +290,8 @@ export class Film {
   }
 
   private gone?: number;
-  // When a lost write was finally lost: a node without it became leader.
+  // The time at which the loss of a write became final, because a node without
+  // the write became leader.
   get goneAt(): number {
     this.gone ??= this.lost.size === 0 ? Infinity : this.findGone();
     return this.gone;
@@ -307,8 +309,8 @@ export class Film {
   }
 }
 
-// After a snapshot, a log lacks the earlier entries. Take them from other
-// nodes.
+// After a snapshot, a log lacks the earlier entries. Returns the entry at
+// `index` from the log of another node.
 function entryOfOthers(nodes: Map<string, NodeState>, index: number) {
   for (const node of nodes.values()) if (node.log[index] !== undefined) return node.log[index];
   return 0;
@@ -346,13 +348,13 @@ function apply(nodes: Map<string, NodeState>, { node: name, kind, a, b }: NodeEv
   }
 }
 
-// Where a write was, and when.
+// The time during which one node had a copy of a write.
 export interface Copy {
   node: string;
   from: number;
   disk: number;       // when it was on disk; Infinity: never
-  to: number;         // Infinity: it is still there
-  off: [number, number][];  // times without power
+  to: number;  // Infinity: the node still has it
+  off: [number, number][];  // intervals in which the node was down
 }
 
 export function copiesOf(film: Film, id: number): Copy[] {
@@ -379,8 +381,8 @@ export function copiesOf(film: Film, id: number): Copy[] {
   return all;
 }
 
-// The important moments: a call, an answer, a copy on a disk, a fault, a new
-// leader.
+// Returns the times of the important events: a call, an answer, a write
+// reaching a disk, a fault, a new leader.
 export function steps(film: Film): number[] {
   const times = new Set<number>();
   for (const op of film.operations) times.add(op.at).add(op.end);

@@ -9,7 +9,7 @@ export interface Places {
   height: number;
   phone: boolean;
   cells: number;  // log entries that a node shows
-  cell: number;   // the width of one
+  cell: number;  // width of one entry
   boxes: Map<string, Box>;  // of nodes, clients ("c1") and groups ("g2")
 }
 
@@ -31,8 +31,8 @@ function phonePlaces(width: number, nodes: string[], clients: string[], cell: nu
   return { width, height: top + rows * (kNodeHeight + 56) + kNodeHeight + 34, phone: true, cells, cell, boxes };
 }
 
-// Places the clients on a phone, three in a row. With more, each gets one line
-// of text.
+// Places the clients on a phone, three in a row. If there are more than three,
+// each gets only one line of text.
 function clientsAbove(width: number, clients: string[], boxes: Map<string, Box>): number {
   const h = clients.length > 3 ? 20 : 50;
   clients.forEach((name, i) => boxes.set(name, {
@@ -41,8 +41,8 @@ function clientsAbove(width: number, clients: string[], boxes: Map<string, Box>)
   return Math.ceil(clients.length / 3) * h;
 }
 
-// A frame for each group, one below the other. The second node of a group is
-// placed lower, so that the link between its neighbours is visible.
+// Places a frame for each group, one below the other. The second node of a
+// group is placed lower, so that the link between its neighbours is visible.
 function groupPlaces(width: number, groups: Group[], clients: string[], cell: number): Places {
   const phone = width < 700;
   const boxes = new Map<string, Box>();
@@ -76,7 +76,7 @@ function groupPlaces(width: number, groups: Group[], clients: string[], cell: nu
   return { width, height: y + (phone ? 34 : 0), phone, cells, cell, boxes };
 }
 
-// `digits`: the length of the numbers in a log.
+// `digits` is the number of characters that a log cell must hold.
 export function placesFor(width: number, film: { nodes: string[]; groups: Group[] }, clients: string[], digits = 2): Places {
   const { nodes, groups } = film;
   const cell = Math.max(22, 8 + 7 * digits);

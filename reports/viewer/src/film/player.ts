@@ -11,10 +11,10 @@ export interface Show {
   start: number;
   from?: number;
   to: number;
-  stops: number[];  // the moments that steps go to
+  stops: number[];  // the times at which stepping stops
   speed: number;
   pace?: (time: number) => number;  // a factor that speeds up idle time
-  plays?: boolean;  // from the beginning
+  plays?: boolean;  // if true, starts playing at once
 }
 export type Player = ReturnType<typeof usePlayer>;
 

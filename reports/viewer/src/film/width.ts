@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-// The width of the element that gets `place` as its ref.
+// Returns a ref `place`, and the width of the element that gets this ref.
 export function useWidth() {
   const place = useRef<HTMLDivElement>(null);
   const [width, setWidth] = useState(0);

@@ -7,10 +7,10 @@ export type Reads = 'leader' | 'any' | 'session' | 'strong';
 export type Engine = 'memory' | 'lsm' | 'btree';
 
 export interface Design {
-  rule: Rule;       // with one node it has no meaning
+  rule: Rule;  // ignored if there is only one node
   store: Store;
   nodes: number;
-  groups: number;   // 2: half of the nodes keep half of the keys
+  groups: number;  // 2: each half of the nodes stores half of the keys
   clients: number;
   engine: Engine;
   reads: Reads;
@@ -95,7 +95,7 @@ export function scenarioLines(design: Design): Line[] {
   const { mutants } = kBugs[design.bug];
   const equal = leaderless(design);
   const anywhere = design.nodes > 1 && !equal && (design.reads === 'any' || design.reads === 'session');
-  // Half a record is only possible if a record is longer than a sector.
+  // A torn record is only possible if a record is longer than a sector.
   const long = design.bug === 'tail' || design.faults.some((fault) => fault.kind === 'half');
   say('format = 1', 'name   = "Playground"');
   choose(`seed   = ${design.seed}`);
@@ -123,7 +123,8 @@ export function scenarioLines(design: Design): Line[] {
   else if (design.engine === 'memory') say('keys    = { count = 3 }');
   else say('keys    = { count = 12 }', 'values  = "1KiB"');
   say('mix     = { get = 35, put = 65 }');
-  // The client soon reads from a random node, which may not have its write yet.
+  // The client reads from a random node right after a write, and that node may
+  // not have the write yet.
   if (anywhere) choose('pace    = "closed 5ms"', 'route   = "random"');
   else say('pace    = "closed 50ms"');
   if (equal) say('route   = "sticky"', `levels  = { read = "${design.rule === 'clock' ? 'quorum' : 'strong'}" }`);

@@ -4,7 +4,7 @@
 // most of them useless, so the queue can be emptied.
 import type { Job, Reply } from './worker.ts';
 
-const kLong = 300;  // ms; then restarting a worker beats waiting
+const kLong = 300;  // ms; an unneeded run older than this is killed
 
 interface Waiting extends Job {
   urgency: number;  // 0 is served first
@@ -63,8 +63,8 @@ export class Engine {
 
   private next() {
     while (this.idle.length > 0 && this.waiting.length > 0) {
-      // While an urgent run is in progress, start no background runs that slow
-      // it.
+      // While an urgent run is in progress, do not start background runs,
+      // because they would slow it down.
       const waits = [...this.busy.values()].some((job) => job.urgency === 0);
       if (waits && this.waiting[0].urgency > 0) return;
       const job = this.waiting.shift()!;

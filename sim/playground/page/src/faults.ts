@@ -6,13 +6,13 @@ export interface Fault {
   node: string;       // "n1" or "all"; for a link: one end
   other?: string;     // a link's other end
   at: number;         // ms
-  for: number;        // ms; 0: it happens at once
+  for: number;  // ms; 0: the fault has no duration
 }
 
 interface FaultKind {
-  menu: string;                       // what the button says
+  menu: string;  // label of the button
   now: (who: string) => string;       // "n1 is frozen"
-  short: string;                      // on the time line
+  short: string;  // label on the timeline
   for: number;  // default duration in ms
   toml: (fault: Fault) => string;  // TOML keys for this kind
 }

@@ -1,6 +1,6 @@
-// The twelve labs of scenarios/labs. A task is done once its condition has been
-// true. The text of its result is computed from the run. `go` and `open` let
-// the page do the task for the user.
+// The twelve labs of scenarios/labs. A task is done once its `done` condition
+// has been true. Its result text is computed from the run. `go` (a design) and
+// `open` (a scenario file) let the page do the task for the user.
 import { type Design, kStart } from './design.ts';
 import type { FileRun, Judged } from './file.tsx';
 import type { Fault } from './faults.ts';
@@ -12,8 +12,8 @@ export interface Look {
   design: Design;
   film: Film;
   time: number;
-  tried: Set<number>;                        // times of power failures with both links cut
-  seeds?: { bad: number; all: number };      // other seeds of this design
+  tried: Set<number>;  // power failure times tried with both links cut
+  seeds?: { bad: number; all: number };  // results of other seeds
 }
 interface TaskOfDesign {
   open?: undefined;
@@ -23,7 +23,7 @@ interface TaskOfDesign {
   done: (look: Look) => boolean;
   result: (look: Look) => string;
 }
-// Runs a scenario of the repository.
+// A task that runs a scenario file of the repository.
 interface TaskOfFile {
   go?: undefined;
   text: string;

@@ -9,8 +9,9 @@ export interface Step { at: number; text: string; sign: 'write' | 'fault' | 'bad
 // A pause that a client notices: longer than any write without a fault.
 export const kNoticed = 320;  // ms
 
-// Chooses a lost write; else a write that waited very long; else the last one
-// before the first fault; else the next one, so that Play shows all its steps.
+// Chooses the write to follow. In order of preference: a lost write, a write
+// that waited very long, the last write before the first fault, the first write
+// after `time` (so that Play shows all its steps).
 export function chooseWrite(film: Film, design: Design, time: number): number {
   if (film.wrong && film.lost.has(film.wrong.missed.id)) return film.wrong.missed.id;
   const [lost] = film.lost;
@@ -25,7 +26,7 @@ export function chooseWrite(film: Film, design: Design, time: number): number {
   return (writes.find((op) => op.at > time - 20) ?? writes.at(-1)!).id;
 }
 
-// Node names stay in lower case.
+// Capitalizes `text`, unless it begins with a node name.
 export const capital = (text: string) => (/^n\d/.test(text) ? text : text[0].toUpperCase() + text.slice(1));
 
 // The parts of a design on which the steps of a write depend.
@@ -102,7 +103,7 @@ export function lifeOf(film: Film, design: Setting, id: number): Step[] {
 
 export interface Answer { bad: string; rest: string; because: string }
 
-// Rules of the design that this run broke, although it promises to keep them.
+// Returns the violations of guarantees that the design promises.
 export const brokenIn = (film: Film) => film.violations.filter((violation) => !violation.excused);
 
 // Makes a sentence of a summary like "executed 1/8 where n3 ... (n1 at 2 s)",
