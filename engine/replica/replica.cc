@@ -369,7 +369,9 @@ bool Replica::LacksSpace(const wire::Command& command) {
   // Sessions are small and limited in number, and reads need one too.
   if (free_bytes_ >= reserve || command.kind == wire::OpKind::kRegisterSession)
     return false;
-  return !MayUseReserve(command) || free_bytes_ < reserve / 4;
+  // The directory is small, and a shard cannot move without writes to it.
+  const bool may = MayUseReserve(command) || parts_.options.group == kClusterGroup;
+  return !may || free_bytes_ < reserve / 4;
 }
 
 // Works only with Raft; with other models, the config service appoints another

@@ -235,7 +235,7 @@ TEST(Shards, AShardLeavesAGroupWhoseDisksAreNearlyFull) {
                       {Target::Node(NodeId{1}), Target::Node(NodeId{2}),
                        Target::Node(NodeId{3})},
                       10 * kSecond);
-  full.spare = 3 << 20;
+  full.spare = 8 << 20;
   FaultSpec granted = At("granted", FaultKind::kPause, 0,
                          {Target::Node(NodeId{6})}, kMillisecond);
   granted.trigger.kind = FaultTrigger::Kind::kEvent;
@@ -250,7 +250,7 @@ TEST(Shards, AGroupWithoutKeysGetsAnIndexToo) {
   Scenario scenario = Moving();
   scenario.cluster.shards = 1;
   scenario.workload.records = true;
-  scenario.workload.index_at = kMoveAt / 3;
+  scenario.workload.index_at = 1;  // even before the client has started
   RunOptions options;
   options.query = *query::Parse("explain count k* where color = 'red'");
   const RunResult result = MustRun(scenario, options);
