@@ -35,9 +35,12 @@ class MessageBus {
 
   // Returns an empty string from a pool of buffers, usually with capacity.
   virtual std::string AcquireBuffer() = 0;
-  // Sends `bytes` to `to`, which may be the node itself. The message leaves
-  // once the CPU time charged so far has passed. Does not yield. The bus
-  // returns the buffer to the pool.
+  // Sends `bytes` to `to`, which may be the node itself. Does not yield. The
+  // bus puts the buffer back into the pool afterwards.
+  //
+  // In the simulator, code reports how long its work takes (Cpu::Charge). The
+  // message leaves only after that time, because a real node would have to
+  // finish the work first.
   virtual void Send(NodeId to, std::string bytes) = 0;
   // Sets the receiver of messages; null drops them. `receiver` must stay valid
   // until it is replaced.

@@ -1,9 +1,12 @@
-// Commands about times to live: EXPIRE, PERSIST, TTL, GETEX, SETEX and their
-// variants, and the expiry options of SET. These functions have no side
-// effects.
+// A key can have a "time to live": when this time has passed, the key expires
+// and is deleted. This file parses the Redis commands that set, remove or read
+// this time: EXPIRE, PERSIST, TTL, GETEX, SETEX and their variants, and the
+// expiry options of SET. It does not execute them.
 //
-// A time to live stays relative until it reaches the log, because the leader's
-// clock decides when the value expires (wire::Command::time).
+// A client may say "expire in 10 seconds". The gateway passes this on as a
+// duration and does not add its own clock time, because the clocks of nodes
+// differ. The leader's clock decides when the 10 seconds begin
+// (wire::Command::time).
 #ifndef WR_ENGINE_GATEWAY_TIMES_H_
 #define WR_ENGINE_GATEWAY_TIMES_H_
 
@@ -36,8 +39,11 @@ std::string ReadTime(const resp::CommandInfo& command, Slice text,
                      TimeUnit unit, std::int64_t now, std::int64_t least,
                      txn::Op* op);
 
-// Translates a command about times to live into `*op`. Returns the error, or an
-// empty string on success. Returns nullopt for any other command.
+// Parses EXPIRE, PERSIST, TTL, GETEX, SETEX or one of their variants, and fills
+// `*op` with the operation to execute. The result is:
+//   nullopt     `command` is none of these commands
+//   ""          success
+//   other text  the error message for the client
 std::optional<std::string> ReadTimed(const resp::CommandInfo& command,
                                      const resp::Parser& arguments,
                                      std::int64_t now, txn::Op* op);

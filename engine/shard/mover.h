@@ -1,22 +1,27 @@
-// Moves a range of keys from one group to another: decides the next step and
-// the group that must do it, and processes the answers.
+// A Mover moves a range of keys from one group (the old owner) to another (the
+// new owner). It does no I/O: it only says which step comes next. The caller
+// sends the step to a group and gives the answer to the Mover.
 //
-//   copy     reads the range and imports it, while its owner still serves it;
-//            repeats for the records written meanwhile, until few are left
-//   freeze   makes the old owner stop serving the range
-//   copy     imports the records written since the last pass; each pass reads
-//            all records, so the last pass also computes the range's summary
-//   grant    makes the new owner compare the summary and take the range
-//   publish  writes the new owner into the directory
-//   drop     deletes the records at the old owner
+//   copy     Copies the records to the new owner, while the old owner still
+//            serves clients. One "pass" reads the whole range. Clients keep
+//            writing, so each further pass sends the records that changed.
+//            This ends when a pass sends little, or after kMostPasses passes.
+//   freeze   The old owner stops serving the range, so it no longer changes.
+//   copy     A last pass sends the remaining changes. It also computes a
+//            summary of the range: the number of records and their hash.
+//   grant    The new owner compares its copy with the summary. If they match,
+//            it takes over the range.
+//   publish  The directory, where clients look up owners, gets the new owner.
+//   drop     The old owner deletes its records.
 //
-// A move from a group to itself has only the steps grant and publish. It gives
-// the range one new epoch, so that neighbouring shards can be merged.
+// A group can also move a range to itself, with only the steps grant and
+// publish. This gives all shards in the range the same new epoch (version
+// number), so that they can be merged into one shard.
 //
-// Every step may be repeated, because the groups know which steps were done. So
-// if no answer comes, for example after a leader crashed, the caller sends the
-// step again. Another mover, with a greater term, can begin the move again at
-// any time. This class does no I/O.
+// It is safe to repeat a step, because each group remembers which steps it has
+// done. So if no answer comes, for example after a leader crashed, the caller
+// sends the step again. A new Mover with a greater Move::term can also begin
+// the same move again at any time.
 #ifndef WR_ENGINE_SHARD_MOVER_H_
 #define WR_ENGINE_SHARD_MOVER_H_
 
@@ -84,7 +89,9 @@ class Mover {
   const Move move_;
   Step step_;
   bool frozen_ = false;
-  std::uint64_t part_ = 0;  // the next one to import
+  // The records are sent to the new owner in parts, numbered from 0. This is
+  // the number of the next part.
+  std::uint64_t part_ = 0;
   PartSize part_size_;
   std::uint64_t records_sent_ = 0;
 

@@ -16,8 +16,10 @@ bool ChangesState(const ForeignOp& op) {
          (op.kind == ForeignKind::kCas && op.value != op.expected);
 }
 
-// Explains a conflict of the zone test with the names and line numbers of the
-// file.
+// The zone test (zones.h) reports a Conflict: operations whose results
+// contradict each other. This class explains a Conflict in sentences. It uses
+// the values and line numbers of the history file, so that the user can find
+// the operations there.
 class ZoneStory {
  public:
   ZoneStory(const ForeignHistory& history, const std::vector<OpIndex>& ops)
@@ -46,8 +48,10 @@ class ZoneStory {
         Say(Text(conflict.a_late), " and ", Text(conflict.a_write),
             " each need the value that the other one wrote: a circle.");
         break;
+      // kWrongRefusal needs a compare-and-set that failed. It cannot occur
+      // here, because Check does not run the zone test on a key that has one.
       case ConflictKind::kWrongValue:
-      case ConflictKind::kWrongRefusal:  // cannot occur in foreign histories
+      case ConflictKind::kWrongRefusal:
       case ConflictKind::kOutOfOrder:
         if (!Stale(conflict)) BothOrders(conflict);
         break;
@@ -167,7 +171,10 @@ void ForeignZones::Forget(const std::vector<OpIndex>& ops) {
 
 ForeignZones::Answer ForeignZones::Judge(const std::vector<OpIndex>& ops,
                                          Finding* finding) const {
-  // Values become tags: the operation at index i writes version i + 1.
+  // ZoneChecker needs a History in which each written value has a number, its
+  // tag. A foreign history has no tags, so this function makes a copy that has
+  // them. The value that ops[i] writes gets the tag i + 1. Values that no
+  // operation wrote get the tag `unwritten`, except for the initial value.
   const Tag unwritten = ops.size() + 1;
   const auto tag_of = [&](ValueId value) {
     if (value == history_.initial) return kInitialTag;

@@ -8,10 +8,16 @@
 
 namespace wringer::reports {
 
-// Keeps about `operations` operations: those nearest in time to a ReportStory,
-// or to a fault if the run has no story. Operations that a story refers to are
-// always kept. Keeps the last `messages` messages. Sets RunReport::left_out and
-// RunReport::whole.
+// Returns a copy of `report` with about `operations` operations and only the
+// last `messages` messages.
+//
+// A story (ReportStory) explains a failure step by step. The operations that a
+// story mentions are always kept. Of the others, those closest in time to a
+// story are kept. If there is no story, those closest to the start of a fault
+// are kept.
+//
+// If it removes operations, it says so in RunReport::left_out, and lists the
+// time intervals that are still complete in RunReport::whole.
 RunReport Shorten(const RunReport& report, std::size_t operations,
                   std::size_t messages);
 

@@ -31,9 +31,13 @@ std::optional<sim::Scenario> LoadSwarmBase(
 sim::ParseResult LoadSwarm(const std::string& path,
                            const std::vector<std::string>& settings);
 
-// The scenario to run with `seed`. With --swarm, it is drawn on top of `base`,
-// and `settings` override the drawn values. Otherwise it is `base`, which
-// already includes the settings.
+// Returns the scenario to run with `seed`. `settings` are the values that the
+// user gave with --set.
+//
+// Without --swarm, returns `base`, which already includes the settings. With
+// --swarm, starts from `base` and uses the seed to choose a random design,
+// workload and faults. The settings then replace the random values, so that the
+// user's choice wins.
 sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,
                              std::uint64_t seed);

@@ -1,8 +1,15 @@
-// "quorum": no leader and no log. Each key has n owners; a write waits for w of
-// them, a read asks r, and versions decide which value is the newest. A version
-// is a clock time (last writer wins), or 1 + the newest version found at
-// a majority (ABD: Attiya, Bar-Noy, Dolev, Sharing Memory Robustly in
-// Message-Passing Systems, JACM 1995).
+// Describes the replication model "quorum" to the simulator. This model has no
+// leader and no log. Each key is stored on n nodes, its owners. A write waits
+// until w owners have stored the value. A read waits for the answers of r
+// owners.
+//
+// The owners may answer with different values. So each value has a version, and
+// the greatest version wins. There are two main ways to choose a version:
+//   LWW  "Last writer wins": the version is the time on the clock of the node
+//        that handles the write.
+//   ABD  The node first asks r owners for their versions, and then chooses a
+//        greater one. The name comes from the authors: Attiya, Bar-Noy, Dolev,
+//        Sharing Memory Robustly in Message-Passing Systems, JACM 1995.
 #include <algorithm>
 #include <string>
 
@@ -35,7 +42,15 @@ bool ClockStaysTrue(const Scenario&, FaultKind kind) {
 }
 
 // clang-format off
-// what may be violated:      no fault       crash          power          partition      clocks         damage         orders
+// Each Expectation below describes one variant of the model. Each column is a
+// class of faults. A cell says what may go wrong under these faults:
+//   kNothing   nothing may go wrong
+//   kLose      acknowledged writes may be lost, and kLin and kSessions apply
+//   kLin       the history may fail to be linearizable
+//   kSessions  a client may miss what it has already written or read
+//   kConv      the replicas may still differ at the end of the run
+// The column "orders" is for commands that change the cluster's configuration.
+//                            no fault       crash          power          partition      clocks         damage         orders
 constexpr Expectation kQuorumLww = {"quorum, last writer wins",
                             {{kLose,         kLose,         kLose,         kLose,         kLose,         kLose,         kNothing}}};
 constexpr Expectation kQuorumLwwTrueClocks = {"quorum, last writer wins, true clocks",
@@ -97,8 +112,10 @@ const Expectation& ExpectationOf(const Scenario& s) {
   // its clock is behind, the later write loses. This can happen without a
   // fault.
   const bool lww = q.versions != VersionScheme::kAbd;
-  // ABD reads write the value that they read back to w owners, whatever the
-  // write level is. Reads of the level quorum do so only with blocking repair.
+  // A read may find a new value that only a few owners have, so a later read
+  // could miss it. To prevent this, a read can "write back": it stores the
+  // value on w owners before it answers. Strong reads always do this. Reads of
+  // the level "quorum" do it only with repair = "blocking".
   const bool repairs =
       s.workload.levels.read.kind == ReadLevelSpec::Kind::kStrong ||
       q.repair == RepairRule::kBlocking;
@@ -159,8 +176,10 @@ void CheckRegions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// ABD's reads are atomic only if every read quorum shares a node with every
-// write quorum.
+// A strong read must see every write that was acknowledged before the read
+// began. This needs ABD versions, because clocks can be wrong. It also needs
+// w + r > n, so that every read asks at least one owner that has the write.
+// Returns the mistake if one of the two is missing.
 Mistake CheckStrongReads(const QuorumOptions& q) {
   if (q.versions != VersionScheme::kAbd) {
     return {absl::StrCat(
@@ -204,8 +223,10 @@ class Quorum final : public Design {
 
   // ---- scenario files ----
 
-  // The two defaults (strong reads, last writer wins) contradict each other. So
-  // change the option that the file does not set.
+  // By default, reads are strong and versions are LWW. These two do not work
+  // together, because strong reads need ABD versions. So if the file does not
+  // choose the versions, this chooses ABD. If the file chooses versions other
+  // than ABD and no read level, this chooses the read level "quorum".
   void SetDefaults(const DocValue& document, Scenario* s) const override {
     VersionScheme& versions = s->replication.quorum.versions;
     ReadLevelSpec& read = s->workload.levels.read;
@@ -327,8 +348,9 @@ class Quorum final : public Design {
     return std::max(hints, rounds * q.anti_entropy);
   }
 
-  // Whichever nodes own a key, enough owners must remain for all its quorums,
-  // and at least one copy of each acknowledged write must remain.
+  // Assumes the worst case: all lost nodes are owners of the same key. The
+  // other owners must still be enough for a read and for a write. Also, a write
+  // must have more copies than there are lost nodes, so that one copy remains.
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override {
     const QuorumOptions& q = s.replication.quorum;
@@ -369,7 +391,9 @@ class Quorum final : public Design {
       q.n = s->cluster.nodes;
       q.w = q.r = 1;
     }
-    // Merges (changes of counters and sets) are half as frequent as puts.
+    // `mix` says how often clients choose each kind of operation. A merge
+    // changes a counter or a set. It is allowed only if each region accepts
+    // writes on its own. Merges are then half as frequent as puts.
     const bool regions = q.scope == QuorumScope::kRegion;
     s->workload.mix.merge = regions ? s->workload.mix.put / 2 : 0;
     s->workload.mix.cas = 0;

@@ -1,12 +1,15 @@
-// The record of one run of a campaign: one line of JSON with a checksum.
+// A campaign executes many runs. It saves the result of each run as a
+// RunRecord, which is written as one line of JSON:
 //
 //   {"format":"wringer-record-1","scenario":...,"seed":"0x5eed", ...
 //   ,"crc":"9f3c5b02"}
 //
-// The last field is the CRC-32C of all bytes before it, so a line that is
-// incomplete or damaged is recognised and skipped. Values that depend on the
-// host are in the object "environment"; all others are determined by build,
-// scenario and seed.
+// The field "crc" is a checksum (CRC-32C) of all bytes before it. With it, a
+// reader can detect and skip a line that is incomplete or damaged.
+//
+// Some values depend on the computer, for example how long the run took. They
+// are in the JSON object "environment". All other values are the same whenever
+// the same build runs the same scenario with the same seed.
 #ifndef WR_SIM_EXPLORE_RUN_RECORD_H_
 #define WR_SIM_EXPLORE_RUN_RECORD_H_
 
@@ -30,7 +33,10 @@ struct FaultCounts {
   std::uint64_t effective = 0;
   std::uint64_t masked = 0;
   void Add(const FaultCounts& more);
-  // Faults that fired and could have had an effect, but had none.
+  // A fault that fired (was started) is effective if it changed something. It
+  // is masked if there was nothing to change, such as a crash of a node that
+  // was already down. This counts the rest: they changed nothing, and no reason
+  // is known.
   std::uint64_t idle() const { return fired - effective - masked; }
   bool operator==(const FaultCounts&) const = default;
 };
@@ -53,7 +59,11 @@ struct RunRecord {
   RunVerdict verdict = RunVerdict::kPassed;
   std::string violation;    // "safety/lost-ack"; empty unless failed
   std::string fingerprint;  // six hex digits; empty unless failed
-  std::string rule;  // the parts of the fingerprint: rule, role and phase
+  // The fingerprint is a hash of `violation` and the next three fields. `rule`
+  // names what was broken first. If an oracle blames a node, `role` (such as
+  // "leader") and `phase` ("recovering" or "serving") say what that node was
+  // doing then.
+  std::string rule;
   std::string role;
   std::string phase;
   std::string summary;
@@ -66,8 +76,11 @@ struct RunRecord {
   // gave the check something to test, and 0 otherwise.
   NamedCounts checks;
 
-  std::string model;     // replication model: "raft"
-  RunCoverage coverage;  // zero if the scenario sets its own expectations
+  std::string model;  // replication model: "raft"
+  // How many answers the clients got, and how many of them were checked. Both
+  // are 0 if the scenario sets expect.consistency or expect.lost_acks, or if no
+  // check had anything to test.
+  RunCoverage coverage;
 
   std::uint64_t digest = 0;
   std::uint64_t events = 0;
@@ -75,13 +88,18 @@ struct RunRecord {
   std::uint64_t operations_ok = 0;
   std::int64_t simulated_ns = 0;
   std::vector<std::pair<std::string, FaultCounts>> faults;  // by kind
-  std::vector<std::string> unfired;  // ids of timeline faults that never fired
-  NamedCounts marks;                 // marks that were reached
+  // The ids of the faults that the scenario lists in [[faults.timeline]], but
+  // that were never started in this run.
+  std::vector<std::string> unfired;
+  NamedCounts marks;    // marks that were reached
   NamedCounts mutants;  // active mutants, with their number of executions
 
   std::int64_t real_ns = 0;  // environment: depends on the host
   std::int64_t cpu_ns = 0;
-  std::int64_t worker = -1;  // -1: written by the collector
+  // The number of the worker process that executed the run and wrote this
+  // record. -1 if the parent process (the "collector") wrote the record, for
+  // example because the run crashed its worker.
+  std::int64_t worker = -1;
 
   bool operator==(const RunRecord&) const = default;
 };

@@ -1,5 +1,8 @@
-// GroupWitness is an extra interface for a RunWitness in a cluster with shards.
-// It lets the witness get the reports of all groups, not only of the first one.
+// A RunWitness (witness.h) watches a run and records what happens. It has
+// nothing to do with a Raft witness. Replicas report to it what they do, for
+// example that they appended a log entry. But it gets these reports only from
+// the first data group. To get them from the other data groups too, a
+// RunWitness also implements GroupWitness.
 #ifndef WR_SIM_ORACLE_GROUP_WITNESS_H_
 #define WR_SIM_ORACLE_GROUP_WITNESS_H_
 
@@ -22,9 +25,10 @@ struct FirstGroup {
 class GroupWitness {
  public:
   virtual ~GroupWitness() = default;
-  // Called before the first event, once for each data group, in order. Returns
-  // the oracle that gets the group's reports during the run; null for the first
-  // group.
+  // Called once for each data group, in order, before the run begins. Returns
+  // the object to which the replicas of this group will report. Returns null
+  // for the first data group, because that group already reports to the
+  // RunWitness itself.
   virtual Oracle* AttachGroup(const FirstGroup& group) = 0;
 };
 

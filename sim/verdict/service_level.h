@@ -10,20 +10,26 @@
 
 namespace wringer::sim {
 
-// Adds a line for each stated expectation to `*verdict`, and a violation
-// expectation/NAME for each that is not met.
+// Checks the limits that the scenario sets in [expect]. For each expectation
+// below that the scenario sets, adds a line of text to `*verdict`. If it is not
+// met, also adds the violation "expectation/NAME".
 //
-//   availability  in every sliding window of the load, each group serves at
-//                 least the share `min` of its reads and of its writes, both
-//                 by count and by time (reports/stats/availability.h)
-//   throughput    at least `min` operations per second in every window
-//   lag           no replica lags by more than `max` for longer than `catch_up`
-//   space         the share `disk_free` of each disk is always free
-//   latency       the answered operations meet `p50`, `p99` and `max`
+// A "window" is any time interval of the length `window` during the load.
 //
-// Windows and operations that touch an effective fault are left out, unless the
-// scenario says otherwise. If nothing is left to measure, the run is
-// inconclusive.
+//   availability  In every window, each group answers at least the share `min`
+//                 of its reads. It also serves reads for at least this share
+//                 of the time. The same holds for writes. See
+//                 reports/stats/availability.h.
+//   throughput    Every window has at least `min` operations per second.
+//   lag           A replica may be more than `max` log entries behind (keys,
+//                 if there is no log), but not for longer than `catch_up`.
+//   space         At least the share `disk_free` of each disk is always free.
+//   latency       Half of the successful operations take at most `p50`, 99%
+//                 take at most `p99`, and all take at most `max`.
+//
+// By default, all checks except "space" skip the windows, times and operations
+// that overlap an effective fault. If nothing is left to measure, the run is
+// inconclusive: it does not pass, but this is no violation.
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
                        const Streams& streams, Verdict* verdict);
 

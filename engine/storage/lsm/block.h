@@ -1,11 +1,20 @@
-// Sorted entries packed into one block of a table.
+// Writes and reads a block: the part of a table file that is read at once. A
+// block holds entries, sorted by key. An entry is a key with its value, or with
+// a note that the key is deleted.
 //
-//   entry     varint shared, varint tail, varint value size + 1 (0: the key is
-//             deleted), the last `tail` bytes of the key, the value
-//   restarts  u32 offset of each restart entry, u32 count
-// A key is the first `shared` bytes of the previous key, followed by its own
-// tail. Every 16th entry is a "restart": it stores its whole key, so a search
-// can begin there.
+// Neighbouring keys often begin with the same bytes. To save space, an entry
+// stores only how many bytes its key shares with the previous key, and the rest
+// of the key, its "tail". Every 16th entry stores its whole key, so that a
+// search can begin there. Such an entry is called a "restart".
+//
+// The bytes of one entry (a varint is an integer of variable length):
+//   varint  number of shared bytes
+//   varint  size of the tail
+//   varint  size of the value + 1, or 0 if the key is deleted
+//   the tail, then the value
+// After the last entry:
+//   u32     for each restart, its offset in the block
+//   u32     number of restarts
 #ifndef WR_ENGINE_STORAGE_LSM_BLOCK_H_
 #define WR_ENGINE_STORAGE_LSM_BLOCK_H_
 
@@ -53,7 +62,8 @@ class BlockCursor {
   // Positions at the first key >= target.
   void Seek(Slice target);
   void Next();  // REQUIRES: valid()
-  // Positions at the last key < target, or at the last one.
+  // SeekBefore moves to the greatest key that is less than `target`; if there
+  // is none, valid() becomes false. SeekToLast moves to the block's last key.
   void SeekBefore(Slice target);
   void SeekToLast();
   void Prev();  // REQUIRES: valid()

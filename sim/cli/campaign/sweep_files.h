@@ -22,14 +22,21 @@ struct SweepBaseline {
 // Reads the findings from a results folder, results/latest or a findings.json.
 // Errors: kNotFound, kInvalidArgument.
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
-// Returns the newest earlier results, among the siblings of `folder`, that come
-// from the same scenarios and options.
+// Finds an earlier sweep with which the sweep in `folder` can be compared.
+// Searches the other results folders in the same parent folder, newest first.
+// Returns the findings of the first sweep that had the same scenario paths and
+// options. If there is none, `place` is empty.
 SweepBaseline FormerSweep(const std::string& folder);
 
-// Writes a folder for each kind of failure, with the resolved scenario for its
-// seed. For the first few kinds, also saves a capsule, the history and a trace.
-// Sets `outcome->replays`. If `results` is null, saves nothing, and the replay
-// lines use --seed.
+// Saves what a user needs to repeat the failures of a sweep. Many runs can fail
+// in the same way, so one run is the example for each kind of failure. Each
+// kind gets a folder in `results`, with the resolved scenario of this run. The
+// first few kinds also get a capsule, the history and a trace. Their number is
+// limited because saving them needs extra runs.
+//
+// For each kind, puts the command that repeats its run into `outcome->replays`.
+// If `results` is null, no files are written, and these commands name the
+// original scenario and the seed.
 absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir* results,
                           SweepOutcome* outcome);

@@ -11,8 +11,11 @@
 
 namespace wringer::cli {
 
-// True if the key describes the environment: the number of clients, the faults,
-// the clocks. False for design choices, such as consistency levels.
+// `key` is the name of a scenario setting, such as "workload.clients". Returns
+// true if the setting describes what the database must cope with: the work of
+// the clients, the faults, the clocks, or the run (its length, for example).
+// Returns false for all other settings. These include how clients use the
+// database, such as their read level or their timeout.
 bool IsLoad(Slice key);
 
 // Returns one sentence each for workload, hardware, clocks and faults, and one

@@ -16,9 +16,14 @@ class TermRuns {
   // Drops the whole log. The new one begins with `base`, of which only the
   // position is known.
   void Restart(LogPosition base);
-  // Adds an entry. If it replaces an entry of another term, also drops all
-  // later entries and returns false. If there is a gap between the end of the
-  // log and `at`, the entries in the gap get the term of the last entry.
+  // Records that the log has an entry with the index and term of `at`.
+  //
+  // If the log already has another term at this index, the new entry replaces
+  // the old one, and all later entries are dropped. Only in this case is the
+  // result false.
+  //
+  // `at` may skip indexes after the end of the log. The skipped entries are
+  // assumed to have the term of the entry that was last before this call.
   bool Append(LogPosition at);
   void TruncateAfter(LogIndex index);
 

@@ -44,9 +44,10 @@ std::vector<Slice> BrokenTables(const DocValue& document,
   return out;
 }
 
-// A mistake in one fault does not affect the others. So this suppresses further
-// diagnostics only for the invalid rows of the timeline, and for other invalid
-// keys of [faults].
+// Turns off further diagnostics for the parts of [faults] that already have an
+// error, because their values cannot be used. A part is one row of a list, such
+// as one fault of the timeline, or a key that has no rows. The other parts are
+// still checked, so the user sees their mistakes too.
 void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
                       DiagnosticsByPath* diagnostics) {
   const DocEntry* faults = document.Find("faults");
