@@ -370,7 +370,8 @@ bool Replica::LacksSpace(const wire::Command& command) {
   if (free_bytes_ >= reserve || command.kind == wire::OpKind::kRegisterSession)
     return false;
   // The directory is small, and a shard cannot move without writes to it.
-  const bool may = MayUseReserve(command) || parts_.options.group == kClusterGroup;
+  const bool may =
+      MayUseReserve(command) || parts_.options.group == kClusterGroup;
   return !may || free_bytes_ < reserve / 4;
 }
 

@@ -354,9 +354,11 @@ absl::Status SimFileSystem::SyncDirectoryUpTo(Slice path, UnitSeq upto) {
 
 std::uint64_t SimFileSystem::FreeBytes() const {
   SimDisk* const disk = view_->disk;
-  // A node that checks the free space before it writes gets no error, but the
-  // full disk still affects it. So count this call as an error, too.
-  if (disk->foreign_bytes_ > 0) ++disk->stats_.no_space_errors;
+  // A node that finds less than its reserve refuses writes. It gets no error,
+  // but the full disk still affects it. So count this call as an error, too.
+  constexpr std::uint64_t kUsualReserve = 16 << 20;
+  if (disk->foreign_bytes_ > 0 && disk->free_bytes() < kUsualReserve)
+    ++disk->stats_.no_space_errors;
   return disk->free_bytes();
 }
 

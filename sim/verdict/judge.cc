@@ -394,16 +394,7 @@ class Judgement {
     // Includes the final reads: a cluster that answers them is not dead.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
-      // A leader refuses writes if less than this is free
-      // (Replica::LacksSpace).
-      constexpr std::uint64_t kReserve = 16 << 20;
-      const bool too_small = scenario_.disk.capacity < kReserve;
-      return Add("liveness/no-answer",
-                 absl::StrCat("no operation was ever answered",
-                              too_small ? ": the disks are smaller than the "
-                                          "16MiB that a leader keeps free: "
-                                          "raise disk.capacity"
-                                        : ""));
+      return Add("liveness/no-answer", "no operation was ever answered");
     }
     if (scenario_.expect.violation) return;
     const LoadCounts load = CountLoad(result_);

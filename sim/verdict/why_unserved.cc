@@ -286,6 +286,19 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
   return text;
 }
 
+// A leader refuses writes if less than this is free (Replica::LacksSpace).
+constexpr std::uint64_t kReserve = 16 << 20;
+
+Reason NoSpace(bool too_small) {
+  return {
+      Reason::Kind::kNoSpace,
+      absl::StrCat(
+          too_small
+              ? "the disks are smaller than the 16MiB that a leader keeps free"
+              : "the disks were full",
+          ": raise disk.capacity")};
+}
+
 }  // namespace
 
 bool HadBacklog(const RunResult& result, const Interval& time) {
@@ -298,9 +311,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const Design& design = DesignOf(scenario);
   const Failures failures = FailuresOf(result, streams, stream, time);
   const std::string error = failures.Usual();
-  if (error == "no space") {
-    return {Reason::Kind::kNoSpace, "the disks were full: raise disk.capacity"};
-  }
+  const bool too_small = !stream.reads && scenario.disk.capacity < kReserve;
+  if (too_small || error == "no space") return NoSpace(too_small);
   if (error == "session unknown") {
     return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
   }

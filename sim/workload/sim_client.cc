@@ -58,7 +58,8 @@ void SimClient::Start(Nanos elapsed) {
   origin_ = env_->clock->Monotonic() - elapsed;
   resp_ != nullptr ? resp_->Start() : client_.Start();
   if (options_.index_at > 0) {  // at once, if the client starts after that time
-    env_->fibers->ArmTimer(std::max<Nanos>(0, options_.index_at - elapsed), this, kCreateIndex);
+    env_->fibers->ArmTimer(std::max<Nanos>(0, options_.index_at - elapsed),
+                           this, kCreateIndex);
   }
   ArmNext();
 }

@@ -1,3 +1,4 @@
+// Reads a file that the user has named, with errors that say what is wrong.
 #ifndef WR_SIM_SCENARIO_FILE_READ_FILE_H_
 #define WR_SIM_SCENARIO_FILE_READ_FILE_H_
 

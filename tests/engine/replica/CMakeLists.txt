@@ -14,7 +14,7 @@ wringer_test(
   engine_replica_parts_test
   SOURCES answers_test.cc applier_test.cc index_test.cc maintenance_test.cc merge_applier_test.cc promises_test.cc
           recent_requests_test.cc
-  DEPS engine_replica sim_core)
+  DEPS engine_replica sim_core tests_fake_disk)
 wringer_test(
   engine_replica_faults_test
   SOURCES faults_test.cc

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/engine/fake_disk.h"
 #include "tests/engine/replica/parts_fixture.h"
 
 namespace wringer::replica {
@@ -31,7 +32,8 @@ class MaintenanceTest : public ::testing::Test {
     maintenance.Start();
   }
 
-  testing::TestNode node{nullptr};
+  testing::FakeDisk disk;
+  testing::TestNode node{&disk};
   ReplicaOptions options = WithoutJournal();
   Replica replica{&node, options};
   Maintenance maintenance{options,      node.env(),       &replica.engine,
@@ -121,6 +123,21 @@ TEST_F(MaintenanceTest, ACheckpointKeepsTheEndOfTheLogForOtherReplicas) {
   EXPECT_LT(upto, replica.log.last().index);
   EXPECT_GE(replica.log.BytesAfter(upto), options.keep_log);
   EXPECT_LT(replica.log.BytesAfter(upto.next()), options.keep_log);
+}
+
+TEST_F(MaintenanceTest, OnANearlyFullDiskEveryChangeLeadsToACheckpoint) {
+  maintenance.Start();
+  node.Run([this] { maintenance.Poke(); });
+  EXPECT_EQ(maintenance.checkpoints(), 0u);
+  disk.set_capacity(options.reserve_bytes() - 1);
+  node.Run([this] {
+    node.env()->fibers->Sleep(kSecond);
+    maintenance.Poke();
+  });
+  EXPECT_EQ(maintenance.checkpoints(), 1u);
+  replica.Write(OpKind::kDelete, 3, "k", "");
+  node.Wait(10 * kSecond);
+  EXPECT_EQ(maintenance.checkpoints(), 2u);
 }
 
 }  // namespace

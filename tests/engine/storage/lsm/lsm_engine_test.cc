@@ -177,8 +177,10 @@ TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
     EngineBoot boot(&disk, options);
     const auto bytes = [&disk] {
       std::size_t sum = 0;
-      for (const std::string& path : disk.Files())
-        sum += disk.Contents(path).size();
+      for (const std::string& path : disk.Files()) {
+        if (absl::StrContains(path, "/table-"))
+          sum += disk.Contents(path).size();
+      }
       return sum;
     };
     std::uint64_t seq = 0;
