@@ -24,7 +24,9 @@ constexpr Nanos kHeartbeatsToAnswer = 8;
 void PrimaryBackup::SubmitBounded(Ticket ticket, wire::ReadLevel level,
                                   Ready& ready) {
   WR_CHECK(!leads());
-  const bool fresh = fresh_at_ >= 0 && !wants_snapshot_ &&
+  // Reads of a chain come here too. They must never rely on an earlier answer.
+  const bool fresh = level.kind == wire::ReadLevelKind::kBounded &&
+                     fresh_at_ >= 0 && !wants_snapshot_ &&
                      now_.monotonic - fresh_at_ <= level.bound;
   if (fresh) {
     WR_MARK(kPrimaryBackupBoundedRead);
@@ -45,8 +47,10 @@ void PrimaryBackup::AskFor(Ticket ticket, wire::ReadLevel level, NodeId node,
 
 PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
   const bool to_chain_end = node != view_.primary;
-  // Reads that arrive at the same time share a question.
-  const bool shared = !questions_.empty() &&
+  // Bounded reads that arrive at the same time share a question. Reads of a
+  // chain do not: if the clock stands still, the answer may be older than they
+  // are.
+  const bool shared = !chained() && !questions_.empty() &&
                       questions_.back().asked_at == now_.monotonic &&
                       questions_.back().to_chain_end == to_chain_end;
   if (!shared) {

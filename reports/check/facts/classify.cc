@@ -145,11 +145,15 @@ bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim) {
   const Operation& late = history.op(reader);
   if (WeakRead(late) || AnsweredByFollower(history, late)) return false;
   // With several groups, the node events do not say which node led the key's
-  // group. So a lease read may come from a leader that was replaced.
+  // group. So a read at the level "lease" or "leader" may come from a leader
+  // that was replaced.
   const bool grouped =
       std::any_of(history.group_roles().begin(), history.group_roles().end(),
                   [](const GroupRole& role) { return role.group > 1; });
-  if (grouped && late.read_given == ReadLevel::kLease) return false;
+  if (grouped && (late.read_given == ReadLevel::kLease ||
+                  late.read_given == ReadLevel::kLeader)) {
+    return false;
+  }
   std::string leaders;
   return !SplitBrain(history, late, history.op(victim), &leaders);
 }
