@@ -31,7 +31,7 @@ void OverlapOracle::OnStoreChanged(const replica::StoreChanged& change) {
     const bool removed = change.held == nullptr;
     copy.version = removed ? Version() : change.held->version;
     copy.tombstone = !removed && change.held->tombstone;
-    copies.removed |= removed;
+    if (removed) copies.removals.push_back(world_->events_run());
     if (removed && before.tombstone) CheckAge(change, before);
     const bool back = removed ? !before.tombstone && before.version != Version()
                               : copy.version < before.version;
@@ -113,6 +113,12 @@ OverlapOracle::Version OverlapOracle::Least(const std::vector<Since>& values,
 
 bool OverlapOracle::JudgeRead(const Answer& read) {
   const Copies& copies = Of(read.key);
+  // The read may have asked one owner before a tombstone arrived there, and
+  // another after it had removed that tombstone.
+  const auto removal = std::lower_bound(copies.removals.begin(),
+                                        copies.removals.end(), read.called);
+  if (removal != copies.removals.end() && *removal <= read.answered)
+    return false;
   const Version met = Least(copies.met, read.called, read.answered);
   if (VersionOf(read.seen) < met) {
     log_->AddAt(
@@ -131,7 +137,7 @@ bool OverlapOracle::JudgeWrite(const Answer& write) const {
   const Version version = VersionOf(write.op);
   if (version < At(copies->second.acknowledged, write.called)) return false;
   const std::vector<Copy>& held = copies->second.held;
-  return copies->second.removed ||
+  return !copies->second.removals.empty() ||
          std::any_of(held.begin(), held.end(),
                      [&](const Copy& copy) { return copy.version >= version; });
 }

@@ -95,7 +95,8 @@ class OverlapOracle final : public Oracle {
     std::vector<Copy> held;
     std::vector<Since> met;           // oldest version a read may return
     std::vector<Since> acknowledged;  // newest acknowledged version
-    bool removed = false;             // a tombstone was garbage collected
+    // The events in which a tombstone was garbage collected.
+    std::vector<std::uint64_t> removals;
   };
 
   Copies& Of(Slice key);

@@ -133,6 +133,16 @@ TEST_F(OverlapOracleTest, ARestoredDiskMayHoldOlderVersions) {
   EXPECT_EQ(log_.total(), 1u);  // this disk was not damaged
 }
 
+// Found by the swarm at seed 0x5745. The read asks n3 first, and n1 last.
+TEST_F(OverlapOracleTest, AReadMayMissATombstoneThatIsRemovedMeanwhile) {
+  for (const std::uint32_t node : {1u, 2u, 3u}) Holds(node, kOld);
+  for (const std::uint32_t node : {1u, 2u, 3u})
+    Holds(node, kNew, /*tombstone=*/true);
+  Removes(1);
+  EXPECT_FALSE(Reads(kOld));
+  EXPECT_EQ(Rule(), "");
+}
+
 TEST_F(OverlapOracleTest, OnlyTombstonesAreRemoved) {
   Holds(1, kOld, /*tombstone=*/true);
   Removes(1);
