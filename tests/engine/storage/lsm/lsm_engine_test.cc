@@ -168,6 +168,14 @@ TEST(LsmEngine, DeletedDataLeavesTheDisk) {
   EXPECT_EQ(boot.Contents(view.get()).size(), 200u);
 }
 
+std::size_t TableBytes(FakeDisk& disk) {
+  std::size_t bytes = 0;
+  for (const std::string& path : disk.Files()) {
+    if (absl::StrContains(path, "/table-")) bytes += disk.Contents(path).size();
+  }
+  return bytes;
+}
+
 TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
   for (const auto compaction :
        {lsm::Compaction::kLeveled, lsm::Compaction::kTiered}) {
@@ -175,14 +183,6 @@ TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
     EngineOptions options = LsmOptions();
     options.lsm.compaction = compaction;
     EngineBoot boot(&disk, options);
-    const auto bytes = [&disk] {
-      std::size_t sum = 0;
-      for (const std::string& path : disk.Files()) {
-        if (absl::StrContains(path, "/table-"))
-          sum += disk.Contents(path).size();
-      }
-      return sum;
-    };
     std::uint64_t seq = 0;
     for (const std::string& value :
          {std::string(2000, 'v'), std::string("x")}) {
@@ -196,10 +196,10 @@ TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
       WorkOff(&boot);
     }
     const auto contents = boot.Contents();
-    const std::size_t before = bytes();
+    const std::size_t before = TableBytes(disk);
     boot.engine().Reclaim();
     WorkOff(&boot);
-    EXPECT_LT(bytes(), before / 2);
+    EXPECT_LT(TableBytes(disk), before / 2);
     EXPECT_EQ(boot.Contents(), contents);
   }
 }
@@ -211,15 +211,6 @@ TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
     EngineOptions options = LsmOptions();
     options.lsm.compaction = compaction;
     EngineBoot boot(&disk, options);
-    const auto table_bytes = [&disk] {
-      std::size_t bytes = 0;
-      for (const std::string& path : disk.Files()) {
-        if (absl::StrContains(path, "/table-")) {
-          bytes += disk.Contents(path).size();
-        }
-      }
-      return bytes;
-    };
     std::uint64_t seq = 0;
     for (int i = 100; i < 300; ++i) {
       ASSERT_TRUE(boot.Put("k" + std::to_string(i), std::string(90, 'v'), ++seq,
@@ -227,7 +218,7 @@ TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
                       .ok());
     }
     WorkOff(&boot);
-    const std::size_t before = table_bytes();
+    const std::size_t before = TableBytes(disk);
     for (int i = 100; i < 280; ++i) {
       WriteBatch batch;
       batch.Delete("k" + std::to_string(i));
@@ -236,7 +227,7 @@ TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
     boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
     WorkOff(&boot);
     EXPECT_EQ(boot.Contents().size(), 20u);
-    EXPECT_LT(table_bytes(), before / 4);
+    EXPECT_LT(TableBytes(disk), before / 4);
   }
 }
 
