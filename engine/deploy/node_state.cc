@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "engine/deploy/processes.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/text_file.h"
 
@@ -128,6 +130,44 @@ bool TakeLines(std::string* replies,
   }
   replies->erase(0, at);
   return false;
+}
+
+// True if `pid` is a wringerd that was killed or has begun to exit, and may
+// still have open files. The kernel frees the memory of a process, and with it
+// the command line, before it releases the locks and ports.
+bool IsExiting(int pid) {
+  const std::string proc = absl::StrCat("/proc/", pid);
+  const std::string status = ReadFile(proc + "/status").value_or("");
+  const auto field = [&status](Slice name) {
+    for (Slice line : absl::StrSplit(status, '\n')) {
+      if (absl::ConsumePrefix(&line, name)) return line;
+    }
+    return Slice();
+  };
+  if (!absl::StrContains(field("Name:\t"), "wringerd")) return false;
+  // A zombie has exited, but its parent has not reaped it yet.
+  const bool zombie = absl::StartsWith(field("State:\t"), "Z");
+  if (zombie && field("Threads:\t") == "1") return false;
+  std::uint64_t pending = 0;
+  const bool killed = absl::SimpleHexAtoi(field("ShdPnd:\t"), &pending) &&
+                      (pending >> (SIGKILL - 1) & 1) != 0;
+  return killed || ReadFile(proc + "/cmdline").value_or("").empty();
+}
+
+// True if `pid` is a wringerd that runs in the folder.
+bool RunsIn(int pid, const std::string& folder) {
+  const absl::StatusOr<std::string> command =
+      ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
+  if (!command.ok() || !absl::StrContains(*command, "wringerd")) return false;
+  // After a reboot, another node may have got the same process id.
+  namespace fs = std::filesystem;
+  std::error_code error;
+  fs::directory_iterator file(absl::StrCat("/proc/", pid, "/fd"), error);
+  for (; !error && file != fs::directory_iterator(); file.increment(error)) {
+    if (fs::read_symlink(*file, error).filename() != "lock") continue;
+    return fs::equivalent(*file, folder + "/lock", error) || error;
+  }
+  return true;
 }
 
 // Reads the process id and the metrics.
@@ -277,19 +317,11 @@ int PidOf(const std::string& folder) {
   const absl::StatusOr<std::string> lock = ReadFile(folder + "/lock");
   int pid = 0;
   if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
-  // Empty for a zombie: a process that has exited but was not reaped yet.
-  const absl::StatusOr<std::string> command =
-      ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
-  if (!command.ok() || !absl::StrContains(*command, "wringerd")) return 0;
-  // After a reboot, another node may have got the same process id.
-  namespace fs = std::filesystem;
-  std::error_code error;
-  fs::directory_iterator file(absl::StrCat("/proc/", pid, "/fd"), error);
-  for (; !error && file != fs::directory_iterator(); file.increment(error)) {
-    if (fs::read_symlink(*file, error).filename() != "lock") continue;
-    return fs::equivalent(*file, folder + "/lock", error) || error ? pid : 0;
-  }
-  return pid;
+  // The order matters: the process may begin to exit between the two calls.
+  const bool runs = RunsIn(pid, folder);
+  if (!IsExiting(pid)) return runs ? pid : 0;
+  return WaitUntil(kPatienceSeconds, [pid] { return !IsExiting(pid); }) ? 0
+                                                                        : pid;
 }
 
 NodeState LookAt(const std::string& binary, const std::string& folder,

@@ -103,7 +103,8 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
 // Parses the folder's node.toml. Returns nullopt if it is missing or damaged.
 std::optional<daemon::NodeFile> ReadOptions(const std::string& folder);
 
-// The process that uses the folder; 0 if there is none.
+// The process that uses the folder; 0 if there is none. Waits up to 3 s for a
+// process that is exiting, so that after a 0 its lock and its ports are free.
 int PidOf(const std::string& folder);
 
 }  // namespace wringer::deploy

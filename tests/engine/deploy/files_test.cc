@@ -1,10 +1,20 @@
 // The files and programs of a deployment.
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <fstream>
 #include <string>
+#include <thread>
 
 #include "engine/deploy/deployment_spec.h"
+#include "engine/deploy/node_state.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
 #include "engine/deploy/text_file.h"
@@ -42,6 +52,32 @@ TEST(Program, ReturnsItsOutputAndItsCode) {
       RunProgram({.words = {"no-such-program"}, .folder = "", .capture = true})
           .code,
       127);
+}
+
+// The main thread of the child ends first, so its command line is empty while
+// another thread keeps the lock. Every exit has such a moment, but a short one.
+TEST(PidOf, WaitsUntilAnExitingNodeHasReleasedItsLock) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/lock";
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::prctl(PR_SET_NAME, "wringerd");
+    ::flock(::open(path.c_str(), O_RDWR | O_CREAT, 0600), LOCK_EX);
+    std::ofstream(path) << ::getpid() << "\n";
+    std::thread([] {
+      ::poll(nullptr, 0, 300);
+      ::_exit(0);
+    }).detach();
+    ::syscall(SYS_exit, 0);
+  }
+  const std::string command = "/proc/" + std::to_string(child) + "/cmdline";
+  while (!ReadFile(command).value_or("").empty()) ::poll(nullptr, 0, 1);
+  while (PidOf(folder.path()) != 0) {
+  }
+  const int lock = ::open(path.c_str(), O_RDWR);
+  EXPECT_EQ(::flock(lock, LOCK_EX | LOCK_NB), 0);
+  ::close(lock);
+  ::waitpid(child, nullptr, 0);
 }
 
 TEST(Addresses, OfFurtherNodesAreOnePortHigher) {
