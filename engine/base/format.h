@@ -7,7 +7,8 @@
 //   3   a batch that writes more than kMostWrittenBytes is refused, and all
 //       prepared parts together hold no more; a pin keeps
 //       new writers away while it waits for the old ones (engine/txn/pin.h); a
-//       transaction may have more than 16 groups
+//       transaction may have more than 16 groups; a large result of a session
+//       has its own record (engine/session/session_table.h)
 //
 // While a cluster is upgraded, some nodes run the old program and others the
 // new one, and all of them must execute every entry of the log alike. So the

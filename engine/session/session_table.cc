@@ -20,21 +20,28 @@ constexpr std::uint8_t kOpen = 1;
 constexpr std::uint8_t kEvicted = 2;
 constexpr std::size_t kRecordKeyBytes = 10;
 
-// Big-endian, so that records sort by client.
-std::string RecordKey(ClientId client) {
-  std::string key(kRecordPrefix.data(), kRecordPrefix.size());
+// A result with a longer value gets its own record, which holds the Result.
+constexpr std::size_t kMostSmallBytes = 256;
+
+// Big-endian, so that records sort by the number.
+std::string KeyWith(Slice prefix, std::uint64_t number) {
+  std::string key(prefix.data(), prefix.size());
   for (int shift = 56; shift >= 0; shift -= 8) {
-    key.push_back(static_cast<char>(client.value() >> shift));
+    key.push_back(static_cast<char>(number >> shift));
   }
   return key;
 }
 
-ClientId ClientOf(Slice key) {
-  std::uint64_t id = 0;
-  for (const char c : key.substr(kRecordPrefix.size())) {
-    id = (id << 8) | static_cast<unsigned char>(c);
+std::uint64_t NumberAt(Slice key, std::size_t offset) {
+  std::uint64_t number = 0;
+  for (const char c : key.substr(offset, sizeof number)) {
+    number = (number << 8) | static_cast<unsigned char>(c);
   }
-  return ClientId{id};
+  return number;
+}
+
+ClientId ClientOf(Slice key) {
+  return ClientId{NumberAt(key, kRecordPrefix.size())};
 }
 
 // Finds the first result whose request number is greater than `seq`.
@@ -81,6 +88,8 @@ std::size_t SessionTable::OffsetOf(const Session& session, Place place) {
 
 SessionTable::Lookup SessionTable::AnswerAt(const Session& session,
                                             Place place) {
+  if (place->size == 0)
+    return {Verdict::kAnswered, session.large.at(place->seq)};
   Reader in(Slice(session.bytes).substr(OffsetOf(session, place)));
   WR_CHECK(in.As<RequestSeq>() == place->seq);
   return {Verdict::kAnswered, DecodeResult(in)};
@@ -94,6 +103,7 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   const std::unique_ptr<storage::Iterator> it = engine->NewIterator();
   for (it->Seek(kRecordPrefix);
        it->Valid() && absl::StartsWith(it->key(), kRecordPrefix); it->Next()) {
+    if (LoadLarge(it->key(), it->value())) continue;
     Session session;
     if (it->key().size() != kRecordKeyBytes || !Decode(it->value(), &session)) {
       return absl::DataLossError("session record cannot be read");
@@ -110,6 +120,24 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   // sessions as the others. The mutant breaks this order.
   if (WR_MUTANT(kSessionOrderLostAtBoot)) by_use_.sort();
   return it->status();
+}
+
+// Returns false unless the record is a valid large result. Its session sorts
+// before it, and so is already loaded.
+bool SessionTable::LoadLarge(Slice key, Slice bytes) {
+  if (key.size() != kRecordKeyBytes + sizeof(std::uint64_t)) return false;
+  const RequestSeq seq{NumberAt(key, kRecordKeyBytes)};
+  const auto found = sessions_.find(ClientOf(key));
+  if (found == sessions_.end()) return false;
+  Session& session = found->second;
+  const auto place = FirstAfter(session.results, seq);
+  const bool known =
+      place != session.results.begin() && std::prev(place)->seq == seq;
+  if (session.evicted || seq <= session.floor || known) return false;
+  Reader in(bytes);
+  session.large[seq] = DecodeResult(in);
+  session.results.insert(place, {seq, 0});
+  return in.done();
 }
 
 SessionTable::Lookup SessionTable::Find(ClientId client, RequestSeq seq) const {
@@ -139,7 +167,7 @@ bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
                             storage::WriteBatch* batch) {
   const auto [it, is_new] = sessions_.try_emplace(client);
   if (!is_new) return !it->second.evicted;
-  it->second.key = RecordKey(client);
+  it->second.key = KeyWith(kRecordPrefix, client.value());
   it->second.floor = seq;
   it->second.place = by_use_.insert(by_use_.end(), client);
   Touch(it->second, at);
@@ -150,7 +178,7 @@ bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
 
 void SessionTable::Remember(ClientId client, RequestSeq seq,
                             RequestSeq acknowledged, const Result& result,
-                            storage::WriteBatch* batch) {
+                            Format format, storage::WriteBatch* batch) {
   const auto it = sessions_.find(client);
   WR_CHECK(it != sessions_.end());
   Session& session = it->second;
@@ -160,18 +188,24 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   // A client never acknowledges a request that it still waits for. Limit the
   // value anyway, so that a faulty client cannot drop the result of this
   // request.
-  RaiseFloor(session, std::min(acknowledged, seq.prev()));
+  RaiseFloor(session, std::min(acknowledged, seq.prev()), batch);
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);
   encoded_.clear();
-  Writer writer(&encoded_);
-  writer.Id(seq);
-  EncodeResult(result, writer);
-  writer.Flush();
-  session.bytes.insert(OffsetOf(session, place), encoded_);
+  if (result.value.size() > kMostSmallBytes && format >= 3) {
+    Writer writer(batch->PutAt(KeyWith(session.key, seq.value())));
+    EncodeResult(result, writer);
+    session.large[seq] = result;
+  } else {
+    Writer writer(&encoded_);
+    writer.Id(seq);
+    EncodeResult(result, writer);
+    writer.Flush();
+    session.bytes.insert(OffsetOf(session, place), encoded_);
+  }
   session.results.insert(place, {seq, encoded_.size()});
   while (session.results.size() > options_.max_results) {
-    RaiseFloor(session, session.results.front().seq);
+    RaiseFloor(session, session.results.front().seq, batch);
   }
   Write(session, batch);
 }
@@ -181,7 +215,8 @@ void SessionTable::Touch(Session& session, LogIndex at) {
   by_use_.splice(by_use_.end(), by_use_, session.place);
 }
 
-void SessionTable::RaiseFloor(Session& session, RequestSeq floor) const {
+void SessionTable::RaiseFloor(Session& session, RequestSeq floor,
+                              storage::WriteBatch* batch) {
   if (floor <= session.floor) return;
   session.floor = floor;
   auto kept = session.results.begin();
@@ -191,6 +226,16 @@ void SessionTable::RaiseFloor(Session& session, RequestSeq floor) const {
   }
   session.bytes.erase(0, dropped);
   session.results.erase(session.results.begin(), kept);
+  if (!session.large.empty()) DropLarge(session, floor, batch);
+}
+
+void SessionTable::DropLarge(Session& session, RequestSeq last,
+                             storage::WriteBatch* batch) {
+  auto result = session.large.begin();
+  while (result != session.large.end() && result->first <= last) {
+    batch->Delete(KeyWith(session.key, result->first.value()));
+    result = session.large.erase(result);
+  }
 }
 
 void SessionTable::EvictOldest(storage::WriteBatch* batch) {
@@ -199,6 +244,8 @@ void SessionTable::EvictOldest(storage::WriteBatch* batch) {
   Session& session = sessions_.at(client);
   evicted_.insert({session.last_used, client});
   session.evicted = true;
+  if (!session.large.empty())
+    DropLarge(session, session.results.back().seq, batch);
   session.results = {};
   session.bytes = {};
   Write(session, batch);
@@ -219,7 +266,7 @@ void SessionTable::Encode(const Session& session, std::string* out) {
   writer.U8(session.evicted ? kEvicted : kOpen);
   writer.Id(session.last_used);
   writer.Id(session.floor);
-  writer.Varint(session.results.size());
+  writer.Varint(session.results.size() - session.large.size());
   writer.Raw(session.bytes);
 }
 

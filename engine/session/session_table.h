@@ -21,6 +21,8 @@
 //     (by log index) is evicted. The table remembers the ids of the last
 //     max_evicted evicted sessions, so that a late duplicate of a register
 //     command cannot open such a session again without its results.
+//  5. The record of a session is written after each request. From format 3 on,
+//     a large result has its own record, so that it is written only once.
 //
 // To execute a command, call Find. If the command is new, execute it and call
 // Remember. Only Load yields.
@@ -34,9 +36,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "engine/base/format.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/session/result.h"
@@ -52,7 +56,8 @@ struct SessionOptions {
 };
 
 // Session records are the keys with this prefix, then the client id (8 bytes,
-// big-endian). No user key may start with it.
+// big-endian). The key of a large result continues with the request number (8
+// bytes, big-endian). No user key may start with the prefix.
 inline constexpr char kRecordPrefixBytes[] = {'\0', 's'};
 inline constexpr Slice kRecordPrefix(kRecordPrefixBytes, 2);
 
@@ -88,16 +93,18 @@ class SessionTable {
                 storage::WriteBatch* batch);
 
   // Stores `result` for (client, seq), executed at result.position, and drops
-  // the results up to `acknowledged`. REQUIRES: Find(client, seq) returns kNew.
+  // the results up to `acknowledged`. `format` is that of the group.
+  // REQUIRES: Find(client, seq) returns kNew.
   void Remember(ClientId client, RequestSeq seq, RequestSeq acknowledged,
-                const Result& result, storage::WriteBatch* batch);
+                const Result& result, Format format,
+                storage::WriteBatch* batch);
 
   std::size_t size() const { return by_use_.size(); }
 
  private:
   struct Kept {
     RequestSeq seq;
-    std::size_t size = 0;  // length of its encoding in Session::bytes
+    std::size_t size = 0;  // of its encoding in Session::bytes; 0 if large
   };
   struct Session {
     std::string key;  // key of its record in the storage engine
@@ -110,14 +117,19 @@ class SessionTable {
     // The encoded results, as stored in the record, which is written after each
     // request.
     std::string bytes;
-    std::list<ClientId>::iterator place;  // in by_use_, if not evicted
+    absl::btree_map<RequestSeq, Result> large;  // results with their own record
+    std::list<ClientId>::iterator place;        // in by_use_, if not evicted
   };
 
   using Place = std::vector<Kept>::const_iterator;
   static std::size_t OffsetOf(const Session& session, Place place);
   static Lookup AnswerAt(const Session& session, Place place);
   void Touch(Session& session, LogIndex at);
-  void RaiseFloor(Session& session, RequestSeq floor) const;
+  static void RaiseFloor(Session& session, RequestSeq floor,
+                         storage::WriteBatch* batch);
+  static void DropLarge(Session& session, RequestSeq last,
+                        storage::WriteBatch* batch);
+  bool LoadLarge(Slice key, Slice bytes);
   void EvictOldest(storage::WriteBatch* batch);
   static void Write(const Session& session, storage::WriteBatch* batch);
   static void Encode(const Session& session, std::string* out);

@@ -370,7 +370,7 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
     return absl::OkStatus();
   }
   sessions_.Remember(command.client, command.seq, command.acknowledged, *result,
-                     &batch_);
+                     format_, &batch_);
   return absl::OkStatus();
 }
 

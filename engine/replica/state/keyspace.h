@@ -10,7 +10,8 @@
 //   \0 m                    payload of the last kConfig entry executed
 //   \0 o first key          an interval of keys, and whether the group owns it
 //                           (engine/shard/ownership.h)
-//   \0 s client(8, BE)      a session record (engine/session)
+//   \0 s client(8, BE)      a session record (engine/session); followed by
+//                           request(8, BE): a large result of that session
 //   \0 t txn(8, BE)         a transaction over several groups
 //                           (engine/txn/participant.h)
 //   \0 u time(8, BE) key    an expiry time of the key, in ms since 1970. If the

@@ -28,7 +28,8 @@ class LateAnswerTest : public ::testing::Test {
     session::Result result;
     result.tag = OpId{7};
     result.position = kWrite;
-    sessions_.Remember(kClient, RequestSeq{2}, RequestSeq{1}, result, &batch_);
+    sessions_.Remember(kClient, RequestSeq{2}, RequestSeq{1}, result,
+                       kNewestFormat, &batch_);
   }
   ClientReply ReplyTo(OpKind kind) {
     wire::ClientRequest request;

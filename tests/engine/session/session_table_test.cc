@@ -23,6 +23,12 @@ Result ResultAt(std::uint64_t index, std::uint64_t tag = 7) {
   return r;
 }
 
+Result LargeResultAt(std::uint64_t index) {
+  Result r = ResultAt(index);
+  r.value.assign(1000, char(index));
+  return r;
+}
+
 class SessionTableTest : public ::testing::Test {
  protected:
   void SetUp() override { ASSERT_TRUE(engine_.Open().ok()); }
@@ -46,8 +52,25 @@ class SessionTableTest : public ::testing::Test {
                 std::uint64_t acknowledged = 0) {
     Commit([&](storage::WriteBatch* b) {
       table_.Remember(client, RequestSeq{seq}, RequestSeq{acknowledged},
-                      ResultAt(index), b);
+                      ResultAt(index), kNewestFormat, b);
     });
+  }
+  // Returns how many bytes were written.
+  std::size_t RememberLarge(std::uint64_t seq, Format format = kNewestFormat) {
+    std::size_t bytes = 0;
+    Commit([&](storage::WriteBatch* b) {
+      table_.Remember(kAnn, RequestSeq{seq}, RequestSeq{}, LargeResultAt(seq),
+                      format, b);
+      for (const storage::Write& write : b->writes())
+        bytes += write.value.size();
+    });
+    return bytes;
+  }
+  std::size_t Records() {
+    std::size_t records = 0;
+    const auto it = engine_.NewIterator(nullptr);
+    for (it->Seek(kRecordPrefix); it->Valid(); it->Next()) ++records;
+    return records;
   }
   Verdict Find(ClientId client, std::uint64_t seq) {
     return table_.Find(client, RequestSeq{seq}).verdict;
@@ -147,6 +170,40 @@ TEST_F(SessionTableTest, ARequestNumberedBelowTheRegistrationIsForgotten) {
   Register(kAnn, 1, /*seq=*/10);
   EXPECT_EQ(Find(kAnn, 10), Verdict::kForgotten);
   EXPECT_EQ(Find(kAnn, 11), Verdict::kNew);
+}
+
+TEST_F(SessionTableTest, ALargeResultIsWrittenOnceAndRecovered) {
+  Register(kAnn, 1);
+  RememberLarge(4);
+  Remember(kAnn, 3, 5);
+  EXPECT_LT(RememberLarge(2), 1100u);
+  ASSERT_TRUE(table_.Load(&engine_).ok());
+  EXPECT_EQ(table_.Find(kAnn, RequestSeq{2}).result, LargeResultAt(2));
+  EXPECT_EQ(table_.Find(kAnn, RequestSeq{3}).result, ResultAt(5));
+  EXPECT_EQ(table_.Find(kAnn, RequestSeq{4}).result, LargeResultAt(4));
+}
+
+TEST_F(SessionTableTest, TheRecordOfALargeResultIsDeletedWithTheResult) {
+  Register(kAnn, 1);
+  for (std::uint64_t seq = 3; seq <= 6; ++seq) RememberLarge(seq);
+  EXPECT_EQ(Records(), 1u + 3);  // max_results
+  Remember(kAnn, 7, 7, /*acknowledged=*/5);
+  EXPECT_EQ(Records(), 1u + 1);
+  Register(kBob, 8);
+  Register(kCid, 9);  // evicts Ann
+  EXPECT_EQ(Records(), 3u);
+  EXPECT_TRUE(table_.Load(&engine_).ok());
+}
+
+// An older program could not load a snapshot with such records.
+TEST_F(SessionTableTest, NoResultHasItsOwnRecordBeforeFormat3) {
+  Register(kAnn, 1);
+  RememberLarge(2, /*format=*/2);
+  EXPECT_EQ(Records(), 1u);
+  RememberLarge(3);
+  ASSERT_TRUE(table_.Load(&engine_).ok());
+  EXPECT_EQ(table_.Find(kAnn, RequestSeq{2}).result, LargeResultAt(2));
+  EXPECT_EQ(table_.Find(kAnn, RequestSeq{3}).result, LargeResultAt(3));
 }
 
 TEST_F(SessionTableTest, RecoveryRebuildsExactlyWhatTheEngineHolds) {
