@@ -21,6 +21,9 @@ constexpr std::uint64_t kQueueTimer = 0;
 // The first pause before a retry on a locked key; later pauses double, up to
 // backoff_max. Transactions hold their locks for about two round trips.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
+// Under load, some key of a range may always be locked. So a query waits only
+// this often. Then its runner stops the writers (query_runner.h).
+constexpr std::uint32_t kQueryWaits = 4;
 
 // Returns an id that is unique across clients, restarts and sessions. It is
 // random because a counter on disk could repeat after a restore from a backup,
@@ -365,6 +368,10 @@ Client::Requests::iterator Client::Renumber(Requests::iterator it) {
 
 void Client::AwaitUnlock(Requests::iterator it) {
   Pending& request = it->second;
+  if (request.operation.kind == wire::OpKind::kQuery &&
+      request.locked == kQueryWaits) {
+    return GiveUp(it);
+  }
   const Nanos bound =
       std::min(options_.backoff_max,
                kUnlockPause << std::min<std::uint32_t>(request.locked, 10));

@@ -53,7 +53,9 @@ void QueryRunner::Begin() {
     return;
   }
   const bool pins = query_.snapshot && !query_.explain && run_->groups() > 1;
-  pins ? BeginPin() : GoOn();
+  // A pin that has failed is not repeated at once. The locks then probably
+  // belong to a client that has died, and writers should not wait for that.
+  std::exchange(pins_next_, false) || pins ? BeginPin() : GoOn();
 }
 
 void QueryRunner::BeginPin() {
@@ -173,6 +175,9 @@ void QueryRunner::OnRefused(const Completion& completion) {
     case Outcome::kWrongShard:
       WR_MARK(kQueryRoutedAgain);
       break;
+    case Outcome::kLocked:
+      met_locks_ = pins_next_ = true;
+      break;
     case Outcome::kSessionUnknown:  // a new session is being opened
       break;
     default:
@@ -193,10 +198,13 @@ std::string AmountText(Nanos limit) {
 
 absl::Status QueryRunner::TooLate() const {
   const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
-  const std::string done =
-      run_ == nullptr ? "and a shard still moved"
-                      : absl::StrCat(run_->answered(), " of ", run_->groups(),
-                                     " groups had answered");
+  std::string done = "and a shard still moved";
+  if (met_locks_) {
+    done = "transactions had locked its keys";
+  } else if (run_ != nullptr) {
+    done = absl::StrCat(run_->answered(), " of ", run_->groups(),
+                        " groups had answered");
+  }
   return absl::DeadlineExceededError(absl::StrCat("no answer within ",
                                                   AmountText(limit), ": ", done,
                                                   "; nothing is returned"));

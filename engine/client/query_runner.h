@@ -6,6 +6,10 @@
 // is safe, because a query changes nothing. A snapshot query also starts again
 // if it could not read all groups at the same point in time.
 //
+// A group refuses a query while a transaction has locked one of its keys. If
+// that lasts, the query starts again and blocks the writers with a pin, as a
+// snapshot query does.
+//
 // QueryRunner never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_QUERY_RUNNER_H_
 #define WR_ENGINE_CLIENT_QUERY_RUNNER_H_
@@ -43,8 +47,7 @@ class QueryGroups {
 struct QueryOptions {
   wire::ReadLevel level;         // default if the query sets none
   Nanos deadline = 3 * kSecond;  // default if the query sets none
-  // Write level for the pins of a snapshot query, which must survive the loss
-  // of a leader.
+  // Write level for pins, which must survive the loss of a leader.
   wire::WriteLevel pin_level{wire::WriteLevelKind::kQuorum, 0};
   // Limit of keys that one page reads.
   std::uint32_t examine = query::kMostExamined;
@@ -71,6 +74,8 @@ class QueryRunner final : private env::TimerTarget {
   void OnCompleted(Completion& completion);
   // Sends no more requests, and never calls `done`.
   void Cancel();
+  // True if the locks of transactions have made the query start again.
+  bool met_locks() const { return met_locks_; }
 
  private:
   enum Timer : std::uint64_t { kDeadline, kPause };
@@ -100,7 +105,9 @@ class QueryRunner final : private env::TimerTarget {
   wire::ReadLevel given_;
   std::unique_ptr<query::Run> run_;  // null in the pause before a restart
   std::uint32_t round_ = 0;          // counts starts, to drop old answers
-  std::optional<txn::Pin> pin_;      // only for a snapshot of several groups
+  std::optional<txn::Pin> pin_;
+  bool met_locks_ = false;
+  bool pins_next_ = false;  // the next start blocks the writers
   env::TimerId deadline_;
   env::TimerId pause_;
 };

@@ -165,7 +165,8 @@ void SpreadClient::ReadRange(Operation operation, const MultiRead& read) {
   runner = std::make_unique<QueryRunner>(
       scan,
       QueryOptions{.level = operation.read_level,
-                   .deadline = options_.client.deadline},
+                   .deadline = options_.client.deadline,
+                   .pin_level = options_.client.register_level},
       env_, groups);
   runner->Start(
       op, [this, op, called, operation = std::move(operation)](
@@ -180,6 +181,9 @@ void SpreadClient::ReadRange(Operation operation, const MultiRead& read) {
         } else {
           completion.reason = absl::IsUnimplemented(answer.status())
                                   ? wire::Outcome::kUnsupported
+                              : absl::IsDeadlineExceeded(answer.status()) &&
+                                      ended.mapped()->met_locks()
+                                  ? wire::Outcome::kLocked
                                   : wire::Outcome::kUnavailable;
         }
         Finish(std::move(operation), called, std::move(completion));

@@ -3,6 +3,7 @@ do not notice it.
 
     groups_test.py WRINGERD
 """
+import concurrent.futures
 import pathlib
 import re
 import shutil
@@ -10,6 +11,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 
@@ -145,6 +147,24 @@ class GroupsTest(unittest.TestCase):
                 return
             time.sleep(0.1)
         self.fail(self.node.cli("MSET", *words))
+
+    def test_a_scan_is_answered_while_some_key_is_always_locked(self):
+        done = threading.Event()
+
+        def write(number):
+            client = Client(int(self.node.port))
+            while not done.is_set():
+                client.ask("MSET", f"a{number}", "1", f"z{number}", "1")
+            client.close()
+
+        self.assertEqual(self.node.cli("MSET", "b", "1", "y", "1"), "OK")
+        with concurrent.futures.ThreadPoolExecutor(32) as writers:
+            try:
+                writers.map(write, range(32))
+                for _ in range(10):
+                    self.assertEqual(self.node.cli("KEYS", "[by]"), "b\ny")
+            finally:
+                done.set()
 
     def test_a_transaction_survives_kill_as_a_whole(self):
         for value in map(str, range(8)):
