@@ -20,8 +20,10 @@ constexpr std::uint8_t kOpen = 1;
 constexpr std::uint8_t kEvicted = 2;
 constexpr std::size_t kRecordKeyBytes = 10;
 
-// A result with a longer value gets its own record, which holds the Result.
+// A result is "large" if its value is longer than kMostSmallBytes, and would
+// make the record of its session longer than kMostRecordBytes.
 constexpr std::size_t kMostSmallBytes = 256;
+constexpr std::size_t kMostRecordBytes = 16 << 10;
 
 // Big-endian, so that records sort by the number.
 std::string KeyWith(Slice prefix, std::uint64_t number) {
@@ -192,7 +194,9 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);
   encoded_.clear();
-  if (result.value.size() > kMostSmallBytes && format >= 3) {
+  const std::size_t size = result.value.size();
+  if (size > kMostSmallBytes &&
+      session.bytes.size() + size > kMostRecordBytes && format >= 3) {
     Writer writer(batch->PutAt(KeyWith(session.key, seq.value())));
     EncodeResult(result, writer);
     session.large[seq] = result;

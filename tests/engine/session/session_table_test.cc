@@ -25,7 +25,7 @@ Result ResultAt(std::uint64_t index, std::uint64_t tag = 7) {
 
 Result LargeResultAt(std::uint64_t index) {
   Result r = ResultAt(index);
-  r.value.assign(1000, char(index));
+  r.value.assign(20'000, char(index));
   return r;
 }
 
@@ -176,7 +176,7 @@ TEST_F(SessionTableTest, ALargeResultIsWrittenOnceAndRecovered) {
   Register(kAnn, 1);
   RememberLarge(4);
   Remember(kAnn, 3, 5);
-  EXPECT_LT(RememberLarge(2), 1100u);
+  EXPECT_LT(RememberLarge(2), 20'100u);
   ASSERT_TRUE(table_.Load(&engine_).ok());
   EXPECT_EQ(table_.Find(kAnn, RequestSeq{2}).result, LargeResultAt(2));
   EXPECT_EQ(table_.Find(kAnn, RequestSeq{3}).result, ResultAt(5));
