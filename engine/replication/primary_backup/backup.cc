@@ -14,13 +14,13 @@ void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   // An epoch has only one primary, so ignore messages from any other node.
   if (view_.primary != from) return;
   HearPrimary(ready);
+  primary_safe_ = std::max(primary_safe_, append.safe);
   if (intake_.installing()) return;
   if (!Agrees(from, append, ready) || !Accept(from, append, ready)) return;
 
   const LogIndex end = append.prev.index + append.entries.size();
   agreed_ = std::max(agreed_, end);
   if (agreed_ >= std::max(safe_, applied_)) wants_snapshot_ = false;
-  primary_safe_ = std::max(primary_safe_, append.safe);
   AdvanceBackup(ready);
   const bool new_round = append.round > round_seen_;
   round_seen_ = std::max(round_seen_, append.round);
@@ -120,8 +120,13 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
                          view_.primary != kNoNode &&
                          view_.primary != options_.self;
   if (chained() && may_lack_acked_) CompareAfterRestart(caught_up, ready);
-  if (!caught_up) return;
-  if (forgot_) WR_MARK(kPrimaryBackupRebuilt);
+  // After a restart, the primary's `safe` is only its last checkpoint. Any
+  // entry before its epoch may be acknowledged, so the backup needs them all.
+  if (!forgot_ || !caught_up ||
+      !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
+    return;
+  }
+  WR_MARK(kPrimaryBackupRebuilt);
   SetForgot(false, ready);
 }
 
@@ -234,7 +239,6 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   primary_safe_ = std::max(primary_safe_, safe_);
   wants_snapshot_ = false;
   if (leads() || view_.primary == kNoNode || !current) return;
-  SetForgot(false, ready);
   Send(view_.primary, {epoch(), SnapshotAck{installed.at, 0, true}},
        {{}, meta_version_, {}}, ready);
 }
