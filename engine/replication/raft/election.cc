@@ -68,6 +68,9 @@ void Raft::OnElectionTimeout(Ready& ready) {
   // needs the leader to report the result to.
   if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
+  // A new term needs another sync. So if a sync takes longer than the timeout,
+  // the node would never be able to count its own vote.
+  if (status_.role == Role::kCandidate && durable_meta_ < vote_version_) return;
   // A node that is being removed, or whose disk is an old copy, always uses
   // PreVote, so that it does not disturb the group.
   const bool pre =

@@ -215,6 +215,17 @@ TEST_F(RaftPaper, ASplitVoteIsRepeatedInTheNextTerm) {
 
 // Section 8: "Raft handles this by having each leader commit a blank no-op
 // entry into the log at the start of its term."
+TEST_F(RaftPaper, ACandidateWaitsForASyncThatTakesLongerThanTheTimeout) {
+  Boot();
+  const Ready first = Campaign();
+  Campaign();
+  Campaign();
+  EXPECT_EQ(status().term, Term{1});
+  Keep(first);
+  Hear(2, 1, raft::VoteReply{false, true});
+  EXPECT_EQ(status().role, Role::kLeader);
+}
+
 TEST_F(RaftPaper, ALeaderBeginsWithANoOp) {
   Boot({Entry(1, 1)}, 1);
   Keep(Campaign());
