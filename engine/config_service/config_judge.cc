@@ -156,6 +156,10 @@ std::optional<ConfigCommand> ConfigJudge::Propose(Nanos now, NodeId primary,
 
 bool ConfigJudge::GrantLease(Nanos now, const ConfigRequest& request,
                              const View& view) {
+  // An operator's appointment waits for the end of the lease.
+  if (wish_ && !options_.shared_leases && wish_->primary != view.primary) {
+    return false;
+  }
   const bool leads = request.leads && request.from == view.primary;
   const bool member =
       options_.shared_leases && !request.forgot &&

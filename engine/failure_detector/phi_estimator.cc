@@ -78,7 +78,9 @@ void PhiEstimator::Remember(Nanos interval) {
 void PhiEstimator::OnArrival(Nanos now) {
   if (last_ >= 0) {
     WR_CHECK(now >= last_);
-    Remember(now - last_);
+    // A long outage is no heartbeat interval. Without a limit, it would hide
+    // the next failure for as long as it stays in the window.
+    Remember(std::min(now - last_, 10 * std::max(mean(), expected_)));
   }
   last_ = now;
 }

@@ -149,7 +149,11 @@ void ConfigMember::OnAnswer(const wire::ClientReply& reply) {
   rounds_.erase(it);
   if (reply.outcome != Outcome::kOk || !IsConfigLeader()) return;
   ConfigReply answer{.view = view()};
-  if (view().primary == asked.replica) answer.lease = asked.grant;
+  const bool holds =
+      options_.config_group->shared_leases
+          ? config_service::Contains(view().in_sync, asked.replica)
+          : view().primary == asked.replica;
+  if (holds) answer.lease = asked.grant;
   Reply(asked.replica, answer);
 }
 

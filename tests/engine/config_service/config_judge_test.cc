@@ -427,6 +427,7 @@ TEST(ConfigService, AnOperatorsAppointmentWaitsForTheLease) {
   EXPECT_EQ(out[0].second.lease, (LeaseGrant{Incarnation{3}, 77, kSecond}));
   ASSERT_TRUE(service.Grant(100 * kMs, kB, {kB}, &out));
   EXPECT_EQ(service.view().primary, kA);
+  service.OnRequest(500 * kMs, Incarnation{3}, ask, &out);  // is not renewed
   service.OnTick(999 * kMs, &out);
   EXPECT_EQ(service.view().primary, kA);
   service.OnTick(1 * kSecond, &out);

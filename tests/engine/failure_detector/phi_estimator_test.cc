@@ -69,6 +69,14 @@ TEST(Phi, FollowsANetworkThatBecameSlower) {
   EXPECT_LT(estimator.Phi(at + 250 * kMillisecond), 8 * kPhiUnit);
 }
 
+TEST(Phi, ALongOutageDoesNotHideTheNextOne) {
+  PhiEstimator estimator(50 * kMillisecond);
+  Nanos at = 0;
+  for (int i = 0; i < 300; ++i) estimator.OnArrival(at += 50 * kMillisecond);
+  estimator.OnArrival(at += 60 * kSecond);
+  EXPECT_GT(estimator.Phi(at + 500 * kMillisecond), 8 * kPhiUnit);
+}
+
 TEST(Phi, SurvivesAnAbsurdlyLongSilence) {
   PhiEstimator estimator(1);
   estimator.OnArrival(0);
