@@ -11,9 +11,11 @@ namespace {
 // Minimum time between proposals, so that values that expire close together
 // share a log entry.
 constexpr Nanos kPause = 5 * kMillisecond;
-// Limit for the keys of one proposal. It must exceed what clients can write
-// while the proposal is committed, or expired values pile up.
+// Limit for the keys that are proposed together. It must exceed what clients
+// can write while they are committed, or expired values pile up.
 constexpr std::size_t kMostBytesAtOnce = 2 << 20;
+// Limit for one log entry. A replica sends no heartbeats while it executes one.
+constexpr std::size_t kMostKeysInEntry = 500;
 // The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
 // Timeout for retrying a proposal. It may be lost in a leader change, and it
@@ -39,8 +41,8 @@ void Expirer::OnTimer(std::uint64_t) {
   armed_for_ = 0;
   const std::int64_t end = applier_->first_end();
   if (stopped_ || !Leads() || end == 0) return;
-  const bool under_way = applier_->expiries() == ordered_after_ &&
-                         env_->clock->Monotonic() < lost_at_;
+  const bool under_way =
+      applier_->expiries() < awaited_ && env_->clock->Monotonic() < lost_at_;
   if (end > Now() || under_way) return Arm(kPause);
   looking_ = true;
   env_->fibers->Spawn("expirer", [this] {
@@ -57,7 +59,7 @@ absl::Status Expirer::Look() {
   MakeEndKey(applier_->first_end(), Slice(), &from);
   applier_->BeginEnds();
   const std::int64_t now = Now();
-  std::vector<EndedValue> due;
+  std::vector<std::vector<EndedValue>> due;  // one list for each log entry
   std::size_t bytes = 0;
   const auto it = engine_->NewIterator();
   for (it->Seek(from); it->Valid() && IsEndKey(it->key()); it->Next()) {
@@ -65,13 +67,15 @@ absl::Status Expirer::Look() {
     if (due.empty()) applier_->FoundEnd(end);
     bytes += it->key().size();
     if (end > now || bytes > kMostBytesAtOnce) break;
-    due.push_back({end, std::string(KeyOfEnd(it->key()))});
+    if (due.empty() || due.back().size() == kMostKeysInEntry)
+      due.emplace_back();
+    due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
   }
   WR_RETURN_IF_ERROR(it->status());
   if (due.empty() || stopped_ || !Leads()) return absl::OkStatus();
-  ordered_after_ = applier_->expiries();
+  awaited_ = applier_->expiries() + due.size();
   lost_at_ = env_->clock->Monotonic() + kOrderAgain;
-  order_(due);
+  for (const std::vector<EndedValue>& values : due) order_(values);
   return absl::OkStatus();
 }
 

@@ -66,7 +66,7 @@ class Expirer final : private env::TimerTarget {
   std::int64_t armed_for_ = 0;  // expiry time the timer is for; 0: no timer
   // The next proposal waits until the last one is executed, or until
   // `lost_at_`.
-  std::uint64_t ordered_after_ = 0;  // expiries() at the last proposal
+  std::uint64_t awaited_ = 0;  // expiries() after the last proposal
   Nanos lost_at_ = 0;
 };
 

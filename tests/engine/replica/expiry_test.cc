@@ -122,6 +122,23 @@ TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
   EXPECT_LT(cluster.recorder().applies.size(), 20u);
 }
 
+// A replica sends no heartbeats while it executes one entry.
+TEST(Expiry, ManyValuesAreDeletedInSeveralEntries) {
+  TestCluster cluster({});
+  cluster.BootAll();
+  txn::Batch batch;
+  for (std::uint64_t i = 0; i < 2000; ++i) {
+    batch.ops.push_back(PutFor(900 + i, absl::StrCat("k", i), 500));
+  }
+  const LogIndex before = cluster.Batch(batch).reply.position.index;
+  cluster.Run(kSecond);
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
+  const LogIndex after =
+      cluster.Batch({.expects = {}, .ops = {PutFor(1, "k", 1)}})
+          .reply.position.index;
+  EXPECT_EQ(after.value() - before.value(), 4u + 1);
+}
+
 // The expirer looks for values while a write waits for a flush.
 TEST(Expiry, NoValueIsOverlookedWhileWritesStall) {
   TestClusterOptions options;
