@@ -68,11 +68,14 @@ void Maintenance::MakeRoom() {
   LogIndex done;
   while (!stopped_ && NearlyFull()) {
     const Nanos began = env_->clock->Monotonic();
-    if (done != applier_->applied().index) {
+    // A checkpoint that does not fit would take the space of the deletions.
+    const bool fits = env_->files->FreeBytes() >= engine_->CheckpointNeeds();
+    if (fits && done != applier_->applied().index) {
       done = applier_->applied().index;
       room_due_ = true;
       work_.WakeOne();
-      while (!stopped_ && (room_due_ || engine_->HasWork())) {
+      // Work that lacks space may need the next round, so do not wait for it.
+      while (!stopped_ && (room_due_ || (engine_->HasWork() && !no_space_))) {
         env_->fibers->Sleep(kRoomEvery / 10);
       }
     }
@@ -115,7 +118,8 @@ void Maintenance::Run() {
     writing_ = true;
     const absl::Status status = DoWork();
     writing_ = false;
-    if (absl::IsResourceExhausted(status)) {
+    no_space_ = absl::IsResourceExhausted(status);
+    if (no_space_) {
       // The disk is full. The log keeps the entries that the checkpoint would
       // have covered. Try again later.
       WR_MARK(kCheckpointNoSpace);
@@ -180,7 +184,9 @@ absl::Status Maintenance::DoWork() {
   const LogIndex index =
       applier_ == nullptr ? LogIndex{0} : applier_->applied().index;
   const std::uint64_t before = engine_->stats().checkpoints;
-  if (engine_->HasWork()) WR_RETURN_IF_ERROR(engine_->Work());
+  const absl::Status worked =
+      engine_->HasWork() ? engine_->Work() : absl::OkStatus();
+  if (!room || !absl::IsResourceExhausted(worked)) WR_RETURN_IF_ERROR(worked);
   // The engine may have made a checkpoint in Work.
   if (room || (checkpoint && engine_->stats().checkpoints == before)) {
     WR_RETURN_IF_ERROR(engine_->Checkpoint());

@@ -64,8 +64,9 @@ class Maintenance {
   bool stopped_ = false;
   bool writing_ = false;      // the engine is writing files
   bool making_room_ = false;  // MakeRoom runs
-  bool room_due_ =
-      false;           // MakeRoom asks for a checkpoint, and then for Reclaim
+  bool no_space_ = false;     // the last work failed for lack of space
+  // MakeRoom asks for a checkpoint, and then for Reclaim.
+  bool room_due_ = false;
   Nanos look_at_ = 0;  // when Poke looks at the free space again
   std::uint64_t bytes_at_checkpoint_ = 0;
   LogIndex index_at_checkpoint_;

@@ -276,7 +276,8 @@ std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
         CompactionPlan plan{.inputs = {MakeRun((*run)->number, {table})},
                             .output_level = level,
                             .output_run = (*run)->number,
-                            .older = {std::next(run), runs.end()}};
+                            .older = {std::next(run), runs.end()},
+                            .measures = true};
         std::copy_if(runs.begin(), run, std::back_inserter(plan.newer),
                      [&meta](const RunRef& newer) {
                        return !newer->Overlapping(meta.begin, meta.end).empty();
@@ -300,10 +301,13 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
 MergeJob::MergeJob(const std::shared_ptr<TableSpace>& space,
                    std::vector<std::unique_ptr<Source>> sources,
                    const KeyRanges& deleted, std::vector<RunRef> older,
-                   const std::vector<RunRef>& newer)
+                   const std::vector<RunRef>& newer, KeyRanges hidden,
+                   bool measures)
     : older_(std::move(older)),
       merger_(std::move(sources)),
       newer_(SourcesOf(newer)),
+      hidden_(std::move(hidden)),
+      measures_(measures),
       writer_(space, Needed(deleted)) {}
 
 KeyRanges MergeJob::Needed(const KeyRanges& deleted) const {
@@ -328,7 +332,8 @@ bool MergeJob::OlderMayHold(Slice key) const {
 
 bool MergeJob::NewerHolds(Slice key) {
   while (newer_.valid() && newer_.entry().key < key) newer_.Next();
-  return newer_.valid() && newer_.entry().key == key;
+  return (newer_.valid() && newer_.entry().key == key) ||
+         (!hidden_.empty() && hidden_.Contains(key));
 }
 
 absl::StatusOr<bool> MergeJob::Step(std::uint64_t budget) {
@@ -339,12 +344,13 @@ absl::StatusOr<bool> MergeJob::Step(std::uint64_t budget) {
   std::uint64_t read = 0;
   while (merger_.valid() && read < budget) {
     const Entry& entry = merger_.entry();
-    read += entry.key.size() + entry.value.size() + 1;
+    const std::size_t bytes = entry.key.size() + entry.value.size() + 1;
+    read += bytes;
     const bool needed = !entry.deleted || (OlderMayHold(entry.key) &&
                                            !WR_PLANTED(kLsmDropsDeletions));
-    if (needed && !NewerHolds(entry.key)) {
-      WR_RETURN_IF_ERROR(writer_.Add(entry));
-    }
+    const bool keeps = needed && !NewerHolds(entry.key);
+    (keeps ? kept_ : dropped_) += bytes;
+    if (keeps && !measures_) WR_RETURN_IF_ERROR(writer_.Add(entry));
     merger_.Next();
   }
   WR_RETURN_IF_ERROR(merger_.status());

@@ -36,6 +36,8 @@ struct CompactionPlan {
   std::vector<RunRef> newer = {};
   // True if the tables can change their level without being rewritten.
   bool move = false;
+  // True if a first pass only measures how much the merge would drop.
+  bool measures = false;
 };
 
 // Returns nullopt if no compaction is needed. Has no side effects.
@@ -51,17 +53,22 @@ std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
 class MergeJob {
  public:
   // `older` are the sorted runs that are older than all sources. A tombstone is
-  // kept only if these sorted runs may contain its key.
+  // kept only if these sorted runs may contain its key. Entries are left out if
+  // `newer` has their keys, or if they are in `hidden`. A job that `measures`
+  // writes nothing.
   MergeJob(const std::shared_ptr<TableSpace>& space,
            std::vector<std::unique_ptr<Source>> sources,
            const KeyRanges& deleted, std::vector<RunRef> older,
-           const std::vector<RunRef>& newer = {});
+           const std::vector<RunRef>& newer = {}, KeyRanges hidden = {},
+           bool measures = false);
 
   // Merges about `budget` bytes. True once everything is merged. May yield.
   absl::StatusOr<bool> Step(std::uint64_t budget);
   // Call after the last step. May yield.
   absl::StatusOr<std::vector<TableMeta>> Finish() { return writer_.Finish(); }
   std::uint64_t bytes() const { return writer_.bytes(); }
+  // True if so much was left out that it pays to rewrite the tables.
+  bool DropsEnough() const { return dropped_ > kept_ / 64; }
 
  private:
   KeyRanges Needed(const KeyRanges& deleted) const;
@@ -72,7 +79,11 @@ class MergeJob {
   const std::vector<RunRef> older_;
   Merger merger_;
   Merger newer_;  // see CompactionPlan::newer
+  const KeyRanges hidden_;
+  const bool measures_;
   RunWriter writer_;
+  std::uint64_t kept_ = 0;  // bytes of entries
+  std::uint64_t dropped_ = 0;
   bool started_ = false;
 };
 

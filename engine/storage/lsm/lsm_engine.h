@@ -99,6 +99,7 @@ class LsmEngine : public StorageEngine {
   absl::Status Flush(std::uint64_t budget);
   absl::Status FinishFlush();
   absl::Status Compact();
+  absl::Status BeginCompaction();
   absl::Status StartCompaction();
   absl::Status FinishCompaction();
   void EndCompaction();
@@ -142,6 +143,9 @@ class LsmEngine : public StorageEngine {
   bool compaction_due_ = false;
   std::vector<std::uint64_t> to_reclaim_;  // numbers of tables
   bool reclaimed_last_ = false;  // the last plan came from `to_reclaim_`
+  // If the last due compaction lacked space: it needs more than so many bytes,
+  // or an unknown amount (0) because the tables have changed since.
+  std::optional<std::uint64_t> needs_more_than_;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
   std::vector<std::uint64_t> doubtful_;

@@ -25,6 +25,19 @@ std::vector<RunRef> AllRuns(const TableSet& tables) {
   return all;
 }
 
+// The ranges that the runs delete. May yield.
+absl::StatusOr<KeyRanges> DeletedBy(const std::vector<RunRef>& runs) {
+  KeyRanges deleted;
+  for (const RunRef& run : runs) {
+    for (const auto& table : run->tables) {
+      if (!table->meta().has_ranges) continue;
+      WR_RETURN_IF_ERROR(table->Open());
+      deleted.AddAll(table->ranges());
+    }
+  }
+  return deleted;
+}
+
 void Place(std::vector<TableMeta> tables, std::uint32_t level,
            std::uint64_t run, Edit* edit) {
   for (TableMeta& meta : tables) {
@@ -223,30 +236,44 @@ absl::Status LsmEngine::FinishFlush() {
 
 // ---- compaction ----
 
+// Chooses the next plan. Leaves `plan_` empty if a table needs no reclaiming.
+absl::Status LsmEngine::BeginCompaction() {
+  // The two kinds take turns, unless the due compaction waits for space.
+  reclaimed_last_ = !to_reclaim_.empty() &&
+                    (needs_more_than_ || !compaction_due_ || !reclaimed_last_);
+  if (reclaimed_last_) {
+    plan_ = PlanReclaim(*state_->tables, to_reclaim_.back())
+                .value_or(CompactionPlan());
+    to_reclaim_.pop_back();
+  } else if (needs_more_than_ > 0u &&
+             space_->files->FreeBytes() <= *needs_more_than_) {
+    return absl::ResourceExhaustedError("a compaction waits for disk space");
+  } else {
+    plan_ = PickCompaction(*state_->tables, options_.lsm).value();
+  }
+  return plan_.inputs.empty() || plan_.move ? absl::OkStatus()
+                                            : StartCompaction();
+}
+
 absl::Status LsmEngine::Compact() {
-  if (compaction_ == nullptr) {
-    // The two kinds take turns: a due compaction may lack the space it needs.
-    reclaimed_last_ =
-        !to_reclaim_.empty() && !(compaction_due_ && reclaimed_last_);
-    auto plan = reclaimed_last_
-                    ? PlanReclaim(*state_->tables, to_reclaim_.back())
-                    : PickCompaction(*state_->tables, options_.lsm);
-    if (reclaimed_last_) to_reclaim_.pop_back();
-    if (reclaimed_last_ && !plan.has_value()) return absl::OkStatus();
-    WR_CHECK(plan.has_value());
-    plan_ = *std::move(plan);
-    if (!plan_.move) WR_RETURN_IF_ERROR(StartCompaction());
-  }
-  if (!plan_.move) {
-    const auto done = compaction_->Step(kStepBytes);
-    if (done.ok() && !*done) return absl::OkStatus();
-    if (!done.ok()) {
-      EndCompaction();
-      return done.status();
-    }
-  }
-  const absl::Status status = FinishCompaction();
+  if (compaction_ == nullptr) WR_RETURN_IF_ERROR(BeginCompaction());
+  if (plan_.inputs.empty()) return absl::OkStatus();
+  const absl::StatusOr<bool> done =
+      plan_.move ? true : compaction_->Step(kStepBytes);
+  if (done.ok() && !*done) return absl::OkStatus();
+  const bool measured = std::exchange(plan_.measures, false);
+  if (done.ok() && measured && compaction_->DropsEnough())
+    return StartCompaction();
+  const std::uint64_t written = plan_.move ? 0 : compaction_->bytes();
+  const absl::Status status =
+      done.ok() && !measured ? FinishCompaction() : done.status();
   EndCompaction();
+  if (!reclaimed_last_) needs_more_than_.reset();
+  if (absl::IsResourceExhausted(status)) {
+    if (!reclaimed_last_) needs_more_than_ = written;
+    // The log needs the space of the unfinished tables.
+    while (!space_->dead.empty()) RemoveDead();
+  }
   return status;
 }
 
@@ -258,17 +285,15 @@ void LsmEngine::EndCompaction() {
 
 absl::Status LsmEngine::StartCompaction() {
   std::vector<std::unique_ptr<Source>> sources;
-  KeyRanges deleted;
   for (const RunRef& run : plan_.inputs) {
     sources.push_back(std::make_unique<RunSource>(run, /*fill_cache=*/false));
-    for (const auto& table : run->tables) {
-      if (!table->meta().has_ranges) continue;
-      WR_RETURN_IF_ERROR(table->Open());
-      deleted.AddAll(table->ranges());
-    }
   }
+  compaction_.reset();
+  WR_ASSIGN_OR_RETURN(const KeyRanges deleted, DeletedBy(plan_.inputs));
+  WR_ASSIGN_OR_RETURN(KeyRanges hidden, DeletedBy(plan_.newer));
   compaction_ = std::make_unique<MergeJob>(space_, std::move(sources), deleted,
-                                           plan_.older, plan_.newer);
+                                           plan_.older, plan_.newer,
+                                           std::move(hidden), plan_.measures);
   if (Traced()) Trace("storage.compaction", "begins");
   return absl::OkStatus();
 }
@@ -353,6 +378,7 @@ void LsmEngine::Serve(std::shared_ptr<const TableSet> tables) {
   auto state = std::make_shared<State>(*state_);
   state->tables = std::move(tables);
   state_ = std::move(state);
+  if (needs_more_than_) needs_more_than_ = 0;
   compaction_due_ = PickCompaction(*state_->tables, options_.lsm).has_value();
 }
 

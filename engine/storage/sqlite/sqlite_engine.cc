@@ -125,7 +125,7 @@ SqliteEngine::SqliteEngine(const EngineOptions& options, env::Env* env,
       barrier_(std::move(barrier)),
       vfs_(env),
       writer_mutex_(env->fibers),
-      snapshots_(options.sqlite, PathOf(kDatabaseName), &vfs_, env) {
+      snapshots_(options_.sqlite, PathOf(kDatabaseName), &vfs_, env) {
   if (options.sqlite.journal_mode != JournalMode::kPersist) {
     vfs_.set_appends_journals();
   }

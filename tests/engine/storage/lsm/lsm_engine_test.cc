@@ -204,6 +204,75 @@ TEST(LsmEngine, ReclaimFreesTheSpaceOfOverwrittenValues) {
   }
 }
 
+// Writes 30 large values, and then a table with the given batch.
+void FillThenApply(EngineBoot* boot, const WriteBatch& batch) {
+  for (std::uint64_t i = 1; i <= 30; ++i) {
+    ASSERT_TRUE(boot->Put("k" + std::to_string(100 + i), std::string(2000, 'v'),
+                          i, Durability::kMemory)
+                    .ok());
+  }
+  boot->Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+  WorkOff(boot);
+  ASSERT_TRUE(boot->Apply(batch, 31).ok());
+  boot->Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+  WorkOff(boot);
+}
+
+TEST(LsmEngine, ReclaimRewritesNoTableThatHasNothingToDrop) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, LsmOptions());
+  WriteBatch around;
+  around.Put("a", "1");
+  around.Put("z", "1");
+  FillThenApply(&boot, around);
+  const std::uint64_t before = boot.engine().stats().merged_bytes;
+  boot.engine().Reclaim();
+  WorkOff(&boot);
+  EXPECT_EQ(boot.engine().stats().merged_bytes, before);
+}
+
+TEST(LsmEngine, ReclaimFreesTheSpaceOfADeletedRange) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, LsmOptions());
+  WriteBatch range;
+  range.DeleteRange("k103", "k129");
+  FillThenApply(&boot, range);
+  boot.engine().Reclaim();
+  WorkOff(&boot);
+  EXPECT_LT(TableBytes(disk), 6 * 2500u);
+  EXPECT_EQ(boot.Contents().size(), 4u);
+}
+
+TEST(LsmEngine, ACompactionThatLackedSpaceWaitsUntilThereIsMore) {
+  FakeDisk disk;
+  EngineOptions options = LsmOptions(/*journal=*/false);
+  options.lsm.level0_compact = 2;
+  options.lsm.memtable_bytes = options.lsm.level_bytes = 1 << 20;
+  options.lsm.level0_slow = options.lsm.level0_stop = 100;
+  EngineBoot boot(&disk, options);
+  for (std::uint64_t i = 1; i <= 4; ++i) {
+    WriteBatch batch;
+    batch.Put("a" + std::to_string(i), std::string(50'000, 'v'));
+    batch.Put("a", "v");  // so that the tables overlap
+    ASSERT_TRUE(boot.Apply(batch, i).ok());
+    boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+  }
+  const std::size_t before = TableBytes(disk);
+  disk.set_capacity(before + 120'000);
+  boot.Do([&](StorageEngine& e) {
+    absl::Status status;
+    while (status.ok() && e.HasWork()) status = e.Work();
+    ASSERT_TRUE(absl::IsResourceExhausted(status)) << status;
+    EXPECT_EQ(TableBytes(disk), before);
+    const std::uint64_t written = e.stats().bytes_written;
+    EXPECT_TRUE(absl::IsResourceExhausted(e.Work()));
+    EXPECT_EQ(e.stats().bytes_written, written);
+  });
+  disk.set_capacity(10 * before);
+  WorkOff(&boot);
+  EXPECT_EQ(boot.Contents().size(), 5u);
+}
+
 TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
   for (const auto compaction :
        {lsm::Compaction::kLeveled, lsm::Compaction::kTiered}) {
