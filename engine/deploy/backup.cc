@@ -9,6 +9,7 @@
 #include <fstream>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -131,10 +132,16 @@ Outcome BackUp(const Order& order) {
     }
     after = {earlier->place};
   }
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
   std::size_t leader = 0;
-  while (leader < states.size() && !states[leader].leads()) ++leader;
-  if (leader == states.size()) {
+  const auto has_leader = [&] {
+    const std::vector<NodeState> states = order.deployment.LookAtAll();
+    for (leader = 0; leader < states.size(); ++leader) {
+      if (states[leader].leads()) return true;
+    }
+    return false;
+  };
+  constexpr int kElectionSeconds = 5;
+  if (!WaitUntil(kElectionSeconds, has_leader)) {
     return order.Refuse(
         "there is no leader that could write a backup",
         absl::StrCat("see ", order.CommandFor("status"),
@@ -142,7 +149,8 @@ Outcome BackUp(const Order& order) {
   }
   const DeployedNode& node = order.deployment.nodes[leader];
   absl::Status done = order.deployment.Do(node, "backup", after).status();
-  if (absl::IsFailedPrecondition(done) && !after.empty()) {
+  if (absl::IsFailedPrecondition(done) &&
+      absl::StrContains(done.message(), "that backup")) {
     return order.Refuse(done.message(),
                         "write a whole backup: name only the "
                         "new folder");

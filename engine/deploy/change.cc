@@ -103,11 +103,18 @@ class Changer {
     const std::string order =
         absl::StrCat("GROUP MEMBERS ", Names({Stay::kStays, Stay::kLeaves}),
                      " LEARNERS ", joining_->name);
+    const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
+    // systemd may start the node again, so wait a little for it.
+    const auto runs = [&] {
+      const NodeState state = deployment_.Look(place);
+      return state.pid != 0 || !state.unreachable.empty();
+    };
+    bool ended = false;
     const bool copied = AwaitLeaders(
         kCopySeconds,
         [&](Slice group, const NodeState& leader, const DeployedNode& node) {
-          const std::size_t place =
-              std::size_t(joining_ - deployment_.nodes.data());
+          ended = ended || (states_[place].pid == 0 && !WaitUntil(5, runs));
+          if (ended) return true;
           if (leader.RoleOf(joining_->name, group).empty()) {
             reply_ = Give(node, order);
             return false;
@@ -116,6 +123,10 @@ class Changer {
                  states_[place].AppliedIn(group) + kCaughtUp >=
                      leader.AppliedIn(group);
         });
+    if (ended) {
+      return absl::UnavailableError(absl::StrCat(
+          joining_->name, " has ended: ", WhyItEnded(deployment_, *joining_)));
+    }
     if (!copied) return Stuck("has not copied the data", *joining_);
     order_.say(absl::StrCat("  ", joining_->name, " has the data\n"));
     return absl::OkStatus();

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
@@ -13,6 +14,9 @@
 namespace wringer::deploy {
 
 namespace {
+
+// How long commands are repeated while the new cluster has no leader.
+constexpr int kRetrySeconds = 30;
 
 // Executes the commands on the node.
 absl::Status Import(const Deployment& deployment, const DeployedNode& node,
@@ -35,10 +39,16 @@ absl::Status Import(const Deployment& deployment, const DeployedNode& node,
 // is only a warning, because the data matters more.
 void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
   for (const std::string& index : indexes) {
-    const absl::StatusOr<std::string> reply = order.deployment.Do(
-        order.deployment.nodes.front(), "order",
-        {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")});
-    const bool done = reply.ok() && reply->starts_with("*");
+    std::string reply;
+    WaitUntil(kRetrySeconds, [&] {
+      reply = order.deployment
+                  .Do(order.deployment.nodes.front(), "order",
+                      {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")})
+                  .value_or("");
+      return !reply.empty() && !reply.starts_with("-TRYAGAIN") &&
+             !reply.starts_with("-UNKNOWN");
+    });
+    const bool done = reply.starts_with("*");
     order.say(absl::StrCat(done ? "  " : "  warning: this has failed: ", index,
                            "\n"));
   }
@@ -55,9 +65,15 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
   const bool up = Up(fresh) == Outcome::kDone;
   if (up) CreateIndexes(fresh, files.back().indexes);
   for (const Commands& commands : files) {
-    const absl::Status done =
-        up ? Import(fresh.deployment, fresh.deployment.nodes.front(), commands)
-           : absl::UnavailableError("the new cluster does not serve");
+    absl::Status done =
+        absl::UnavailableError("the new cluster does not serve");
+    // The commands of a file may be repeated. That is not safe after -UNKNOWN:
+    // such a command could still take effect after a later file.
+    const auto imported = [&] {
+      done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
+      return !absl::StrContains(done.message(), "-TRYAGAIN");
+    };
+    if (up) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
       order.Complain(
           done.message(),

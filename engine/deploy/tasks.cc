@@ -222,9 +222,9 @@ Result Ports(const Task& task) {
 }
 
 // Starts the program in its own session, so that Ctrl-C in this terminal does
-// not reach it.
-absl::Status Spawn(const std::vector<std::string>& words,
-                   const std::string& log) {
+// not reach it. Returns its process id.
+absl::StatusOr<int> Spawn(const std::vector<std::string>& words,
+                          const std::string& log) {
   std::vector<char*> argv;
   for (const std::string& word : words) {
     argv.push_back(const_cast<char*>(word.c_str()));
@@ -245,7 +245,7 @@ absl::Status Spawn(const std::vector<std::string>& words,
       ::posix_spawn(&pid, argv[0], &files, &attributes, argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&files);
   ::posix_spawnattr_destroy(&attributes);
-  if (error == 0) return absl::OkStatus();
+  if (error == 0) return pid;
   return absl::UnavailableError(
       absl::StrCat("cannot start ", words[0], ": ", std::strerror(error)));
 }
@@ -253,8 +253,12 @@ absl::Status Spawn(const std::vector<std::string>& words,
 Result StartNode(const Task& task) {
   WR_RETURN_IF_ERROR(ReplaceFile(task.folder + "/node.toml", task.input));
   if (task.Word(0) != "systemd") {
-    WR_RETURN_IF_ERROR(
+    WR_ASSIGN_OR_RETURN(
+        const int pid,
         Spawn({task.binary, "run", "--data", task.folder}, LogOf(task.folder)));
+    // Until it has locked the folder, other commands cannot see that it runs.
+    WaitUntil(kStopSeconds,
+              [&] { return PidOf(task.folder) != 0 || ::kill(pid, 0) != 0; });
     return "";
   }
   WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
@@ -297,7 +301,8 @@ Result ImportFile(const Task& task) {
       SendCommands(task.folder, std::string(task.Word(0)), [&](Slice reply) {
         if (reply[0] != '-') {
           ++executed;
-        } else if (error.empty()) {
+        } else if (error.empty() || error.starts_with("-TRYAGAIN")) {
+          // Any other error matters more: the caller repeats after TRYAGAIN.
           error = std::string(reply);
         }
       }));

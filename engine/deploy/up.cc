@@ -41,7 +41,10 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
 void AwaitRecovery(const Order& order,
                    const std::vector<std::size_t>& started) {
   for (const std::size_t i : started) {
-    const auto recovered = [&] { return !order.deployment.Look(i).recovers(); };
+    const auto recovered = [&] {
+      const NodeState state = order.deployment.Look(i);
+      return !state.metrics.empty() && !state.recovers();
+    };
     if (WaitUntil(kServeSeconds, recovered)) continue;
     order.say(absl::StrCat("  ! ", order.deployment.nodes[i].name,
                            " still copies lost data; to see when it is done: ",
@@ -60,7 +63,7 @@ Outcome AwaitService(const Order& order,
     for (const std::size_t i : started) {
       const NodeState state = deployment.Look(i);
       leader = state.leader();
-      // A node writes its pid a moment after it has started.
+      // Under systemd, a node writes its pid a moment after it has started.
       const auto age = std::chrono::steady_clock::now() - begin;
       if (state.pid == 0 && age > std::chrono::seconds(1)) dead = i;
       if (!state.serves()) return dead < deployment.nodes.size();

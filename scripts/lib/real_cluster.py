@@ -3,21 +3,26 @@
 Used by scripts/kill-test and tests/real. Everything is on 127.0.0.1 and in the
 folder that the caller gives.
 """
+import contextlib
 import json
 import os
 import pathlib
 import re
+import select
 import signal
 import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SCENARIO = ROOT / "scenarios" / "deploy" / "three.toml"
 LEADERLESS = ROOT / "scenarios" / "deploy" / "leaderless.toml"
 START_S = 10
+PATIENCE_S = 100  # for what takes a moment on an idle machine
 GAP = 10  # between the ports for clients, peers and metrics
+CLAIMS = []  # sockets whose names reserve ports until this process ends
 
 
 def is_free(port):
@@ -32,12 +37,38 @@ def is_free(port):
 def free_ports(nodes=3):
     """A port from which on there is room for all addresses of a deployment."""
     # Below the range from which the system takes ports of outgoing connections.
-    first = 10_000 + os.getpid() * 40 % 20_000
-    for base in range(first, first + 2_000, 3 * GAP):
-        if all(is_free(base + GAP * group + node)
-               for group in range(3) for node in range(nodes)):
-            return base
+    for base in range(10_000, 30_000, 3 * GAP):
+        claim = socket.socket(socket.AF_UNIX)
+        with contextlib.suppress(OSError):
+            claim.bind(f"\0wringer-ports-{base}")
+            if all(is_free(base + GAP * group + node)
+                   for group in range(3) for node in range(nodes)):
+                CLAIMS.append(claim)
+                return base
+        claim.close()
     raise RuntimeError("no free ports on this machine")
+
+
+def wait_for(what, look):
+    """The first true result of look()."""
+    end = time.monotonic() + PATIENCE_S
+    while not (result := look()):
+        if time.monotonic() > end:
+            raise AssertionError(f"waited in vain for {what}")
+        time.sleep(0.02)
+    return result
+
+
+def end_process(pid, number=signal.SIGKILL):
+    """Returns when its last thread has ended and its files are closed."""
+    with contextlib.suppress(ProcessLookupError):
+        process = os.pidfd_open(pid)
+        try:
+            signal.pidfd_send_signal(process, number)
+            if not select.select([process], [], [], PATIENCE_S)[0]:
+                raise RuntimeError(f"pid {pid} does not end")
+        finally:
+            os.close(process)
 
 
 class Cluster:
@@ -86,37 +117,79 @@ class Cluster:
         return next((name for name, node in self.status().items()
                      if node["leads"]), None)
 
-    def kill(self, name):
-        """kill -9. False if the node does not run."""
+    def await_leader(self):
+        return wait_for("a leader", self.leader)
+
+    def by_group(self, name, metric):
+        """{2: 17, ...}: a metric of a running node."""
+        port = self.port_of(name) + 2 * GAP
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics",
+                                    timeout=PATIENCE_S) as page:
+            found = re.findall(rf'wringer_{metric}{{group="(\d+)"}} (\d+)',
+                               page.read().decode())
+        return {int(group): int(value) for group, value in found}
+
+    def await_copies(self):
+        """Until every node has on disk, and has executed, what any node has
+        executed now. Returns that place in the log of each group."""
+        names = list(self.status())
+        ends = {}
+        for name in names:
+            for group, index in self.by_group(name, "applied_index").items():
+                ends[group] = max(index, ends.get(group, 0))
+        wait_for("all copies", lambda: all(
+            self.by_group(name, metric).get(group, 0) >= end
+            for name in names for metric in ("durable_index", "applied_index")
+            for group, end in ends.items()))
+        return ends
+
+    def kill(self, name, number=signal.SIGKILL):
+        """Waits until the node has ended. False if it did not run."""
         pid = self.status()[name]["pid"]
         if pid:
-            os.kill(pid, signal.SIGKILL)
+            end_process(pid, number)
         return bool(pid)
 
     def end(self):
-        """Kills every node that still runs."""
-        for name in self.status():
-            self.kill(name)
+        """Kills every node that still runs, even if `status` misses it."""
+        ours = b"\0run\0--data\0" + os.fsencode(self.folder) + b"/"
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(OSError):
+                if ours in pathlib.Path("/proc", pid, "cmdline").read_bytes():
+                    end_process(int(pid))
 
 
 class Node:
     """A single wringerd, on ports that the system chooses, and its log."""
 
     def __init__(self, wringerd, folder):
-        self.log = tempfile.TemporaryFile("w+")
+        self.log = tempfile.TemporaryFile("a+")  # said() moves the offset
         self.process = subprocess.Popen(
             [wringerd, "run", "--data", folder, "--create",
              "--clients", "127.0.0.1:0", "--metrics", "127.0.0.1:0"],
             stderr=self.log)
-        end = time.monotonic() + START_S
+        end = time.monotonic() + PATIENCE_S
         ports = None
         while ports is None:
             ports = re.search(r"clients \S+:(\d+)   metrics \S+:(\d+)",
                               self.said())
             if self.process.poll() is not None or time.monotonic() > end:
-                raise AssertionError("no leader: " + self.said())
+                self.process.kill()
+                self.process.wait()
+                raise AssertionError("it does not start: " + self.said())
             time.sleep(0.02)
         self.port, self.metrics = ports.groups()
+        try:
+            wait_for("leaders of all groups", self.serves)
+        except AssertionError:
+            self.end(signal.SIGKILL)
+            raise
+
+    def serves(self):
+        with contextlib.suppress(OSError), urllib.request.urlopen(
+                f"http://127.0.0.1:{self.metrics}/health", timeout=PATIENCE_S):
+            return True
+        return False
 
     def said(self):
         self.log.seek(0)
@@ -131,7 +204,7 @@ class Node:
     def end(self, number):
         if self.process.poll() is None:
             self.process.send_signal(number)
-        code = self.process.wait(10)
+        code = self.process.wait(PATIENCE_S)
         self.log.close()
         return code
 

@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
 from real_cluster import (  # noqa: E402
-    Client, Cluster, Disconnected, LEADERLESS, SCENARIO)
+    Client, Cluster, Disconnected, LEADERLESS, SCENARIO, wait_for)
 
 WRINGERD = sys.argv.pop()
 WRINGER = sys.argv.pop()
@@ -96,7 +96,12 @@ class RealTest(unittest.TestCase):
         cluster = self.cluster
         for key in keys:
             self.assertEqual(self.ask("n1", "SET", key, "v"), "OK")
-        time.sleep(1.5)  # nodes note every second what is committed
+        for group, end in cluster.await_copies().items():
+            # Nodes note every second what is committed: term, index, CRC.
+            note = pathlib.Path(cluster.folder, "n1", "committed" if group == 2
+                                else f"g{group}-committed")
+            wait_for(note, lambda note=note, end=end: note.exists() and
+                     int.from_bytes(note.read_bytes()[8:16], "little") >= end)
         for name in cluster.names:
             cluster.kill(name)
         with subprocess.Popen([WRINGERD, "run", "--data", f"{cluster.folder}/n1"],
@@ -124,7 +129,7 @@ class DeployTest(RealTest):
         self.assertEqual(plan.count("would be created"), 3)
         self.assertIn("leads after", cluster.deploy("up")[1])
         self.assertIn("nothing to do", cluster.deploy("up")[1])
-        leader = cluster.leader()
+        leader = cluster.await_leader()
         others = sorted({"n1", "n2", "n3"} - {leader})
         self.assertEqual(self.ask(others[0], "SET", "k", "v"), "OK")
         self.assertTrue(cluster.kill(leader))
@@ -185,12 +190,30 @@ class DeployTest(RealTest):
         # The file still says 100ms.
         self.assertIn("runs with other options", cluster.deploy("plan")[1])
 
+    def binary_that(self, first):
+        """Options for a wringerd that runs a shell command before it starts."""
+        script = pathlib.Path(self.cluster.folder + ".wringerd")
+        script.write_text(f'#!/bin/sh\n[ "$1" != run ] || {{ {first}; }}\n'
+                          f'exec "{WRINGERD}" "$@"\n', encoding="utf-8")
+        script.chmod(0o755)
+        return "--binary", str(script)
+
+    def test_up_waits_for_a_node_that_starts_slowly(self):
+        text = self.cluster.deploy("up", *self.binary_that("sleep 1.2"))[1]
+        self.assertIn("leads after", text)
+
+    def test_add_says_that_the_new_node_has_ended(self):
+        self.cluster.deploy("up")
+        code, text = self.cluster.deploy(
+            "add", *self.binary_that("echo broken; exit 1"), check=False)
+        self.assertNotEqual(code, 0)
+        self.assertIn("n4 has ended: broken", text)
+
     def begin_and_kill(self, verb, *words):
         """kill -9 of the command as soon as it has started the new node."""
-        with subprocess.Popen(self.cluster.command(verb, *words),
-                              stdout=subprocess.PIPE) as command:
-            self.assertIn(b"started", command.stdout.readline())
-            command.kill()
+        code, text = self.cluster.deploy(
+            verb, *words, *self.binary_that("kill -9 $PPID"), check=False)
+        self.assertEqual(code, -signal.SIGKILL, text)
 
     def test_nodes_join_are_replaced_and_leave_under_load(self):
         cluster = self.cluster
@@ -208,13 +231,13 @@ class DeployTest(RealTest):
             self.assertIn("n1 n2 n4 n5 vote",
                           cluster.deploy("replace", "n3")[1])
 
-            leader = cluster.leader()
+            leader = cluster.await_leader()
             self.assertIn("is removed", cluster.deploy("remove", leader)[1])
         left = sorted({"n1", "n2", "n4", "n5"} - {leader})
-        status = cluster.status()
-        self.assertEqual(list(status), left)
-        self.assertEqual(sorted(node["role"] for node in status.values()),
-                         ["follower", "follower", "leader"])
+        self.assertEqual(list(cluster.status()), left)
+        wait_for("a leader and two followers", lambda: sorted(
+            node["role"] for node in cluster.status().values())
+            == ["follower", "follower", "leader"])
         for key, number in writers.acknowledged.items():
             self.assertGreater(number, 0)
             for name in left:
@@ -262,6 +285,7 @@ class DeployTest(RealTest):
             self.assertEqual(self.ask("n1", "SET", f"k{i}", f"v{i}"), "OK")
         self.assertEqual(self.ask("n1", "HSET", "h", "f", "1", "g", "2"), 2)
         self.ask("n1", "QUERY", "create index 'by f' on h* field f")
+        cluster.await_copies()
         self.assertEqual(cluster.deploy("rescue", check=False)[0], 2)
         for name in ("n2", "n3"):
             cluster.kill(name)
@@ -288,6 +312,7 @@ class DeployTest(RealTest):
         cluster = self.cluster
         cluster.deploy("up")
         self.assertEqual(self.ask("n3", "SET", "k", "v"), "OK")
+        cluster.await_copies()
         cluster.deploy("down")
         shutil.rmtree(f"{cluster.folder}/n2")
         cluster.deploy("up", "n2", check=False)
@@ -371,6 +396,7 @@ class DeployTest(RealTest):
         cluster.deploy("up")
         for i in range(50):
             self.assertEqual(self.ask("n1", "SET", f"k{i}", "v"), "OK")
+        cluster.await_copies()  # n3 need not be in the majority of a write
         cluster.kill("n3")
         self.restore("n1", "n2")
         cluster.deploy("up")
@@ -613,7 +639,8 @@ class HostsTest(RealTest):
                 ["redis-cli", "-p", str(self.cluster.port_of(node)), "--tls",
                  "--cacert", authority, *words],
                 capture_output=True, text=True, timeout=20, check=False)
-            if done.returncode == 0 and "TRYAGAIN" not in done.stdout:
+            if done.returncode == 0 and not done.stdout.startswith(
+                    ("TRYAGAIN", "UNKNOWN")):
                 return done.stdout.strip()
             time.sleep(0.1)
         self.fail(f"{node} does not answer {words}: {done.stdout}{done.stderr}")
@@ -818,7 +845,7 @@ class GroupsTest(RealTest):
             cluster.deploy("up")
             self.assertEqual(
                 self.ask("n1", "MSET", "a", value, "n", value, "z", value), "OK")
-            time.sleep(0.5)  # until all nodes have it
+            cluster.await_copies()
             cluster.deploy("down")
             if value == "old":
                 shutil.copytree(folder, folder + ".old",
@@ -848,6 +875,7 @@ class GroupsTest(RealTest):
                          "OK")
         self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
         self.expect("2", "n2", "n3", "n4")
+        cluster.await_copies()
         for name in ("n2", "n3"):
             cluster.kill(name)
             shutil.rmtree(f"{cluster.folder}/{name}")

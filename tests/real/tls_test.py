@@ -75,10 +75,10 @@ class TlsTest(unittest.TestCase):
 
     def ask(self, number, *words):
         """Asks until the cluster has a leader."""
-        end = time.monotonic() + 20
+        end = time.monotonic() + 100
         while True:
             reply = self.cli(number, *words)
-            if reply and "TRYAGAIN" not in reply:
+            if reply and not reply.startswith(("TRYAGAIN", "UNKNOWN")):
                 return reply
             self.assertLess(time.monotonic(), end, reply)
             time.sleep(0.1)

@@ -71,7 +71,7 @@ class UpgradeTest(unittest.TestCase):
                 for words in commands:
                     reply = connection.ask(*words)
                 connection.close()
-                if "TRYAGAIN" not in str(reply):
+                if not any(word in str(reply) for word in ("TRYAGAIN", "UNKNOWN")):
                     return reply
             except (Disconnected, OSError):
                 reply = "no connection"
@@ -94,7 +94,10 @@ class UpgradeTest(unittest.TestCase):
             self.assertLess(time.monotonic(), end)
             time.sleep(0.1)
         self.assertEqual(self.ask(2, ("SET", "n", "1")), "OK")
-        self.assertEqual(self.add(3), ["1.5"])
+        # With SET, so that it may be repeated.
+        self.assertEqual(
+            self.ask(3, ("MULTI",), ("SET", "m", "1"),
+                     ("INCRBYFLOAT", "m", "0.5"), ("EXEC",)), ["OK", "1.5"])
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Node  # noqa: E402
+from real_cluster import Node, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -102,16 +102,17 @@ class WringerdTest(unittest.TestCase):
 
     def test_values_end_when_their_time_has_come(self):
         cli = self.node.cli
-        self.assertEqual(cli("SET", "short", "v", "PX", "700"), "OK")
+        began = time.monotonic()
         self.assertEqual(cli("SET", "long", "v", "EX", "1000"), "OK")
-        self.assertEqual(cli("GET", "short"), "v")
+        self.assertEqual(cli("SET", "short", "v", "PX", "700"), "OK")
+        self.assertEqual(cli("GET", "long"), "v")
         self.node.end(signal.SIGKILL)
         time.sleep(0.7)
         cli = self.start().cli
-        end = time.monotonic() + 5
-        while cli("EXISTS", "short") == "1":
-            self.assertLess(time.monotonic(), end)
-        self.assertIn(cli("TTL", "long"), ("999", "998", "997", "996"))
+        wait_for("the end of a value", lambda: cli("EXISTS", "short") == "0")
+        left = int(cli("TTL", "long"))
+        self.assertLess(left, 1000)
+        self.assertGreater(left, 999 - (time.monotonic() - began))
         self.assertEqual(cli("DBSIZE"), "1")
 
     def test_clients_in_cluster_mode_find_the_leader(self):
