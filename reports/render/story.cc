@@ -203,8 +203,8 @@ std::string ForeignStoryText(const ForeignHistory& history,
                              const Finding& finding, const Style& style) {
   constexpr std::size_t kOpsMost = 24;
   const auto width = static_cast<std::size_t>(std::max(60, style.width));
-  std::string text = Title(finding, style);
   const std::size_t count = finding.ops.size();
+  std::string text = count == 0 ? "" : Title(finding, style);
   const std::size_t skipped = count > kOpsMost ? count - kOpsMost : 0;
   if (skipped > 0) {
     absl::StrAppend(&text, "  (", skipped, " earlier ones not shown)\n");

@@ -9,6 +9,7 @@ wringer_library(
     import_txns.cc
     judge_imported.cc
     levels.cc
+    serial_order.cc
     transactions.cc
   DEPS
     reports_check

@@ -16,6 +16,7 @@
 #include "reports/history/utf8.h"
 #include "reports/transactions/dependency_graph.h"
 #include "reports/transactions/explain_cycle.h"
+#include "reports/transactions/serial_order.h"
 
 namespace wringer::reports {
 namespace {
@@ -135,10 +136,11 @@ class ForeignTxnChecker {
                                                txn.call, txn.ret}
                                     : TxnTimes{alone, 0, ForeignTxn::kNever});
     }
-    DependencyGraph graph(std::move(times));
+    DependencyGraph graph(times);
     history_.lists ? LinkLists(&graph) : LinkRegisters(&graph);
     const bool dependent = graph.edges() > 0;
     AddCycles(&graph);
+    if (!history_.lists) SearchOrders(times);
     result_.steps = graph.edges();
     Summarise(dependent);
     return std::move(result_);
@@ -641,7 +643,77 @@ class ForeignTxnChecker {
     }
   }
 
+  // The committed transactions; each other one is there without steps.
+  // REQUIRES: no anomaly that serializability forbids was found.
+  std::vector<RegisterTxn> RegisterTxns(
+      const std::vector<TxnTimes>& times) const {
+    std::vector<RegisterTxn> txns;
+    for (std::uint32_t i = 0; i < times.size(); ++i) {
+      txns.push_back({.times = times[i]});
+      const ForeignTxn& txn = history_.txns[i];
+      for (std::uint32_t j = 0; committed_[i] && j < txn.count; ++j) {
+        const TxnStep& step = history_.steps[txn.first + j];
+        if (step.kind != TxnStep::Kind::kRead &&
+            WriterOf(step.key, step.value).last) {
+          txns[i].writes.push_back(step.key);
+        }
+      }
+    }
+    static_assert(kNobody == RegisterTxn::kInitial);
+    for (const Read& read : reads_) {
+      txns[read.txn].reads.push_back(
+          {read.key, WriterOf(read.key, read.value).txn});
+    }
+    return txns;
+  }
+
+  // Tries the serial levels that no cycle refutes, the strongest first: its
+  // search is the fastest, and its order is valid for the others too.
+  void SearchOrders(const std::vector<TxnTimes>& times) {
+    constexpr std::pair<TxnLevel, Anomaly> kSerial[] = {
+        {TxnLevel::kStrict, Anomaly::kG2Realtime},
+        {TxnLevel::kStrongSession, Anomaly::kG2Process},
+        {TxnLevel::kSerializable, Anomaly::kG2}};
+    const std::vector<TxnLevel> open = LevelsThatHold(found_);
+    if (!absl::c_linear_search(open, TxnLevel::kSerializable)) return;
+    const std::vector<RegisterTxn> txns = RegisterTxns(times);
+    std::optional<std::pair<Anomaly, SerialOrder>> weakest;
+    for (const auto& [level, anomaly] : kSerial) {
+      if (!absl::c_linear_search(open, level)) continue;
+      SerialOrder order = FindSerialOrder(txns, history_.keys.size(), level,
+                                          5'000'000 + 200 * txns.size());
+      if (order.result == SerialOrder::Result::kFound) break;
+      if (order.result == SerialOrder::Result::kNone) {
+        weakest = {anomaly, std::move(order)};
+      } else if (level == level_) {
+        search_ended_ = true;
+      }
+    }
+    if (!weakest) return;
+    AddNoOrder(weakest->first, weakest->second);
+    if (weakest->first != Anomaly::kG2) return;
+    AddDoubt(TxnLevel::kSnapshot,
+             "no serial order exists, and the check cannot tell whether "
+             "write skew is the only reason");
+  }
+
   // ---- findings ----
+
+  void AddNoOrder(Anomaly anomaly, const SerialOrder& order) {
+    Finding finding{.kind = std::string(AnomalyName(anomaly))};
+    finding.explanation.push_back(
+        "The search found no order of the transactions. It came furthest with "
+        "these left:");
+    for (const std::uint32_t txn : order.left) {
+      finding.explanation.push_back(absl::StrCat(TextOf(txn), "."));
+      finding.at_ns =
+          std::max<std::int64_t>(finding.at_ns, history_.txns[txn].line);
+    }
+    finding.explanation.push_back(absl::StrCat(
+        "So each order of the writes gives a cycle: ", AnomalyName(anomaly),
+        ", or a worse one."));
+    Add(anomaly, std::move(finding));
+  }
 
   std::string TextOf(std::uint32_t txn) const {
     return ForeignTxnText(history_, history_.txns[txn]);
@@ -740,6 +812,11 @@ class ForeignTxnChecker {
           absl::StrCat("found: ", absl::StrJoin(names, ", ")));
     }
     NoteLevels();
+    if (search_ended_ && result_.holds()) {
+      result_.notes.push_back(
+          "there is no cycle, but the search for an order of the writes ended "
+          "early, so an anomaly may be missed");
+    }
     if (unknown_sources_ > 0) {
       result_.notes.push_back(
           absl::StrCat(unknown_sources_ == 1
@@ -767,6 +844,7 @@ class ForeignTxnChecker {
   std::vector<Read> reads_;
   std::optional<Cycle> lost_update_;
   std::optional<Doubt> doubt_;
+  bool search_ended_ = false;  // for `level_`, without a result
   std::size_t spare_edges_ = 0;
   std::vector<bool> committed_;
   std::vector<Anomaly> found_;

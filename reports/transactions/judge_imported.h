@@ -4,8 +4,8 @@
 // earlier versions, so the longest list of a key gives their order. In
 // rw-register, nil is the first version, and a transaction that reads a version
 // and writes another one orders the two. Other writes are ordered by real time,
-// which counts only for strict serializability. So fewer anomalies can be
-// found.
+// which counts only for strict serializability. If that shows no cycle, a
+// search tries the remaining orders (serial_order.h).
 //
 // The names of the anomalies, and the levels that they violate, follow Elle
 // (Kingsbury and Alvaro, "Elle: inferring isolation anomalies from experimental

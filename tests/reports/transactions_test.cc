@@ -113,6 +113,21 @@ TEST(ForeignTransactions, NamesTheAnomalyOfRegisters) {
   EXPECT_EQ(Registers({"[:w x 1] [:r x 2]", "[:w x 2]"}), "internal");
 }
 
+// No read tells which of the two writes was first, and both orders are wrong.
+TEST(ForeignTransactions, SearchesForTheOrderOfWrites) {
+  const std::vector<std::string> writes = {"[:w x 1] [:w y 1]",
+                                           "[:w x 2] [:w y 2]"};
+  const auto with = [&writes](const std::string& read) {
+    return Registers({writes[0], writes[1], read}, TxnLevel::kSerializable);
+  };
+  EXPECT_EQ(with("[:r x 1] [:r y 2]"), "G2-item");
+  EXPECT_EQ(with("[:r x 1] [:r y 1]"), "");
+  // The first choice, the first write, is the wrong one here.
+  EXPECT_EQ(Registers({writes[0], "[:w x 2] [:w z 2]", "[:r x 1] [:r z 2]",
+                       "[:r x 2]"}),
+            "");
+}
+
 TEST(ForeignTransactions, WeakerLevelsAllowMore) {
   const std::vector<std::string> skew = {"[:r x []] [:append y 1]",
                                          "[:r y []] [:append x 1]"};
