@@ -130,19 +130,6 @@ std::vector<std::string> PromisesOf(bool ended_well, Recording* recording) {
   return promises;
 }
 
-// Whether one call wrote all promises, after the last change or sync of a file.
-bool PromisesCameAtTheEnd(const Recording& recording) {
-  const auto& all = recording.operations;
-  const auto first = absl::c_find_if(all, [](const FileOperation& op) {
-    return op.kind == FileOperation::Kind::kPromise;
-  });
-  return recording.promise_writes == 1 &&
-         std::all_of(first, all.end(), [](const FileOperation& op) {
-           return op.kind == FileOperation::Kind::kPromise ||
-                  op.kind == FileOperation::Kind::kClose;
-         });
-}
-
 std::vector<ProgramStep> StepsBefore(const Recording& recording,
                                      const SmallestLoss& loss) {
   std::set<std::size_t> shown(loss.lost.begin(), loss.lost.end());
@@ -345,14 +332,6 @@ class ProgramCheck {
     result_.operations =
         all.size() - recording.setup - result_.promises - result_.syncs;
     result_.unfollowed = recording.unfollowed;
-    if (!options_.printed_acks.empty() && result_.promises > 1 &&
-        PromisesCameAtTheEnd(recording)) {
-      result_.unfollowed.push_back(
-          "the moments of the promises: all were printed at once at the end, "
-          "so the output is probably buffered. Flush after each line, or start "
-          "the program with stdbuf -oL. If they are one promise, let --ack "
-          "match only the last line");
-    }
     result_.asynchronous = recording.asynchronous;
     result_.outside = WrittenOutside(recording);
     if (result_.operations == 0) {

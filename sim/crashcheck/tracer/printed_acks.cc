@@ -25,6 +25,9 @@ absl::StatusOr<std::unique_ptr<PrintedAcks>> PrintedAcks::Make(
 }
 
 void PrintedAcks::Copy() {
+  constexpr std::uint64_t kStdioBuffer = 4096;
+  const std::uint64_t from = read_;
+  int promises = 0;
   char buffer[4096];
   ssize_t n = 0;
   while ((n = ::pread(output_, buffer, sizeof buffer, off_t(read_))) > 0) {
@@ -34,15 +37,17 @@ void PrintedAcks::Copy() {
         line_ += c;
         continue;
       }
-      Judge(line_);
+      promises += Judge(line_);
       line_.clear();
     }
   }
+  const bool full_buffer = read_ - from >= kStdioBuffer && !line_.empty();
+  if (promises > 1 || (promises == 1 && full_buffer)) buffered_ = true;
 }
 
-void PrintedAcks::Judge(const std::string& line) {
+bool PrintedAcks::Judge(const std::string& line) {
   regmatch_t found[2];
-  if (::regexec(&pattern_, line.c_str(), 2, found, 0) != 0) return;
+  if (::regexec(&pattern_, line.c_str(), 2, found, 0) != 0) return false;
   const regmatch_t& group = found[1];
   const std::string promise = absl::StrCat(
       group.rm_so < 0 ? line
@@ -52,6 +57,7 @@ void PrintedAcks::Judge(const std::string& line) {
   const int file = ::open(acks_.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
   (void)!::write(file, promise.data(), promise.size());
   ::close(file);
+  return true;
 }
 
 }  // namespace wringer::sim

@@ -30,17 +30,22 @@ class PrintedAcks {
   }
   // Copies the matching lines that were printed since the last call.
   void Copy();
+  // True if one write had several promises, or a promise in what looks like a
+  // full buffer. Then the program made a promise earlier than it was seen.
+  bool buffered() const { return buffered_; }
 
  private:
   PrintedAcks(int output, std::string acks)
       : output_(output), acks_(std::move(acks)) {}
-  void Judge(const std::string& line);
+  // Copies the line and returns true if it is a promise.
+  bool Judge(const std::string& line);
 
   const int output_;
   const std::string acks_;
   struct stat file_{};
   regex_t pattern_{};
   std::uint64_t read_ = 0;
+  bool buffered_ = false;
   std::string line_;  // the incomplete last line
 };
 

@@ -105,7 +105,6 @@ struct Recording {
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
-  std::size_t promise_writes = 0;  // calls that wrote one or more promises
   int exit_code = 0;       // 128 + signal if a signal killed the program
   bool timed_out = false;  // the tracer killed it at its time limit
   // One element per call that needed free space, and one per call that synced.

@@ -169,6 +169,13 @@ class Tracer {
     }
     mirror_.RecordMappedWrites(true);
     reader_.ReadAcks();
+    if (printed_ != nullptr && printed_->buffered()) {
+      recording_.unfollowed.push_back(
+          "the moments of the promises: many lines were printed at once, so "
+          "the output is probably buffered. Flush after each line, or start "
+          "the program with stdbuf -oL. If the lines are one promise, let "
+          "--ack match only the last line");
+    }
     if (mirror_.mismatch().empty()) return absl::OkStatus();
     return absl::DataLossError(mirror_.mismatch());
   }
@@ -343,7 +350,6 @@ class Tracer {
     reader_.End(call, info.exit.rval, under_way_.empty());
     mirror_.set_place({});
     if (reader_.promises() == promises) return;
-    ++recording_.promise_writes;
     if (options_.on_promise) options_.on_promise();
   }
 

@@ -310,10 +310,17 @@ class Programs(house.InScratch):
     def test_buffered_promises_are_no_pass(self):
         verify = "test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS)"
         script = self.write("save.py", PRINT_BEFORE_SYNC)
-        for flags, code, said in (("", 1, "never synced"),
-                                  ("-E ", 4, "output is probably buffered")):
-            with self.subTest(flags):
-                done, text = self.check(PYTHON + flags + script, verify,
+        # One promise, and then a part of a line, as in a full buffer.
+        block = self.write("block.py", "import os\n"
+                           "os.write(1, b'saved\\n' + b'.' * 4090)\n")
+        buffered = "output is probably buffered"
+        for run, code, said in (
+                (PYTHON + script, 1, "never synced"),
+                (f"{PYTHON}-E {script}", 4, buffered),
+                (f"{PYTHON}-E {script}; touch later", 4, buffered),
+                (f"echo 1 > log; sync log; {PYTHON}{block}", 4, buffered)):
+            with self.subTest(run):
+                done, text = self.check(run, verify,
                                         "--ack", "^saved", setup="touch log",
                                         env={"PYTHONUNBUFFERED": ""})
                 self.assertEqual(done.returncode, code, text)
