@@ -321,6 +321,11 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
         "cannot change",
         "set workload.pace = \"open 500/s\", or a think time: \"closed 5ms\"");
   }
+  // The load generator steps through every hour of every day.
+  if (w.day.length > 0 && w.day.length < 24 * kMillisecond) {
+    diagnostics->Error("workload.day.length", "this day is too short",
+                       "set \"24ms\" or more, or \"0s\" for no daily curve");
+  }
   CheckResp(s, diagnostics);
   CheckScript(s, diagnostics);
   CheckWriteLevel(s, diagnostics);

@@ -60,6 +60,12 @@ void UnknownLevel(const DocValue& value, Slice what, const Slice (&words)[n],
 Mistake ParseDelay(Slice text, Delay* delay) {
   constexpr Slice kTail = "exp ";
   *delay = {};
+  // A longer delay could overflow the simulated time.
+  constexpr Nanos kLongest = Nanos{30 * 86'400} * kSecond;
+  const auto too_long = [text] {
+    return Mistake{absl::StrCat("this delay is too long: \"", text, "\""),
+                   "each part of a delay is at most \"720h\""};
+  };
   Slice rest = text;
   const std::size_t tail = rest.find(kTail);
   if (tail != Slice::npos) {
@@ -71,6 +77,7 @@ Mistake ParseDelay(Slice text, Delay* delay) {
                                 "write \"1ms..3ms + exp 500us\""}
                       : bad;
     }
+    if (delay->tail > kLongest) return too_long();
     rest = absl::StripTrailingAsciiWhitespace(rest.substr(0, tail));
     if (rest.empty()) {
       return {};
@@ -91,6 +98,7 @@ Mistake ParseDelay(Slice text, Delay* delay) {
                          "\""),
             "delays are \"0s\" or more"};
   }
+  if (range.high > kLongest) return too_long();
   delay->low = range.low;
   delay->high = range.high;
   return {};
