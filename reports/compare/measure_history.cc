@@ -14,12 +14,12 @@ namespace {
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::int64_t kAll = 1'000'000;
 
-// Reads or writes of the load.
+// Reads, writes or scans of the load.
 struct Stream {
   Histogram latency;
   std::int64_t answers = 0;  // answers before the load ended
 
-  // `op` is an operation or a transaction.
+  // `op` is an operation, a scan or a transaction.
   template <typename Op>
   void Add(const Op& op, std::int64_t to_ns) {
     if (op.outcome != Outcome::kOk) return;
@@ -39,14 +39,7 @@ void FillLatency(const Stream& stream, Measure p50, Measure p99, Measure p999,
   }
 }
 
-void FillScans(const History& history, std::int64_t from_ns, std::int64_t to_ns,
-               MeasuredValues* values) {
-  Histogram latency;
-  for (const Scan& scan : history.scans()) {
-    if (scan.call_ns < from_ns || scan.call_ns >= to_ns) continue;
-    if (scan.outcome == Outcome::kOk)
-      latency.Add(scan.return_ns - scan.call_ns);
-  }
+void FillScans(const Histogram& latency, MeasuredValues* values) {
   const bool any = latency.count() > 0;
   (*values)[std::size_t(Measure::kScanP50)] =
       any ? latency.Quantile(500'000) : kNoValue;
@@ -119,14 +112,18 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
     if (txn.call_ns < from_ns || txn.call_ns >= to_ns) continue;
     (txn.ReadsOnly() ? reads : writes).Add(txn, to_ns);
   }
+  Stream scans;
+  for (const Scan& scan : history.scans()) {
+    if (scan.call_ns >= from_ns && scan.call_ns < to_ns) scans.Add(scan, to_ns);
+  }
   FillLatency(writes, Measure::kWriteP50, Measure::kWriteP99,
               Measure::kWriteP999, values);
   FillLatency(reads, Measure::kReadP50, Measure::kReadP99, Measure::kReadP999,
               values);
   const std::int64_t length = std::max<std::int64_t>(1, to_ns - from_ns);
   (*values)[std::size_t(Measure::kThroughput)] =
-      (reads.answers + writes.answers) * kSecondNs / length;
-  FillScans(history, from_ns, to_ns, values);
+      (reads.answers + writes.answers + scans.answers) * kSecondNs / length;
+  FillScans(scans.latency, values);
   FillRegions(history, from_ns, to_ns, regions, values);
   FillStaleness(history, from_ns, to_ns, values);
 }
