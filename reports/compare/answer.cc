@@ -195,26 +195,29 @@ void AddWin(const std::string& cell, Measure measure, Wins* wins) {
 }
 
 Wins WinsOf(const Comparison& comparison) {
-  const std::vector<Choice> choices = Choose(comparison);
   Wins wins;
-  std::vector<std::size_t> winners;
-  for (const Choice& choice : choices) {
+  std::vector<ComparedCell> winners;
+  for (const Choice& choice : Choose(comparison)) {
     if (choice.next && !choice.difference.clear()) continue;
     AddWin(comparison.cells[choice.cell].name, choice.measure, &wins);
-    winners.push_back(choice.cell);
+    winners.push_back(comparison.cells[choice.cell]);
   }
-  if (winners.empty()) return wins;
   // Several designs may be equally good in a measure. The first of them still
-  // wins that measure if it is clearly better in it than all winners of other
-  // measures.
-  for (const Choice& choice : choices) {
-    if (!choice.next || choice.difference.clear()) continue;
-    const ComparedCell& best = comparison.cells[choice.cell];
-    const bool better = absl::c_all_of(winners, [&](std::size_t winner) {
-      return DifferenceOf(best, comparison.cells[winner], choice.measure)
-          .clear();
-    });
-    if (better) AddWin(best.name, choice.measure, &wins);
+  // wins that measure if it is clearly better in it than another design of the
+  // front, and than all winners of other measures.
+  Comparison front;
+  front.best = comparison.best;
+  for (const std::size_t i : Front(comparison)) {
+    front.cells.push_back(comparison.cells[i]);
+  }
+  for (const Choice& choice : Choose(front)) {
+    const ComparedCell& best = front.cells[choice.cell];
+    const auto worse = [&](const ComparedCell& other) {
+      return DifferenceOf(best, other, choice.measure).clear();
+    };
+    if (absl::c_any_of(front.cells, worse) && absl::c_all_of(winners, worse)) {
+      AddWin(best.name, choice.measure, &wins);
+    }
   }
   return wins;
 }
@@ -236,6 +239,24 @@ std::string ClientLimits(const Comparison& comparison) {
       "cluster may have served earlier: ",
       absl::StrJoin(cells, ", "),
       ". A shorter workload.timeout shows the cluster's own time.");
+}
+
+// True if some cells differ only in `axis`, and all such cells had equal runs.
+bool ChangedNothing(const Comparison& comparison, std::size_t axis) {
+  const auto same = [](const ComparedRun& a, const ComparedRun& b) {
+    return a.defect.empty() && a.digest == b.digest && a.values == b.values;
+  };
+  bool compared = false;
+  for (const ComparedCell& a : comparison.cells) {
+    for (const ComparedCell& b : comparison.cells) {
+      std::vector<std::string> values = a.values;
+      values[axis] = b.values[axis];
+      if (&a == &b || values != b.values) continue;
+      if (!absl::c_equal(a.runs, b.runs, same)) return false;
+      compared = true;
+    }
+  }
+  return compared;
 }
 
 // How each measure changes from the first load to the last one.
@@ -346,7 +367,7 @@ std::string TradeOffs(const Comparison& comparison) {
   for (const std::size_t i : front) names.push_back(comparison.cells[i].name);
   return absl::StrCat("Best trade-offs: ", absl::StrJoin(names, "; "),
                       ". Each other design is worse than one of these in some "
-                      "measure above, and better in none.");
+                      "measure above, and clearly better in none.");
 }
 
 std::vector<std::string> RefusedCells(const Comparison& comparison) {
@@ -437,6 +458,12 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
   }
   if (std::string limits = ClientLimits(comparison); !limits.empty()) {
     notes.push_back(std::move(limits));
+  }
+  for (std::size_t axis = 0; axis < comparison.axes.size(); ++axis) {
+    if (!ChangedNothing(comparison, axis)) continue;
+    notes.push_back(absl::StrCat(comparison.axes[axis],
+                                 " changed nothing in these runs: they do not "
+                                 "use it, or other settings override it."));
   }
   if (!IntervalOfMedian(seeds)) {
     notes.push_back(

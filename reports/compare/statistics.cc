@@ -9,6 +9,9 @@
 namespace wringer::reports {
 namespace {
 
+// The cost of a measure for which no run has a value.
+constexpr std::int64_t kNoCost = std::numeric_limits<std::int64_t>::max();
+
 std::int64_t ValueOf(const ComparedRun& run, Measure measure) {
   return run.values[std::size_t(measure)];
 }
@@ -49,7 +52,7 @@ std::size_t CoinsBelow(std::size_t n) {
 // always better.
 std::int64_t Cost(const ComparedCell& cell, Measure measure) {
   const Spread spread = SpreadOf(cell, measure);
-  if (spread.runs == 0) return std::numeric_limits<std::int64_t>::max();
+  if (spread.runs == 0) return kNoCost;
   return Info(measure).more_is_better ? -spread.figure : spread.figure;
 }
 
@@ -71,9 +74,10 @@ bool Dominates(const ComparedCell& a, const ComparedCell& b,
   for (const Measure measure : measures) {
     const std::int64_t cost_a = Cost(a, measure);
     const std::int64_t cost_b = Cost(b, measure);
+    const bool known = std::max(cost_a, cost_b) != kNoCost;
+    if (known && Blurred(Info(measure), cost_a, cost_b)) continue;
     if (cost_a > cost_b) return false;
-    better =
-        better || (cost_a < cost_b && !Blurred(Info(measure), cost_a, cost_b));
+    better = better || cost_a < cost_b;
   }
   return better;
 }
@@ -171,13 +175,16 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison) {
 
 std::vector<std::size_t> Front(const Comparison& comparison) {
   const std::vector<std::size_t> cells = SafestCells(comparison);
-  std::vector<std::size_t> front;
+  // Dominates ignores small differences, so cells may beat each other in a
+  // cycle. Only a cell that is still in the front can remove another one. So
+  // the front never becomes empty.
+  std::vector<std::size_t> front = cells;
   for (const std::size_t i : cells) {
-    const bool beaten = absl::c_any_of(cells, [&](std::size_t other) {
+    const bool beaten = absl::c_any_of(front, [&](std::size_t other) {
       return Dominates(comparison.cells[other], comparison.cells[i],
                        comparison.best);
     });
-    if (!beaten) front.push_back(i);
+    if (beaten) std::erase(front, i);
   }
   return front;
 }

@@ -66,6 +66,7 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
 // The Pareto front of the safest cells. A cell is left out if another one is at
 // least as good in every measure of `comparison.best`, and better in one.
+// Differences within MeasureInfo::blur do not count.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.

@@ -1,5 +1,6 @@
 #include "reports/compare/yearly.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -28,13 +29,14 @@ double Combinations(std::uint32_t n, std::uint32_t k) {
 }
 
 // The share of the time in which more than `can_lose` of `nodes` are down.
-double ShareDown(const FailureRates& rates, const OneFailure& one) {
+double ShareDown(const FailureRates& rates, std::uint32_t nodes,
+                 std::uint32_t can_lose) {
   const double load = rates.failures * rates.repair_hours / kHours;
   const double down = load / (1 + load);
   double share = 0;
-  for (std::uint32_t k = one.can_lose + 1; k <= one.nodes; ++k) {
-    share += Combinations(one.nodes, k) * Power(down, k) *
-             Power(1 - down, one.nodes - k);
+  for (std::uint32_t k = can_lose + 1; k <= nodes; ++k) {
+    share +=
+        Combinations(nodes, k) * Power(down, k) * Power(1 - down, nodes - k);
   }
   return share;
 }
@@ -100,12 +102,18 @@ Year YearOf(const FailureRates& rates, const OneFailure& one) {
   Year year;
   const double failures = rates.failures * one.nodes;
   year.failover_seconds = failures * one.outage_seconds;
-  year.outage_seconds =
-      year.failover_seconds + kSeconds * ShareDown(rates, one);
+  const std::uint32_t size = one.groups > 1 ? one.group_size : one.nodes;
+  const double down =
+      std::min(ShareDown(rates, one.nodes, one.can_lose),
+               one.groups * ShareDown(rates, size, one.can_lose));
+  year.outage_seconds = year.failover_seconds + kSeconds * down;
   year.lost_writes = failures * one.lost_writes;
+  const double sets_of_disks =
+      std::min(Combinations(one.nodes, one.copies),
+               one.groups * Combinations(size, one.copies));
   // One disk fails, and then the other copies before the first is rebuilt.
   year.disk_losses =
-      one.copies * Combinations(one.nodes, one.copies) * rates.disks *
+      one.copies * sets_of_disks * rates.disks *
       Power(rates.disks * rates.rebuild_hours / kHours, one.copies - 1);
   return year;
 }

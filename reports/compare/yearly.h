@@ -13,6 +13,10 @@
 // Probability and Statistics with Reliability, Queuing and Computer Science
 // Applications, chapter 8).
 //
+// With several groups, an outage or a loss in any group counts. The formula
+// adds up the groups, but never gives more than if any set of nodes shared a
+// group.
+//
 // Error: the formula assumes that nodes fail independently. In data centres a
 // large share of failures comes in bursts (Ford et al., Availability in
 // Globally Distributed Storage Systems, OSDI 2010), so take the second term as
@@ -43,10 +47,12 @@ std::string ParseRates(Slice text, FailureRates* rates);
 // and from runs with one failure each.
 struct OneFailure {
   std::uint32_t nodes = 1;
-  std::uint32_t can_lose = 0;  // nodes that may fail without an outage
-  std::uint32_t copies = 1;    // copies of a write when it is acknowledged
-  double outage_seconds = 0;   // mean over the runs
-  double lost_writes = 0;      // mean over the runs
+  std::uint32_t groups = 1;
+  std::uint32_t group_size = 1;  // nodes of a group, if there are several
+  std::uint32_t can_lose = 0;    // nodes that may fail without an outage
+  std::uint32_t copies = 1;      // copies of a write when it is acknowledged
+  double outage_seconds = 0;     // mean over the runs
+  double lost_writes = 0;        // mean over the runs
 };
 
 struct Year {

@@ -42,7 +42,9 @@ class InSync final : public ClusterState {
 }  // namespace
 
 std::uint32_t NodesItCanLose(const Scenario& scenario) {
-  const std::uint32_t nodes = scenario.cluster.nodes;
+  const std::uint32_t nodes = scenario.cluster.groups > 1
+                                  ? scenario.cluster.copies
+                                  : scenario.cluster.nodes;
   std::uint32_t lost = 0;
   while (lost + 1 < nodes &&
          DesignOf(scenario).CanSpareLost(scenario, InSync(nodes, lost + 1))) {

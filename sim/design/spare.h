@@ -10,6 +10,7 @@ namespace wringer::sim {
 
 // Calls Design::CanSpareLost for a cluster in which all replicas are in sync.
 // The nodes with the lowest ids are lost, which includes the first leader.
+// With several groups, the result is for the nodes of one group.
 std::uint32_t NodesItCanLose(const Scenario& scenario);
 
 }  // namespace wringer::sim

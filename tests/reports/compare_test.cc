@@ -125,6 +125,36 @@ TEST(Choice, AMeasureWithTwoBestDesignsStillCounts) {
   EXPECT_EQ(Headline(c), "Take btree for disk space; lsm for write, p99.");
 }
 
+// Designs "a", "b", ... with these median latencies of writes, reads and scans.
+Comparison WithLatencies(const std::vector<std::vector<std::int64_t>>& cells) {
+  Comparison c;
+  c.best = {Measure::kWriteP50, Measure::kReadP50, Measure::kScanP50};
+  for (const std::vector<std::int64_t>& values : cells) {
+    c.cells.push_back(Cell(std::string(1, char('a' + c.cells.size())),
+                           c.best[0], std::vector<std::int64_t>(8)));
+    for (ComparedRun& run : c.cells.back().runs) {
+      for (std::size_t i = 0; i < values.size(); ++i) {
+        run.values[std::size_t(c.best[i])] = values[i];
+      }
+    }
+  }
+  return c;
+}
+
+TEST(Choice, EqualDesignsDoNotHideADifference) {
+  EXPECT_EQ(Headline(WithLatencies({{10, 40}, {10, 40}, {40, 10}, {40, 10}})),
+            "Take a for write, median; c for read, median.");
+  // "c" and "d" are better only within the error of the model.
+  EXPECT_EQ(Headline(WithLatencies({{10, 27}, {10, 27}, {90, 26}, {90, 26}})),
+            "Take a, or b: they are equally good.");
+}
+
+TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
+  EXPECT_FALSE(
+      Front(WithLatencies({{100, 108, 116}, {116, 100, 108}, {108, 116, 100}}))
+          .empty());
+}
+
 TEST(Choice, NothingIsRecommendedWithoutEnoughToCompare) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) cell.runs.resize(3);
@@ -283,6 +313,15 @@ TEST(Yearly, AddsFailoversAndNodesThatAreDownTogether) {
   EXPECT_DOUBLE_EQ(three.lost_writes, 24);
   EXPECT_NEAR(three.outage_seconds - 6, 3 * 4 * 4 * 3'600 / 8'766.0, 0.1);
   EXPECT_LT(three.disk_losses, one.disk_losses / 1'000);
+  // Three groups on nine nodes cost three times as much as one on three nodes.
+  const Year nine = YearOf(rates, {.nodes = 9,
+                                   .groups = 3,
+                                   .group_size = 3,
+                                   .can_lose = 1,
+                                   .copies = 2,
+                                   .outage_seconds = 0.5});
+  EXPECT_DOUBLE_EQ(nine.outage_seconds, 3 * three.outage_seconds);
+  EXPECT_DOUBLE_EQ(nine.disk_losses, 3 * three.disk_losses);
   for (const char* wrong :
        {"", "failures=4", "failures=4,repair=1,disks=1,rebuild=1h",
         "failures=-1,repair=1h,disks=1,rebuild=1h",

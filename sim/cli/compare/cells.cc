@@ -69,6 +69,11 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
   std::vector<Axis> axes;
   for (const std::string& text : options.axes) {
     WR_ASSIGN_OR_RETURN(Axis axis, ParseAxis(text));
+    if (absl::c_any_of(axes,
+                       [&](const Axis& a) { return a.key == axis.key; })) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          axis.key, " is an axis twice: give all its values in one --axis"));
+    }
     axes.push_back(std::move(axis));
   }
   if (axes.empty() && base.matrix) axes = base.matrix->axes;
@@ -138,8 +143,21 @@ class MatrixMaker {
           NameOfCell(matrix_.axes, cell.labels), ": ", FirstError(read)));
       return;
     }
+    for (const settings::Diagnostic& warning : read.diagnostics) Keep(warning);
     cell.scenario = *std::move(read.scenario);
     matrix_.cells.push_back(std::move(cell));
+  }
+
+  // Keeps a warning if it is new and about the value of an axis.
+  void Keep(const settings::Diagnostic& warning) {
+    const std::string& line = warning.source_line;
+    const bool known = absl::c_any_of(matrix_.warnings, [&](const auto& other) {
+      return other.message == warning.message;
+    });
+    if (!known &&
+        absl::c_linear_search(matrix_.axes, line.substr(0, line.find('=')))) {
+      matrix_.warnings.push_back(warning);
+    }
   }
 
   const CompareOptions& options_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "engine/settings/diagnostic.h"
 #include "sim/cli/compare_designs.h"
 #include "sim/scenario/scenario.h"
 
@@ -24,6 +25,8 @@ struct DesignMatrix {
   std::vector<DesignCell> cells;  // the last axis varies fastest
   // Invalid combinations with the reason: "quorum, raft: why".
   std::vector<std::string> left_out;
+  // The distinct warnings about the values of the axes.
+  std::vector<settings::Diagnostic> warnings;
   std::size_t baseline = 0;  // index in cells
 };
 

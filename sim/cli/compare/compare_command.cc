@@ -51,7 +51,52 @@ constexpr Measure kUsualBest[] = {
     Measure::kStaleReads,        Measure::kSyncs,    Measure::kDiskWritten,
     Measure::kWriteAmplification};
 
-constexpr const char* kUsualNeeds[] = {"lost_acks==0", "sums"};
+// Returns the conditions that are added to `given`. A design that loses
+// acknowledged writes, or loses money in transfers, is never the best, unless a
+// condition allows lost writes.
+std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
+  ComparedRun one_lost;
+  one_lost.values[std::size_t(Measure::kLostAcks)] = 1;
+  bool losses = true;
+  bool sums = true;
+  for (const reports::Need& need : given) {
+    if (absl::StartsWith(need.text, "lost_acks")) {
+      losses = false;
+      if (reports::Meets(one_lost, need)) sums = false;
+    }
+    if (need.text == "lost-acks") losses = false;
+    if (need.text == "sums") sums = false;
+  }
+  std::vector<reports::Need> usual;
+  if (losses) reports::ParseNeed("lost_acks==0", &usual.emplace_back());
+  if (sums) reports::ParseNeed("sums", &usual.emplace_back());
+  return usual;
+}
+
+// Returns why the runs of `cell` do not show what one failure of a node costs,
+// or "" if they show it.
+std::string WhyNoYear(const sim::Scenario& scenario,
+                      const reports::ComparedCell& cell) {
+  const bool stops_a_node =
+      absl::c_any_of(scenario.faults.timeline, [](const sim::FaultSpec& fault) {
+        return fault.kind == sim::FaultKind::kCrash ||
+               fault.kind == sim::FaultKind::kPowerLoss ||
+               fault.kind == sim::FaultKind::kWipe;
+      });
+  for (const ComparedRun& run : cell.runs) {
+    if (!run.defect.empty()) return "a run had a defect";
+    if (!run.dead.empty()) return "the cluster did not serve again";
+    if (!stops_a_node || run.faults_planned != 1 || run.faults_effective != 1) {
+      return "each run must have exactly one fault: a crash, power loss or "
+             "wipe that has an effect";
+    }
+    if (run.values[std::size_t(Measure::kWriteOutage)] == reports::kNoValue ||
+        run.values[std::size_t(Measure::kLostAcks)] == reports::kNoValue) {
+      return "a run did not measure write outages or lost writes";
+    }
+  }
+  return "";
+}
 
 std::string PathWithSettings(const char* command, const std::string& path,
                              const std::vector<std::string>& settings) {
@@ -90,7 +135,7 @@ class Compare {
                            : !missing_.empty() ? kToolFailed
                                                : kHeld;
     if (incomplete != kHeld && !KeepWholeSeeds()) return incomplete;
-    if (usual_needs_) DropUntestedNeeds();
+    DropUntestedNeeds();
     if (!options_.rates.empty()) AddYears();
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
@@ -124,6 +169,7 @@ class Compare {
     absl::StatusOr<DesignMatrix> matrix = MakeDesigns(options_, *base);
     if (!matrix.ok()) return Complain(matrix.status().message());
     matrix_ = *std::move(matrix);
+    PrintDiagnostics(common_, matrix_.warnings);
     seeds_ = options_.seeds.value_or(base->matrix ? base->matrix->seeds
                                                   : sim::MatrixSpec().seeds);
     if (seeds_ == 0) return Complain("a comparison needs at least one seed");
@@ -172,25 +218,18 @@ class Compare {
   }
 
   // Sets the conditions (--where) and the measures (--best) that select the
-  // best design. The command line overrides the file. A design that loses
-  // acknowledged writes, or loses money in transfers, is never the best, unless
-  // a condition says how many writes may be lost.
+  // best design. The command line overrides the file.
   int SetGoals(const sim::MatrixSpec& spec) {
-    std::vector<std::string> needs =
-        options_.needs.empty() ? spec.where : options_.needs;
-    usual_needs_ = absl::c_none_of(needs, [](const std::string& text) {
-      return absl::StartsWith(text, "lost_acks") || text == "lost-acks";
-    });
-    if (usual_needs_) {
-      needs.insert(needs.begin(), std::begin(kUsualNeeds),
-                   std::end(kUsualNeeds));
-    }
-    for (const std::string& text : needs) {
+    for (const std::string& text :
+         options_.needs.empty() ? spec.where : options_.needs) {
       reports::Need need;
       const std::string complaint = reports::ParseNeed(text, &need);
       if (!complaint.empty()) return Complain(complaint, KnownMeasures());
       c_.needs.push_back(std::move(need));
     }
+    const std::vector<reports::Need> usual = UsualNeeds(c_.needs);
+    c_.needs.insert(c_.needs.begin(), usual.begin(), usual.end());
+    usual_needs_ = std::ssize(usual);
     for (const std::string& list :
          options_.best.empty() ? spec.best : options_.best) {
       for (const Slice id : absl::StrSplit(list, ',')) {
@@ -212,8 +251,16 @@ class Compare {
   void AddYears() {
     for (std::size_t i = 0; i < c_.cells.size(); ++i) {
       const sim::Scenario& scenario = matrix_.cells[i].scenario;
+      const std::string why = WhyNoYear(scenario, c_.cells[i]);
+      if (!why.empty()) {
+        c_.years.push_back(
+            absl::StrCat(c_.cells[i].name, ": not known: ", why, "."));
+        continue;
+      }
       const reports::OneFailure one{
           .nodes = scenario.cluster.nodes,
+          .groups = scenario.cluster.groups,
+          .group_size = scenario.cluster.copies,
           .can_lose = sim::NodesItCanLose(scenario),
           .copies = sim::DesignOf(scenario).CopiesWhenAcknowledged(scenario),
           .outage_seconds = MeanOf(c_.cells[i], Measure::kWriteOutage) / 1e9,
@@ -226,20 +273,16 @@ class Compare {
 
   static double MeanOf(const reports::ComparedCell& cell, Measure measure) {
     double sum = 0;
-    double runs = 0;
     for (const ComparedRun& run : cell.runs) {
-      const std::int64_t value = run.values[std::size_t(measure)];
-      if (value == reports::kNoValue) continue;
-      sum += static_cast<double>(value);
-      ++runs;
+      sum += static_cast<double>(run.values[std::size_t(measure)]);
     }
-    return runs == 0 ? 0 : sum / runs;
+    return sum / static_cast<double>(cell.runs.size());
   }
 
-  // Drops the conditions of kUsualNeeds that no run could have broken. This
+  // Drops the conditions of UsualNeeds that no run could have broken. This
   // keeps a comparison with a read-only workload valid.
   void DropUntestedNeeds() {
-    const auto usual = c_.needs.begin() + std::size(kUsualNeeds);
+    const auto usual = c_.needs.begin() + usual_needs_;
     const auto untested =
         std::remove_if(c_.needs.begin(), usual, [this](const auto& need) {
           return absl::c_none_of(c_.cells,
@@ -508,9 +551,9 @@ class Compare {
   DesignMatrix matrix_;
   std::uint64_t seeds_ = 0;
   Comparison c_;
-  reports::FailureRates rates_;    // --a-year
-  bool usual_needs_ = false;       // kUsualNeeds were added to c_.needs
-  std::vector<std::size_t> done_;  // number of designs that have run, by seed
+  reports::FailureRates rates_;     // --a-year
+  std::ptrdiff_t usual_needs_ = 0;  // how many of c_.needs are UsualNeeds
+  std::vector<std::size_t> done_;   // number of designs that have run, by seed
   std::map<std::string, std::size_t> numbers_;  // index, by NumberedName
   std::optional<sim::ResultsDir> results_;
   std::vector<sim::Shard> missing_;  // shards that did not end

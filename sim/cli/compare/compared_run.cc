@@ -10,6 +10,7 @@
 #include "engine/base/hash.h"
 #include "reports/check/check_history.h"
 #include "reports/compare/measure_history.h"
+#include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
 #include "sim/scenario/regions.h"
@@ -143,6 +144,33 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
+// Describes a stream that got no answer in the last part of the load, or
+// returns "". The end of the run does not show such an outage, because settling
+// ends all faults, also those that the scenario makes permanent.
+std::string UnservedAtTheEnd(const sim::Scenario& scenario,
+                             const sim::RunResult& result,
+                             const sim::Streams& streams) {
+  // A shorter outage, or fewer failed calls, may be only a failover.
+  constexpr Nanos kShortest = 2 * kSecond;
+  constexpr std::uint64_t kFewestCalls = 5;
+  const Nanos end = result.load_ended;
+  const Nanos repair =
+      sim::DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
+  const Nanos length = std::max(kShortest, std::min(end / 2, repair));
+  if (length > end) return "";
+  const reports::Interval last{end - length, end};
+  for (const reports::ServedStream& stream : streams.all()) {
+    const reports::Tally calls = stream.service.Open(last);
+    if (calls.ok > 0) continue;
+    if (calls.all >= kFewestCalls || stream.service.TimeServed(last) == 0) {
+      return absl::StrCat("no ", streams.NameOf(stream),
+                          " succeeded in the last ",
+                          reports::ShortDuration(length), " of the load");
+    }
+  }
+  return "";
+}
+
 // Returns why the cluster did not recover, even if its design does not
 // guarantee recovery. Returns "" if the cluster recovered.
 std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
@@ -156,7 +184,8 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   judged.expect = {};
   sim::Verdict verdict;
   JudgeServing(judged, result, streams, &verdict);
-  return verdict.lines.empty() ? "" : verdict.lines.front().text;
+  return verdict.lines.empty() ? UnservedAtTheEnd(scenario, result, streams)
+                               : verdict.lines.front().text;
 }
 
 // True if a client's timeout may have set the length of the outage: the outage

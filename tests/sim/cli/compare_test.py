@@ -48,6 +48,7 @@ class Command(house.InScratch):
     def test_mistakes_are_told_before_anything_runs(self):
         for args, words in [([], "--axis"),
                             (["--axis", "storage.engine"], "is not an axis"),
+                            ([*self.AXIS, *self.AXIS[:2]], "is an axis twice"),
                             ([*self.AXIS, "--best", "speed"], "write_p99"),
                             ([*self.AXIS, "--where", "speed<1"], "write_p99")]:
             done = house.wringer("compare", self.tiny, *args)
@@ -74,6 +75,18 @@ class Command(house.InScratch):
                                       r"violated it:\s+no\s+acknowledged\s+write")
         data = json.loads(house.wringer(*words, "--json").stdout)
         self.assertEqual(set(data["cells"][0]["guarantees"].values()), {".."})
+
+    def test_an_axis_without_effect_is_named(self):
+        done, data = compare(self.tiny, *self.AXIS, "--axis", "storage.lsm.bloom_bits=0,10")
+        self.assertEqual(done.stderr.count("these options have no effect"), 1, done.stderr)
+        self.assertEqual([note.split()[0] for note in data["notes"] if "changed nothing" in note],
+                         ["storage.lsm.bloom_bits"])
+
+    def test_scans_count_in_the_throughput(self):
+        _, data = compare(self.tiny, "--axis", "storage.engine=lsm,btree", "--seeds", "1",
+                          "--set", "workload.mix.get=0", "--set", "workload.mix.put=0",
+                          "--set", "workload.mix.scan=100")
+        self.assertGreater(median(data["cells"][0], "throughput"), 0)
 
     def test_a_need_excludes_what_breaks_it(self):
         _, data = compare(self.tiny, *self.AXIS, "--where", "write_p50<1ns")
@@ -118,6 +131,8 @@ class Advice(unittest.TestCase):
             self.assertGreaterEqual(int(seeds[1]), 6, path.name)
 
 
+RATES = "failures=4,repair=1h,disks=1.57%,rebuild=6h"
+
 FAILOVER = """format = 1
 name = "a leader crashes"
 [run]
@@ -151,6 +166,22 @@ class Cases(house.InScratch):
         self.assertIn('read-committed: "accounts keep their sum" failed in 1 of 1 runs', data["refused"])
         self.assertNotIn("read-committed", data["head"])
 
+    def test_only_a_need_that_allows_losses_allows_lost_money(self):
+        for need, needs in (("lost_acks==0", ["sums", "lost_acks==0"]),
+                            ("lost_acks<10", ["lost_acks<10"]),
+                            ("sums", ["lost_acks==0", "sums"])):
+            _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1",
+                              "--set", "run.length=300ms", "--where", need)
+            self.assertEqual(data["needs"], needs)
+
+    def test_a_design_that_answers_nothing_until_the_end_is_out(self):
+        for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"5s"')
+        _, data = compare(self.write("for-good.toml", for_good), "--seeds", "1",
+                          "--axis", "cluster.nodes=2,3", "--a-year", RATES)
+        self.assertRegex(data["head"], "^Take nodes 3: only this design")
+        self.assertIn("no writes succeeded in the last 2.5", data["refused"][0])
+        self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
+
     def test_a_power_loss_shows_what_the_design_already_said(self):
         text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()
         power = """[faults]
@@ -181,10 +212,12 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
 
     def test_a_year_is_added_up_from_rates(self):
         path = "scenarios/questions/nines-a-year.toml"
-        rates = "failures=4,repair=1h,disks=1.57%,rebuild=6h"
-        _, data = compare(path, "--seeds", "2", "--a-year", rates)
+        _, data = compare(path, "--seeds", "2", "--a-year", RATES)
         shares = [float(re.search(r": ([\d.]+) %", year)[1]) for year in data["years"]]
         self.assertEqual(shares, sorted(shares), "each node more gives more nines")
+        _, data = compare(self.tiny, "--axis", "cluster.nodes=3,5", "--seeds", "1",
+                          "--set", "faults.timeline=[]", "--a-year", RATES)
+        self.assertIn("not known: each run must have exactly one fault", data["years"][0])
         done = house.wringer("compare", path, "--a-year", "failures=4")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("\"repair\" is missing", done.stderr)

@@ -146,6 +146,9 @@ TEST(Spare, IsAskedFromTheDesign) {
   EXPECT_EQ(NodesItCanLose(scenario), 1u);
   scenario.cluster.nodes = 5;
   EXPECT_EQ(NodesItCanLose(scenario), 2u);
+  scenario.cluster.groups = 4;
+  EXPECT_EQ(NodesItCanLose(scenario), 1u) << "a group has three copies";
+  scenario.cluster.groups = 1;
   scenario.replication.model = ReplicationModel::kPrimaryBackup;
   scenario.replication.primary_backup.ack = AckRule::kSync;
   scenario.replication.primary_backup.degrade = DegradeRule::kBlock;
