@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -101,14 +102,13 @@ std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
 // The members that were down or paused for more than half of an interval.
 // `text` is like "n3 was away"; empty if there are none.
 struct Away {
-  std::size_t nodes = 0;
+  std::vector<std::string> nodes;
   std::string text;
 };
 
 Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
             const Interval& time) {
   Away away;
-  std::string names;
   for (const NodeId node : members) {
     const std::string name = NodeName(node);
     Covered covered(time);
@@ -122,39 +122,87 @@ Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
       if (leaves && since < 0) since = event.ns;
     }
     if (since >= 0) covered.Add(since, time.to_ns);
-    if (!covered.more_than_half()) continue;
-    absl::StrAppend(&names, away.nodes++ == 0 ? "" : ", ", name);
+    if (covered.more_than_half()) away.nodes.push_back(name);
   }
-  if (away.nodes > 0) {
+  if (!away.nodes.empty()) {
     away.text =
-        absl::StrCat(names, away.nodes == 1 ? " was away" : " were away");
+        absl::StrCat(absl::StrJoin(away.nodes, ", "),
+                     away.nodes.size() == 1 ? " was away" : " were away");
   }
   return away;
 }
 
-// Returns "the network was split, n1 | n2 | n3"; empty unless a partition
-// covered more than half of `time`.
-std::string SplitText(const RunResult& result, const Interval& time) {
+// The partitions that stopped messages for more than half of an interval. Both
+// texts are like "the network was split, n1 | n2 | n3", or empty.
+struct Splits {
+  std::string major;  // it hit the leader, or at least half of the members
+  std::string any;
+};
+
+Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
+                const std::string& leader, const Interval& time) {
+  Splits splits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.fault.kind != FaultKind::kPartition || !entry.fired) continue;
+    if (entry.fault.kind != FaultKind::kPartition ||
+        entry.verdict() != FaultVerdict::kEffective) {
+      continue;
+    }
     Covered covered(time);
     covered.Add(entry.fired_at,
                 entry.ended_at >= 0 ? entry.ended_at : time.to_ns);
-    if (covered.more_than_half()) {
-      return absl::StrCat("the network was split, ", entry.target);
+    if (!covered.more_than_half()) continue;
+    splits.any = absl::StrCat("the network was split, ", entry.target);
+    bool major = entry.fault.partition.shape == PartitionShape::kBridge;
+    std::size_t hit = 0;
+    for (const NodeId node : entry.nodes) {
+      hit += absl::c_linear_search(members, node);
+      major |= NodeName(node) == leader;
     }
+    if (major || 2 * hit >= members.size()) return {splits.any, splits.any};
   }
-  return "";
+  return splits;
 }
 
-bool HadLeader(const RunResult& result, std::uint32_t group,
-               const Interval& time) {
+// The leaders of a group during an interval.
+struct Leaders {
+  bool mostly_led = false;  // for more than half of the interval
+  std::string first;        // the last one before the interval; may be empty
+  std::vector<reports::ReportLeader> next;  // those that began in it
+};
+
+Leaders LeadersIn(const RunResult& result, std::uint32_t group,
+                  const Interval& time) {
+  Leaders leaders;
   Covered covered(time);
+  std::uint64_t term = 0;
   for (const reports::ReportLeader& leader :
        reports::LeadersOf(result.history, result.load_ended)) {
-    if (leader.group == group) covered.Add(leader.from_ns, leader.to_ns);
+    if (leader.group != group || leader.from_ns >= time.to_ns) continue;
+    covered.Add(leader.from_ns, leader.to_ns);
+    // A leader that resumes after a pause is not a new one.
+    const bool resumed = std::exchange(term, leader.term) == leader.term;
+    if (leader.from_ns <= time.from_ns) {
+      leaders.first = leader.node;
+    } else if (!resumed) {
+      leaders.next.push_back(leader);
+    }
   }
-  return covered.more_than_half();
+  leaders.mostly_led = covered.more_than_half();
+  return leaders;
+}
+
+// Returns "the leader n1 was away, and n3 took over at 3.4 s"; empty if the
+// leader was not away.
+std::string FailoverText(const Away& away, const Leaders& leaders) {
+  if (!absl::c_linear_search(away.nodes, leaders.first)) return "";
+  const std::string text =
+      absl::StrCat("the leader ", leaders.first, " was away, and ");
+  for (const reports::ReportLeader& next : leaders.next) {
+    if (next.node == leaders.first) continue;
+    return absl::StrCat(text, next.node, " took over at ",
+                        reports::ShortDuration(next.from_ns));
+  }
+  return absl::StrCat(text, "no other node took over");
 }
 
 struct Queue {
@@ -289,14 +337,59 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 // A leader refuses writes if less than this is free (Replica::LacksSpace).
 constexpr std::uint64_t kReserve = 16 << 20;
 
-Reason NoSpace(bool too_small) {
-  return {
-      Reason::Kind::kNoSpace,
-      absl::StrCat(
-          too_small
-              ? "the disks are smaller than the 16MiB that a leader keeps free"
-              : "the disks were full",
-          ": raise disk.capacity")};
+std::string NoSpaceText(const RunResult& result, const Interval& time) {
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const bool active = entry.fired && entry.fired_at < time.to_ns &&
+                        (entry.ended_at < 0 || entry.ended_at > time.from_ns);
+    if (entry.fault.kind != FaultKind::kDiskFull || !active) continue;
+    return absl::StrCat("a fault filled the disk of ", entry.target);
+  }
+  return "the disks were full: raise disk.capacity";
+}
+
+// Returns an empty text unless nodes that were needed were down, paused or cut
+// off.
+std::string MissingText(const Scenario& scenario, bool reads,
+                        std::size_t members, const Away& away,
+                        const Leaders& leaders, const Splits& splits) {
+  const Design& design = DesignOf(scenario);
+  const Mistake one_stops = design.WhyOneStops(scenario, reads);
+  const std::string failover = FailoverText(away, leaders);
+  // A design without votes waits for its backups, but replaces its primary.
+  const std::size_t replaced = !failover.empty() && !design.facts().votes;
+  if (away.nodes.size() > replaced && !one_stops.ok()) {
+    return absl::StrCat(away.text, ", and ", one_stops.message, "; ",
+                        one_stops.help);
+  }
+  if (2 * away.nodes.size() >= members && !away.nodes.empty()) return away.text;
+  if (failover.empty()) return one_stops.ok() ? splits.major : splits.any;
+  return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
+}
+
+// The reason if no node was missing or overloaded. `error` is the usual one.
+Reason WeakReason(const RunResult& result, const std::string& error,
+                  const Away& away, const Interval& time) {
+  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
+  const bool disk_busy = disk.mean >= kDiskNeverIdle;
+  // "not leader" can also mean a slow leader: after a timeout, the client asks
+  // the other nodes.
+  const bool late =
+      error == "no answer" || (error == "not leader" && disk_busy);
+  if (!error.empty() && !late) {
+    return {Reason::Kind::kRefused, RefusedText(error)};
+  }
+  // The other nodes serve, but clients had sent requests to the absent node.
+  if (!away.nodes.empty()) {
+    return {Reason::Kind::kNoAnswer,
+            absl::StrCat(away.text, ", and clients waited for it")};
+  }
+  std::string snapshot = SnapshotText(result.curves, time);
+  if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
+  if (disk_busy) {
+    return {Reason::Kind::kBusyDisk,
+            absl::StrCat("the disk of ", disk.node, " was busy")};
+  }
+  return {Reason::Kind::kNoAnswer, "no answer came in time"};
 }
 
 }  // namespace
@@ -308,28 +401,26 @@ bool HadBacklog(const RunResult& result, const Interval& time) {
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
                    const Streams& streams, const ServedStream& stream,
                    const Interval& time) {
-  const Design& design = DesignOf(scenario);
   const Failures failures = FailuresOf(result, streams, stream, time);
   const std::string error = failures.Usual();
-  const bool too_small = !stream.reads && scenario.disk.capacity < kReserve;
-  if (too_small || error == "no space") return NoSpace(too_small);
+  if (!stream.reads && scenario.disk.capacity < kReserve) {
+    return {Reason::Kind::kNoSpace,
+            "the disks are smaller than the 16MiB that a leader keeps free: "
+            "raise disk.capacity"};
+  }
+  if (error == "no space")
+    return {Reason::Kind::kNoSpace, NoSpaceText(result, time)};
   if (error == "session unknown") {
     return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
   }
   const std::vector<NodeId> members =
       MembersOf(scenario, result, stream.group, time.from_ns);
   const Away away = AwayOf(result, members, time);
-  const Mistake one_stops = design.WhyOneStops(scenario, stream.reads);
-  if (away.nodes > 0 && !one_stops.ok()) {
-    return {Reason::Kind::kNodesAway,
-            absl::StrCat(away.text, ", and ", one_stops.message, "; ",
-                         one_stops.help)};
-  }
-  if (2 * away.nodes >= members.size() && away.nodes > 0) {
-    return {Reason::Kind::kNodesAway, away.text};
-  }
-  const std::string split = SplitText(result, time);
-  if (!split.empty()) return {Reason::Kind::kNodesAway, split};
+  const Leaders leaders = LeadersIn(result, stream.group, time);
+  const Splits splits = SplitsOf(result, members, leaders.first, time);
+  const std::string missing = MissingText(
+      scenario, stream.reads, members.size(), away, leaders, splits);
+  if (!missing.empty()) return {Reason::Kind::kNodesAway, missing};
   // Nodes that are overloaded answer heartbeats and votes too late, so they may
   // have no leader either.
   const Queue messages = LongestOf(result.curves, &NodeCurve::waiting, time);
@@ -337,7 +428,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
     return {Reason::Kind::kOverload, OverloadText(messages, failures)};
   }
   for (const std::uint32_t group : streams.GroupsOf(stream)) {
-    if (!design.facts().has_leader || HadLeader(result, group, time)) continue;
+    if (!DesignOf(scenario).facts().has_leader) break;
+    if (LeadersIn(result, group, time).mostly_led) continue;
     return {
         Reason::Kind::kNoLeader,
         group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
@@ -348,27 +440,14 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   }
   std::string backlog = BacklogText(result.curves, time);
   if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
-  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
-  const bool disk_busy = disk.mean >= kDiskNeverIdle;
-  // "not leader" can also mean a slow leader: after a timeout, the client asks
-  // the other nodes.
-  const bool late =
-      error == "no answer" || (error == "not leader" && disk_busy);
-  if (!error.empty() && !late) {
-    return {Reason::Kind::kRefused, RefusedText(error)};
+  Reason reason = WeakReason(result, error, away, time);
+  if (leaders.next.size() > 1) {
+    reason.text =
+        absl::StrCat("the leader changed ", leaders.next.size(), " times");
+  } else if (!splits.any.empty()) {
+    reason = {Reason::Kind::kNodesAway, splits.any};
   }
-  // The other nodes serve, but clients had sent requests to the absent node.
-  if (away.nodes > 0) {
-    return {Reason::Kind::kNoAnswer,
-            absl::StrCat(away.text, ", and clients waited for it")};
-  }
-  std::string snapshot = SnapshotText(result.curves, time);
-  if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
-  if (disk_busy) {
-    return {Reason::Kind::kBusyDisk,
-            absl::StrCat("the disk of ", disk.node, " was busy")};
-  }
-  return {Reason::Kind::kNoAnswer, "no answer came in time"};
+  return reason;
 }
 
 }  // namespace wringer::sim

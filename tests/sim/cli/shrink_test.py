@@ -208,7 +208,7 @@ class Explain(Cli):
                             "leads-until-replaced.toml")
         self.assertIn("Why it was slow", done.stdout)
         self.assertRegex(done.stdout, r"4\.\d+ s  none of the writes was "
-                         r"answered for 1 s: n1 was away")
+                         r"answered for 1 s: the leader n1 was away")
 
 
 class Shrink(Cli):

@@ -51,6 +51,23 @@ class ServiceLevelTest : public testing::Test {
     result_.history = s_.history;
     result_.history.Seal();
   }
+  // Adds a fault that is active during the outage.
+  void AddFault(FaultKind kind, NodeId node, const char* target) {
+    LedgerEntry& entry = result_.ledger.entries().emplace_back();
+    entry.fault.kind = kind;
+    entry.nodes = {node};
+    entry.target = target;
+    entry.fired = true;
+    entry.fired_at = 7 * kSecond;
+    entry.effect.count = 1;
+  }
+  // The reason for the outage.
+  std::string Why() {
+    Seal();
+    const std::vector<SlowSpell> spells =
+        SlowSpells(scenario_, result_, Streams(result_));
+    return spells.size() == 1 ? spells[0].why : "";
+  }
   // The id of the violation that fails the run; empty if it passes.
   std::string Failing() {
     Seal();
@@ -128,6 +145,52 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheElectionBehindIt) {
   EXPECT_EQ(spells[0].why, "no node led");
 }
 
+TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
+  scenario_.replication.model = ReplicationModel::kPrimaryBackup;
+  scenario_.replication.primary_backup.ack = replication::AckRule::kSync;
+  Leads("n1", 0, 1);
+  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  EXPECT_EQ(Why(), "the leader n1 was away, and no other node took over");
+  Leads("n2", 8500 * kMillisecond, 2);
+  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 8.5 s");
+  Leads("n3", 8600 * kMillisecond, 1, reports::NodeEventKind::kDown);
+  EXPECT_TRUE(Why().starts_with("n1, n3 were away, and writes wait for every"));
+}
+
+TEST_F(ServiceLevelTest, APartitionOfAFollowerDoesNotHideOtherReasons) {
+  Leads("n1", 0, 1);
+  AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
+  EXPECT_EQ(Why(), "the network was split, c1 -> n3");
+  result_.curves.nodes[0].disk_queue[8] = 50'000;
+  EXPECT_TRUE(Why().starts_with("the disk of n1 was busy"));
+  AddFault(FaultKind::kPartition, NodeId(1), "n1 | the rest");
+  EXPECT_EQ(Why(), "the network was split, n1 | the rest");
+}
+
+TEST_F(ServiceLevelTest, APartitionDoesNotHideTheCrashOfTheLeader) {
+  Leads("n1", 0, 1);
+  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  Leads("n2", 9 * kSecond, 2);
+  AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
+  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 9 s");
+}
+
+TEST_F(ServiceLevelTest, AnOutageIsExplainedByChangesOfTheLeader) {
+  Leads("n1", 0, 1);
+  Leads("n2", 8500 * kMillisecond, 2);
+  Leads("n3", 9500 * kMillisecond, 3);
+  EXPECT_EQ(Why(), "the leader changed 2 times");
+}
+
+TEST_F(ServiceLevelTest, ALargerDiskDoesNotHelpAgainstAFaultThatFillsIt) {
+  const OpIndex refused = s_.Put("x", 9000, 9001);
+  s_[refused].outcome = reports::Outcome::kFail;
+  s_[refused].error = s_.history.InternName("no space");
+  EXPECT_EQ(Why(), "the disks were full: raise disk.capacity");
+  AddFault(FaultKind::kDiskFull, NodeId(1), "n1");
+  EXPECT_EQ(Why(), "a fault filled the disk of n1");
+}
+
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
   Leads("n1", 0, 1);
   result_.curves.nodes[0].disk_queue[8] = 50'000;
@@ -156,25 +219,19 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheWorkOfAStorageEngine) {
   curve.work.resize(10);
   curve.work[8] = {
       .stalled = 900 * kMillisecond, .flushes = 2, .merged = 3 * kMiB};
-  Seal();
-  const auto why = [this] {
-    const std::vector<SlowSpell> spells =
-        SlowSpells(scenario_, result_, Streams(result_));
-    return spells.size() == 1 ? spells[0].why : "";
-  };
-  EXPECT_EQ(why(),
+  EXPECT_EQ(Why(),
             "writes on n1 waited 900 ms for its storage engine, which merged "
             "3,072 KiB and wrote 2 checkpoints");
   // Without a stall, the merge is a reason only if the disk was busy.
   curve.work[8].stalled = 0;
-  EXPECT_EQ(why(), "no answer came in time");
+  EXPECT_EQ(Why(), "no answer came in time");
   curve.disk_queue[8] = curve.disk_queue[9] = 50'000;
-  EXPECT_EQ(why(),
+  EXPECT_EQ(Why(),
             "the disk of n1 was busy: up to 50 requests waited for it while n1 "
             "merged 3,072 KiB and wrote 2 checkpoints");
   curve.disk_queue[8] = curve.disk_queue[9] = 0;
   curve.work[9] = {.received = 20 * kMiB};
-  EXPECT_EQ(why(),
+  EXPECT_EQ(Why(),
             "n1 received 20 MiB of a replica snapshot and merged 3,072 KiB and "
             "wrote 2 checkpoints");
 }
