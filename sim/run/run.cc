@@ -339,6 +339,7 @@ void Runner::Load() {
     RunTo(stop);
   }
   MeasureLoad(before);
+  result_.load_ended = world_.scenario_now();
   if (stop < end && !over()) {
     result_.end = RunEnd::kStopped;
     return;
@@ -394,7 +395,6 @@ void Runner::StartCore() {
 }
 
 void Runner::Settle() {
-  result_.load_ended = world_.scenario_now();
   cluster_->StopSupervisor();
   HealCore();
   StartCore();
