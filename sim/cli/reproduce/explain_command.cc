@@ -301,6 +301,22 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
   return question;
 }
 
+// What went wrong in a run that does not fail.
+std::vector<std::string> ExcusedOf(const sim::RunResult& result,
+                                   const sim::Verdict& verdict) {
+  std::vector<std::string> out;
+  for (const reports::CheckResult& check : verdict.checks) {
+    if (check.status != reports::CheckStatus::kViolated) continue;
+    out.push_back(
+        absl::StrCat("\"", check.name, "\" is violated: ", check.summary));
+  }
+  if (!result.stuck_because.empty()) {
+    out.push_back(
+        absl::StrCat("the cluster did not recover: ", result.stuck_because));
+  }
+  return out;
+}
+
 int Print(const CommonOptions& common, const Explanation& explanation) {
   Out(common.json ? ExplanationJson(explanation)
                   : ExplanationText(explanation, StyleFor(common, 1)));
@@ -332,6 +348,7 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   }
   if (!failure.happened()) {
     if (verdict.undecided()) explanation.undecided = sim::WhyUndecided(verdict);
+    explanation.excused = ExcusedOf(*result, verdict);
     return Print(common, explanation);
   }
   explanation.violation = failure.id;

@@ -186,10 +186,16 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
         e.undecided, "\n");
   }
   if (e.violation.empty()) {
-    return absl::StrCat("\nNothing is broken in this run.\n",
-                        e.slow.empty()
-                            ? "  Clients were served evenly.\n"
-                            : Part(style, "Why it was slow", SlowText(e.slow)));
+    const std::string slow = Part(style, "Why it was slow", SlowText(e.slow));
+    if (e.excused.empty()) {
+      return absl::StrCat(
+          "\nNothing is broken in this run.\n",
+          slow.empty() ? "  Clients were served evenly.\n" : slow);
+    }
+    return absl::StrCat(
+        "\nThis run passes, because its design or its scenario allows what "
+        "went wrong.\n",
+        Part(style, "What went wrong", Lines(e.excused)), slow);
   }
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
@@ -214,6 +220,7 @@ std::string ExplanationJson(const Explanation& e) {
   json.Field("fingerprint", Slice(e.fingerprint));
   json.Field("summary", Slice(e.summary));
   json.Field("inconclusive", Slice(e.undecided));
+  json.Field("excused", e.excused);
   WriteSteps("slow", e.slow, "what", "why", &json);
   json.Field("because", e.because);
   WriteSteps("rules", e.rules, "rule", "text", &json);
