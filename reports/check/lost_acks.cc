@@ -302,9 +302,10 @@ class LostAckChecker {
         ClientText(op), "'s ", ActionText(history_, op), ", called at ",
         MomentText(op.call_ns), " and ", OutcomeText(history_, op));
     if (op.Observes()) {
+      const bool older = op.found || write.kind == OpKind::kDelete;
       return absl::StrCat(
           "Later ", what,
-          op.found ? ", saw an older version; " : ", found no value; ",
+          older ? ", saw an older version; " : ", found no value; ",
           VersionText(write.op_id), " was never seen again.");
     }
     const bool cas = op.kind == OpKind::kCas && op.call_seq > write.return_seq;
