@@ -284,7 +284,8 @@ void WriteStories(const RunReport& r, JsonWriter* json) {
 }
 
 void WriteTables(const RunReport& r, JsonWriter* json) {
-  static constexpr const char* kResults[] = {"holds", "violated", "undecided"};
+  static constexpr const char* kResults[] = {"holds", "violated", "undecided",
+                                             "noted"};
   json->Key("checks").Array();
   for (const ReportCheck& check : r.checks) {
     json->Object().Field("name", check.name);
@@ -336,6 +337,8 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
   Series("unknown", r.buckets, [](B b) { return b.unknown; }, json);
   Series("p50", r.buckets, [](B b) { return Micros(b.p50_ns); }, json);
   Series("p99", r.buckets, [](B b) { return Micros(b.p99_ns); }, json);
+  json->End().Key("pace").Array();
+  for (const std::int64_t percent : r.pace) json->Int(percent);
   json->End().Field("lag_unit", r.lag_unit);
   WriteNodeLines(r, "lag", &ReportNodeCurve::lag, json);
   WriteNodeLines(r, "disk_queue", &ReportNodeCurve::disk_queue, json);

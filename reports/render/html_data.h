@@ -19,6 +19,7 @@
 //   checks: [{name, result, promised, expected, summary, coverage, proof}]
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
 //   bucket: width     buckets: {reads, writes, failed, unknown, p50, p99}
+//   pace: [percent, ..]   as in RunReport
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [a value a bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many
 //   whole: [[from, to], ..]   operations outside these times were left out

@@ -259,8 +259,9 @@ std::string Stage(const RunReport& r) {
 }
 
 // The order of the checks: violated ones first, then undecided ones, then
-// those that hold, then those that are not promised.
+// those that hold, then those that are not promised, then notes.
 int Rank(const ReportCheck& check) {
+  if (check.result == ReportCheck::kNoted) return 4;
   if (check.result == ReportCheck::kUndecided) return 1;
   if (check.result == ReportCheck::kHolds) return check.promised ? 2 : 3;
   return check.promised || check.expected ? 0 : 3;
@@ -273,14 +274,12 @@ std::string CheckRow(const ReportCheck& check) {
                            : check.result == ReportCheck::kHolds   ? "\u2713"
                            : bad                                   ? "\u2717"
                                                                    : "\u00b7";
-  std::string result =
-      absl::StrCat("<b>",
-                   violated                                  ? "violated"
-                   : check.result == ReportCheck::kUndecided ? "not decided"
-                                                             : "holds",
-                   "</b>");
+  static constexpr const char* kResults[] = {"<b>holds</b>", "<b>violated</b>",
+                                             "<b>not decided</b>", ""};
+  std::string result = kResults[check.result];
   if (!check.summary.empty()) {
-    absl::StrAppend(&result, ": ", HtmlEscaped(check.summary));
+    absl::StrAppend(&result, result.empty() ? "" : ": ",
+                    HtmlEscaped(check.summary));
   }
   if (check.expected) {
     absl::StrAppend(&result, " <span class=\"t\">(expected here)</span>");

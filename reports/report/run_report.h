@@ -180,7 +180,8 @@ struct ReportStory {
 };
 
 struct ReportCheck {
-  enum Result : std::uint8_t { kHolds, kViolated, kUndecided };
+  // kNoted: the check does not apply, or it only gives information.
+  enum Result : std::uint8_t { kHolds, kViolated, kUndecided, kNoted };
   std::string name{};
   Result result = kHolds;
   // If false, the check is only informative and cannot fail the run.
@@ -334,6 +335,9 @@ struct RunReport {
   std::vector<std::pair<std::int64_t, std::int64_t>> whole;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;
+  // The load in each bucket, in percent of the usual pace. Empty if the load
+  // does not change.
+  std::vector<std::int64_t> pace;
   std::uint64_t messages_sent = 0;
   // The part of the run that the page plays back: its messages, and the logs of
   // the first group. Times count from the start of the run.

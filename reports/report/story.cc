@@ -160,6 +160,11 @@ class Describer {
     step.at_ns = std::max(finding_.at_ns, to_);
     step.weight = ReportStep::kWrong;
     const std::vector<std::string>& said = finding_.explanation;
+    // A finding about transactions or replicas has no operations to show. So
+    // its sentences are the steps.
+    for (std::size_t i = 0; finding_.ops.empty() && i + 2 < said.size(); ++i) {
+      story_.steps.push_back({.at_ns = step.at_ns, .text = said[i]});
+    }
     step.text = said.size() >= 2 ? said[said.size() - 2]
                                  : "The replicas show it at the end.";
     to_ = std::max(to_, step.at_ns);
@@ -295,6 +300,9 @@ ReportStory StoryOf(const History& history, const Finding& finding,
 std::string WhatWasSeen(const History& history, const Finding& finding,
                         std::uint32_t clients) {
   const std::vector<std::string>& said = finding.explanation;
+  if (said.size() > 1 && absl::StartsWith(said[1], "T2: ")) {
+    return absl::StrCat(said[0], " ", said[1]);
+  }
   if (finding.victim_op == kNoOp || said.size() < 2) {
     return said.empty() ? "" : said[0];
   }

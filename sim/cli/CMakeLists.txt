@@ -54,7 +54,8 @@ wringer_library(
     sim_film
     sim_run
     sim_scenario
-    sim_verdict)
+    sim_verdict
+    sim_workload)
 set_source_files_properties(${built_commit} PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(sim_cli_report PRIVATE ${built_commit})

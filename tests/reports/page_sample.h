@@ -30,6 +30,8 @@ inline void AddCurves(RunReport* r) {
   r->bucket_ns = r->end_ns / 240 + 1;
   r->buckets.assign(
       240, {.reads = 10, .writes = 5, .p50_ns = 500'000, .p99_ns = 900'000});
+  r->pace.assign(120, 100);
+  r->pace.resize(240, 50);
   r->node_bucket_ns = r->bucket_ns;
   r->lag_unit = "entries";
   for (const std::string& node : r->nodes) {

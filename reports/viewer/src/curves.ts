@@ -15,6 +15,7 @@ interface Curve { name: string; values: (number | null)[]; colour: keyof Colours
 interface Plot {
   title: string; curves: Curve[]; log: boolean; text: (value: number) => string;
   high?: number;  // least top of the y axis, so that noise looks small
+  steep?: boolean;  // the y axis is logarithmic, but it includes 0
   nodes?: boolean;  // hovering over a line's name fades the other lines
 }
 
@@ -38,6 +39,17 @@ function plotsOfNodes(doc: Document): Plot[] {
   return plots.filter((plot) => plot.curves.some((curve) => curve.values.some((n) => n)));
 }
 
+// Shows the changes of the load, so that a pause of the clients does not look
+// like an outage.
+function plotsOfPace(doc: Document): Plot[] {
+  if (!doc.pace.length) return [];
+  const values = doc.buckets.reads.map((_, i) => doc.pace[i] ?? null);
+  return [{
+    title: 'Load, in % of the usual pace', log: false, high: 100, text: count,
+    steep: Math.max(...doc.pace) > 1000, curves: [{ name: 'load', values, colour: 'lead', width: 1.5 }],
+  }];
+}
+
 function plotsOf(doc: Document): Plot[] {
   const b = doc.buckets;
   const rate = (n: number) => n / (doc.bucket / 1e6);
@@ -55,8 +67,10 @@ function plotsOf(doc: Document): Plot[] {
       { name: 'median', values: b.p50.map(time), colour: 'op', width: 1.25 },
       { name: '99 of 100', values: b.p99.map(time), colour: 'lead', width: 1.25 },
     ],
-  }, ...plotsOfNodes(doc)];
+  }, ...plotsOfPace(doc), ...plotsOfNodes(doc)];
 }
+
+const steepTicks = (u: uPlot) => [0, 1e2, 1e3, 1e4, 1e5, 1e6].filter((t) => t <= u.scales.y.max!);
 
 function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
   const { doc } = stage;
@@ -68,10 +82,12 @@ function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
     cursor: { sync: { key: together.key }, drag: { setScale: false, x: true, y: false }, points: { size: 5 },
       focus: { prox: plot.nodes ? 12 : -1 } },
     focus: { alpha: 0.25 },
-    scales: { x: { time: false }, y: plot.log ? { distr: 3 } : { range: (_u, _low, high) => [0, Math.max(high, plot.high ?? 0) || 1] } },
+    scales: { x: { time: false }, y: plot.log ? { distr: 3 } : {
+      distr: plot.steep ? 4 : 1, asinh: 10, range: (_u, _low, high) => [0, Math.max(high, plot.high ?? 0) || 1] } },
     axes: [
       { ...axis, size: 24, values: (_u, ticks) => ticks.map((t) => `${t} s`) },
-      { ...axis, size: 58, values: (_u, ticks) => ticks.map((t) => t === null ? '' : plot.text(t)) },
+      { ...axis, size: 58, values: (_u, ticks) => ticks.map((t) => t === null ? '' : plot.text(t)),
+        ...plot.steep && { splits: steepTicks, filter: (_u, ticks) => ticks } },
     ],
     series: [
       { label: 'at', value: (_u, t) => t === null ? '' : seconds(t * 1e6, 2) },

@@ -37,6 +37,7 @@ export interface Document {
   faults: Fault[]; roles: Role[]; works: Work[]; stories: Story[]; evidence: Evidence[];
   bucket: number;
   buckets: Record<'reads' | 'writes' | 'failed' | 'unknown' | 'p50' | 'p99', number[]>;
+  pace: number[];  // in percent; empty if the load does not change
   lag_unit: string;
   lag: NodeLine[];
   disk_queue: NodeLine[];  // in thousandths
@@ -49,11 +50,11 @@ export interface Document {
   ops: Table; msgs: Table; logs: Table;
 }
 
-// Returns the intervals in which any fault was active. Overlaps are merged, so
-// that many faults are not shaded darker than one.
+// Returns the intervals in which a fault with an effect was active. Overlaps are
+// merged, so that many faults are not shaded darker than one.
 export function faultyTimes(doc: Document): [number, number][] {
   const out: [number, number][] = [];
-  for (const fault of doc.faults.filter((f) => f.fired).sort((a, b) => a.from - b.from)) {
+  for (const fault of doc.faults.filter((f) => f.effective).sort((a, b) => a.from - b.from)) {
     const last = out.at(-1);
     if (last && fault.from <= last[1]) last[1] = Math.max(last[1], fault.to);
     else out.push([fault.from, fault.to]);

@@ -207,7 +207,7 @@ export function drawNodes(g: Pen, s: Scene) {
   g.lineWidth = 1;
   for (const { fault } of s.layout.faults) {
     const f = s.doc.faults[fault];
-    if (f.kind !== 'partition' || f.nodes.length > s.doc.nodes.length / 2) continue;
+    if (f.kind !== 'partition' || !f.effective || f.nodes.length > s.doc.nodes.length / 2) continue;
     for (const node of f.nodes) {
       const lane = lanes.get(node);
       if (!lane) continue;
@@ -280,11 +280,12 @@ export function drawFaultTitles(g: Pen, s: Scene) {
       .filter((other) => other.y === y && s.doc.faults[other.fault].from > f.from)
       .map((other) => xOf(s, s.doc.faults[other.fault].from) - 4));
     g.font = font(12);
-    const wide = g.measureText(f.title).width;
+    const title = f.effective ? f.title : `${f.title} (no effect)`;
+    const wide = g.measureText(title).width;
     const inside = start + wide + 5 <= x1 || next - x1 < x1 - start;
     const left = inside ? start : Math.max(x1 + 5, start);
     const room = (inside ? Math.min(x1, next) : next) - left - 3;
-    const text = [f.title, f.nodes.map((node) => s.doc.nodes[node]).join(' ')]
+    const text = [title, f.effective ? f.nodes.map((node) => s.doc.nodes[node]).join(' ') : 'no effect']
       .find((name) => g.measureText(name).width <= room);
     if (!text) continue;
     if (!inside) {

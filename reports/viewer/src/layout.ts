@@ -96,6 +96,6 @@ export function layOut(doc: Document, lanes: Lanes, story: Story | null, width: 
     .filter(Boolean).join(' and ');
   return {
     gutter: narrow ? 30 : 86, narrow, faults, clients, nodes, nodesTop, height: y + 4,
-    hidden: hidden && `${hidden} are not drawn: nothing special happened to them.`,
+    hidden: hidden && `${hidden} are not drawn.`,
   };
 }

@@ -88,6 +88,10 @@ Price PriceOf(const sim::RunResult& result) {
   for (const reports::Operation& op : result.history.ops()) {
     if (op.WriteAcknowledged()) writes.push_back(op.return_ns - op.call_ns);
   }
+  for (const reports::Transaction& txn : result.history.transactions()) {
+    if (txn.outcome != reports::Outcome::kOk || txn.ReadsOnly()) continue;
+    writes.push_back(txn.return_ns - txn.call_ns);
+  }
   if (!writes.empty()) {
     const auto middle =
         writes.begin() + static_cast<std::ptrdiff_t>(writes.size() / 2);

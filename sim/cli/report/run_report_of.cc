@@ -1,6 +1,7 @@
 #include "sim/cli/report/run_report_of.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "sim/cli/report/settings.h"
 #include "sim/cli/report/words.h"
 #include "sim/scenario/names.h"
+#include "sim/workload/load_curve.h"
 
 namespace wringer::cli {
 namespace {
@@ -73,8 +75,9 @@ ReportCheck::Result ResultOf(CheckStatus status) {
       return ReportCheck::kHolds;
     case CheckStatus::kViolated:
       return ReportCheck::kViolated;
-    case CheckStatus::kInconclusive:
     case CheckStatus::kNotApplicable:
+      return ReportCheck::kNoted;
+    case CheckStatus::kInconclusive:
       break;
   }
   return ReportCheck::kUndecided;
@@ -93,8 +96,9 @@ void FillHistoryChecks(const sim::Verdict& verdict, RunReport* report) {
     one.name = check.name;
     one.result = ResultOf(check.status);
     one.promised = check.promised;
-    one.summary = check.summary;
-    one.coverage = check.coverage;
+    const bool applies = one.result != ReportCheck::kNoted;
+    one.summary = absl::StrCat(applies ? "" : "not checked: ", check.summary);
+    one.coverage = applies ? check.coverage : 0;
     if (!check.findings.empty()) {
       one.proof = check.findings[0].explanation;
       one.expected =
@@ -124,7 +128,13 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
     one.summary = line.text;
     one.result = line.sign == LineSign::kViolated  ? ReportCheck::kViolated
                  : line.sign == LineSign::kWarning ? ReportCheck::kUndecided
+                 : line.sign == LineSign::kNeutral ? ReportCheck::kNoted
                                                    : ReportCheck::kHolds;
+  }
+  if (report->stuck_excused) {
+    report->checks.push_back({.name = "excused",
+                              .result = ReportCheck::kNoted,
+                              .summary = report->stuck_because});
   }
 }
 
@@ -293,6 +303,17 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
   return {std::max({Nanos{0}, from - kAround, to - longest}), to};
 }
 
+std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
+  constexpr std::uint64_t kPercent = 10'000;  // in parts per million
+  const sim::LoadCurve curve(&run.scenario.workload);
+  std::vector<std::int64_t> pace;
+  for (Nanos at = bucket / 2; at < run.result.load_ended; at += bucket) {
+    pace.push_back(static_cast<std::int64_t>(curve.At(at) / kPercent));
+  }
+  if (absl::c_adjacent_find(pace, std::not_equal_to()) == pace.end()) return {};
+  return pace;
+}
+
 std::string TerminalText(const PrintedRun& run) {
   // Omit real time, so that equal runs give equal pages.
   PrintedRun still = run;
@@ -310,6 +331,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   report_.clients = static_cast<std::uint32_t>(run_.scenario.workload.clients);
   report_.messages_sent = run_.result.metrics.network.messages;
   reports::FillFromHistory(run_.result.history, &report_);
+  report_.pace = PaceOf(run_, report_.bucket_ns);
   DescribeFaults(run_.result.ledger, &report_);
   FillChecks(run_, &report_);
   FillStories(run_, &report_);
@@ -374,6 +396,9 @@ RunReport Reporter::Finish(bool repeated) {
     if (!slow.empty()) {
       absl::StrAppend(&report_.what, " ", slow[0].text);
       report_.why = slow[0].detail;
+    }
+    if (report_.stuck_excused) {
+      report_.why = Capital(absl::StrCat(report_.stuck_because, "."));
     }
     report_.evidence = EvidenceFor(run_, report_, std::move(slow), repeated);
     report_.limits = LimitsOf(run_);

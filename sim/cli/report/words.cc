@@ -212,12 +212,29 @@ std::string FailHead(const PrintedRun& run) {
   return Capital(absl::StrCat(first.summary, "."));
 }
 
+// The damage of a run that passes: lost writes, or a cluster that did not
+// recover. Empty if there is none.
+std::string AllowedDamage(const PrintedRun& run) {
+  const std::string lost = LostWrites(run);
+  if (run.result.stuck_because.empty()) return lost;
+  return absl::StrCat(lost.empty() ? DesignName(run.scenario) : lost + " and",
+                      " did not recover");
+}
+
 std::string PassHead(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
-  if (!v.expected.empty()) {
+  if (v.expected_seen) {
     std::string head = KindHead(run, absl::StripPrefix(v.expected, "safety/"));
     if (head.empty()) head = absl::StrCat("This run shows ", v.expected);
     return absl::StrCat(head, ", as the scenario expects.");
+  }
+  if (const std::string damage = AllowedDamage(run); !damage.empty()) {
+    return absl::StrCat(damage, ", which is allowed in this run.");
+  }
+  if (v.stopped) {
+    return absl::StrCat(
+        "The run was stopped early. Until then it did not show ",
+        v.expected.empty() ? "a failure" : v.expected, ".");
   }
   std::size_t effective = 0;
   for (const sim::LedgerEntry& entry : run.result.ledger.entries()) {
@@ -280,6 +297,12 @@ int EffortToFollow(const PrintedRun& run, const reports::Finding& finding) {
   if (finding.victim_op == reports::kNoOp) effort += 2;
   if (finding.witness_op == reports::kNoOp) return effort + 2;
   const reports::Operation& witness = run.result.history.op(finding.witness_op);
+  // A client cannot see that a delete was lost if the key has no value.
+  if (finding.victim_op != reports::kNoOp && !witness.found &&
+      run.result.history.op(finding.victim_op).kind ==
+          reports::OpKind::kDelete) {
+    return effort + 2;
+  }
   const bool client = witness.client <= run.scenario.workload.clients;
   return effort + (witness.Observes() && client ? 0 : 1);
 }
@@ -325,7 +348,7 @@ ReportEvidence ClientEvidence(const PrintedRun& run) {
     kind = stream.reads ? "read" : "write";
   }
   ReportEvidence one;
-  one.text = "Clients hardly noticed.";
+  one.text = "Clients hardly waited.";
   one.detail = absl::StrCat(
       "The longest time in which no ", kind, " was answered was ",
       DurationText(longest.length()), ". ",
@@ -374,14 +397,16 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
     ++held;
     absl::StrAppend(&one.detail, one.detail.empty() ? "" : "; ", check.name);
   }
-  one.text = absl::StrCat("All ", CountText(run.result.history.size()),
-                          " operations were checked.");
+  const reports::History& history = run.result.history;
+  const std::string all = CountText(
+      history.size() + history.transactions().size() + history.scans().size());
+  one.text = absl::StrCat("All ", all, " operations were checked.");
   const CheckResult* order = FindCheck(run.verdict, "linearizable");
   if (order != nullptr && order->left_out > 0) {
-    one.text = absl::StrCat(
-        "All ", CountText(run.result.history.size()),
-        " operations were checked, but ", CountText(order->left_out),
-        " weak reads not for their order: they promise none.");
+    one.text =
+        absl::StrCat("All ", all, " operations were checked, but ",
+                     CountText(order->left_out),
+                     " weak reads not for their order: they promise none.");
   }
   one.detail = absl::StrCat(Capital(one.detail), ".");
   if (held == 0) {
@@ -513,7 +538,7 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
                                         std::vector<ReportEvidence> slow,
                                         bool repeated) {
   std::vector<ReportEvidence> out = std::move(slow);
-  if (out.empty()) out.push_back(ClientEvidence(run));
+  if (out.empty() && report.called > 0) out.push_back(ClientEvidence(run));
   if (!report.faults.empty()) out.insert(out.begin(), FaultEvidence(report));
   out.push_back(CheckEvidence(run));
   if (!report.marks.empty()) {

@@ -130,6 +130,14 @@ test('the curves of the nodes name each node, and leave out what was always 0', 
   await alone.close();
 });
 
+test('the load is plotted only if it changes', async () => {
+  for (const [name, plots] of [['sample', 1], ['alone', 0]]) {
+    const page = await browser.show(file(name));
+    assert.equal(await page.getByText('Load, in % of the usual pace').count(), plots);
+    await page.close();
+  }
+});
+
 test('readable without scripts', async () => {
   const plain = await open({ javaScriptEnabled: false });
   const page = await plain.show(file('sample'));

@@ -20,6 +20,17 @@ STORIES = ["scenarios/gallery/async-failover.toml",
            "scenarios/mutants/raft_wiped_node_votes.toml",
            "scenarios/mutants/raft_vote_not_persisted.toml"]
 
+RAFT = """format = 1
+name = "Raft"
+seed = 1
+run.length = "4s"
+cluster.config_service = "none"
+replication.model = "raft"
+"""
+WIPED = RAFT + """expect.survives = false
+faults.timeline = [{ id = "w", at = "1s", do = "wipe", node = "all", for = "500ms" }]
+"""
+
 
 def page_of(scenario, *options):
     with tempfile.TemporaryDirectory() as folder:
@@ -28,6 +39,13 @@ def page_of(scenario, *options):
                              *options)
         with open(path, encoding="utf-8") as file:
             return done, file.read()
+
+
+def page_of_text(text, *options):
+    with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+        file.write(text)
+        file.flush()
+        return page_of(file.name, *options)[1]
 
 
 def data_of(page):
@@ -93,6 +111,63 @@ class Page(unittest.TestCase):
         self.assertEqual(data["stories"], [])
         self.assertIn("The run repeats.", [e["text"] for e in data["evidence"]])
         self.assertGreater(data["msgs"]["n"], 0)
+
+    def test_the_headline_names_damage_that_is_allowed(self):
+        data = data_of(page_of(STORIES[0], "--no-expect")[1])
+        self.assertRegex(data["head"], r"lost \d+ of .* which is allowed")
+        data = data_of(page_of_text(WIPED))
+        self.assertEqual(data["verdict"], "pass")
+        self.assertIn("did not recover", data["head"])
+        self.assertIn("no voter is left", data["why"])
+        results = {check["name"]: check["result"] for check in data["checks"]}
+        self.assertEqual(results["settles"], "noted")
+
+    def test_explain_names_damage_that_is_allowed(self):
+        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+            file.write(WIPED)
+            file.flush()
+            self.assertIn("did not recover: n1, n2, n3 lost",
+                          house.wringer("explain", file.name).stdout)
+        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+            with open(os.path.join(house.SOURCE, STORIES[0]), encoding="utf-8") as source:
+                file.write(source.read().split("\n[expect]")[0])
+            file.flush()
+            self.assertIn('"no acknowledged write lost" is violated',
+                          house.wringer("explain", file.name).stdout)
+
+    def test_a_stopped_run_claims_only_what_it_showed(self):
+        data = data_of(page_of(STORIES[0], "--until", "1s")[1])
+        self.assertIn("did not show safety/lost-ack", data["head"])
+        data = data_of(page_of_text(WIPED, "--until", "3900ms"))
+        self.assertEqual(data["load"], 3_900_000)
+        self.assertIn("none of the writes was answered for 2.9 s", data["what"])
+
+    def test_a_deleted_value_returns(self):
+        # With seed 17, the first loss is one that no client can see.
+        for options in [], ["--seed", "17"]:
+            _, page = page_of("scenarios/gallery/tombstone-resurrection.toml",
+                              *options)
+            self.assertRegex(data_of(page)["what"],
+                             "deleted .* read the older value")
+
+    def test_transactions_are_told_and_counted(self):
+        _, page = page_of("scenarios/gallery/write-skew.toml")
+        data = data_of(page)
+        steps = [step["text"][:3] for step in data["stories"][0]["steps"]]
+        self.assertEqual(steps[:2], ["T1:", "T2:"])
+        self.assertRegex(page, "A write then takes [1-9]")
+        self.assertNotIn("undecided", [c["result"] for c in data["checks"]])
+        page = page_of_text(
+            RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
+        made = re.search(r"made (\S+) operations", page).group(1)
+        self.assertIn(f"All {made} operations were checked", page)
+
+    def test_changes_of_the_load_are_in_the_data(self):
+        self.assertEqual(data_of(page_of_text(RAFT))["pace"], [])
+        data = data_of(page_of_text(
+            RAFT + 'workload.changes = [{ at = "1s", load = "0%", for = "1s" }]'))
+        self.assertEqual([data["pace"][at // data["bucket"]]
+                          for at in (500_000, 1_500_000, 2_500_000)], [100, 0, 100])
 
     def test_same_run_same_page(self):
         scenario = "scenarios/mutants/raft_wiped_node_votes.toml"
