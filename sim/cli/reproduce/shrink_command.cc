@@ -352,6 +352,10 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
     expect.sessions = {};
     expect.isolation.reset();
     expect.staleness.reset();
+    if (failure_.id != "expectation/availability") expect.availability = {};
+    if (failure_.id != "expectation/latency") expect.latency = {};
+    if (failure_.id != "expectation/throughput") expect.throughput = {};
+    if (failure_.id != "expectation/lag") expect.lag = {};
     FindBesides(*shrunk, *result);
   }
   // Use the summary of the shrunk run, not of the original one.
@@ -426,7 +430,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
     Out(absl::StrCat(
         interrupted != 0  ? "INTERRUPTED   the best so far"
         : shrunk.complete ? "done"
-                          : "budget spent: smaller may be possible",
+                          : "stopped early: smaller may be possible",
         " in ", DurationText(sim::HostNanos() - began_), " (",
         CountText(prober_->runs()), " runs, ", CountText(prober_->cached()),
         " cached). ",

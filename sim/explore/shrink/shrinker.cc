@@ -430,9 +430,9 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   for (int round = 0; round < kRoundsMost && !prober_->stopped(); ++round) {
     const Scenario before = best_;
     Round();
-    if (best_ == before) break;
+    result.complete = best_ == before && !prober_->stopped();
+    if (result.complete) break;
   }
-  result.complete = !prober_->stopped();
   result.scenario = best_;
   result.after = SizeOf(best_);
   result.runs = prober_->runs();

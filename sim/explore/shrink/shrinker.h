@@ -63,7 +63,7 @@ struct ShrinkResult {
   bool reproduced = false;
   // RunFirst: index of the scenario that was shrunk.
   std::size_t start = 0;
-  bool complete = false;  // false: the prober stopped the search early
+  bool complete = false;  // false: the time or the rounds ran out
   Scenario scenario;
   Sight sight;  // result of running `scenario`
   ShrinkSize before;

@@ -243,6 +243,13 @@ class Shrink(Cli):
         again = self.wringer("run", small)
         self.assertEqual(again.returncode, 0, again.stdout + again.stderr)
 
+    def test_nor_does_it_expect_a_lag_that_it_is_too_short_for(self):
+        done = self.wringer("shrink", ASYNC, "--set", "run.length=5s",
+                            "--set", "expect.lag.max=100000",
+                            "--set", "expect.lag.catch_up=2s",
+                            "--no-probe", "-o", self.path("small.toml"))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_a_saved_file_that_does_not_load_is_not_verified(self):
         # The file repeats the name of a fault in its comment, so it gets larger
         # than a scenario may be.

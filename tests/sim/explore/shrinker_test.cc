@@ -252,6 +252,24 @@ TEST(Shrinker, KeepsItsBestWhenItIsStopped) {
   EXPECT_LT(result.after.faults, 4u);
 }
 
+// Each round can remove only two faults and two operations.
+TEST(Shrinker, IsNotCompleteIfItsLastRoundStillRemovedSomething) {
+  Scenario scenario = Large();
+  scenario.workload.script.resize(20);
+  for (Nanos i = 4; i < 20; ++i) {
+    scenario.faults.timeline.push_back(
+        FaultOf("f" + std::to_string(i), FaultKind::kPause, i * kSecond, 1));
+  }
+  FakeProber prober([](const Scenario& s) {
+    return std::abs(std::ssize(s.faults.timeline) -
+                    std::ssize(s.workload.script)) <= 1 &&
+           s.faults.timeline.size() + s.workload.script.size() > 0;
+  });
+  const ShrinkResult result = Shrinker(&prober, {}, nullptr).Run(scenario);
+  EXPECT_TRUE(result.reproduced);
+  EXPECT_FALSE(result.complete);
+}
+
 TEST(Shrinker, SaysSoIfThereIsNothingToShrink) {
   FakeProber prober([](const Scenario&) { return false; });
   Shrinker shrinker(&prober, {}, nullptr);
