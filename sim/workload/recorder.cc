@@ -244,7 +244,7 @@ void Recorder::TxnCalled(std::uint32_t client, const PlannedOp& op) {
   ++counts_.called;
 }
 
-void Recorder::TxnReturned(const PlannedOp& op,
+void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
                            const client::UpdateResult& result) {
   const auto it = open_txns_.find(op.id.value());
   WR_CHECK(it != open_txns_.end());
@@ -267,6 +267,12 @@ void Recorder::TxnReturned(const PlannedOp& op,
       access.writes = true;
       if (j < result.replaced.size()) {
         access.replaced = result.replaced[j].value();
+      }
+      // An answer may lack the result of a group. Except at read committed, the
+      // write can replace only the version that was read.
+      if (access.reads && access.replaced == reports::kInitialTag &&
+          isolation != txn::Isolation::kReadCommitted) {
+        access.replaced = access.seen;
       }
     }
   }

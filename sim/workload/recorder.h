@@ -67,7 +67,8 @@ class Recorder {
 
   // Like Called and Returned, for a transaction. REQUIRES: `op.kind` is kTxn.
   void TxnCalled(std::uint32_t client, const PlannedOp& op);
-  void TxnReturned(const PlannedOp& op, const client::UpdateResult& result);
+  void TxnReturned(const PlannedOp& op, txn::Isolation isolation,
+                   const client::UpdateResult& result);
 
   // The number of the event in which an operation was called or returned.
   static std::uint64_t EventOf(std::uint64_t seq) {

@@ -294,7 +294,7 @@ void SimClient::CallTxn(PlannedOp op) {
       },
       [this, planned](const client::UpdateResult& result) {
         --in_flight_;
-        recorder_->TxnReturned(*planned, result);
+        recorder_->TxnReturned(*planned, options_.isolation, result);
         if (result.fate == client::Fate::kOk) {
           if (auto taken = LockTaken(planned->txn, result.writes))
             lock_ = taken;
@@ -319,7 +319,7 @@ void SimClient::CallAudit(const PlannedOp& op) {
           result.read = VersionsIn(*answer, op.txn.keys);
         }
         --in_flight_;
-        recorder_->TxnReturned(op, result);
+        recorder_->TxnReturned(op, options_.isolation, result);
         AfterReturn();
       });
 }
