@@ -80,6 +80,18 @@ void ShiftTimes(std::int64_t ns, std::vector<Call>* calls) {
   }
 }
 
+template <typename Call>
+void Cut(std::int64_t ns, std::vector<Call>* calls) {
+  while (!calls->empty() && calls->back().call_ns >= ns) calls->pop_back();
+  for (Call& call : *calls) {
+    if (call.return_ns < ns) continue;
+    call = {.op_id = call.op_id,
+            .client = call.client,
+            .call_seq = call.call_seq,
+            .call_ns = call.call_ns};
+  }
+}
+
 }  // namespace
 
 OpIndex History::Call(Operation op, Moment now) {
@@ -162,16 +174,8 @@ void History::CutAt(std::int64_t ns) {
     op.copies_asked = whole.copies_asked;
     op.tag_known = whole.tag_known;
   }
-  while (!transactions_.empty() && transactions_.back().call_ns >= ns) {
-    transactions_.pop_back();
-  }
-  for (Transaction& txn : transactions_) {
-    if (txn.return_ns < ns) continue;
-    txn = {.op_id = txn.op_id,
-           .client = txn.client,
-           .call_seq = txn.call_seq,
-           .call_ns = txn.call_ns};
-  }
+  Cut(ns, &scans_);
+  Cut(ns, &transactions_);
   final_ = FinalState();
 }
 

@@ -116,6 +116,8 @@ class TransactionChecker {
       // For a transaction that was still running, the history lists no keys.
       if (txn.outcome != Outcome::kUnknown || !txn.accesses.empty()) {
         recorded_.insert(txn.op_id);
+      } else if (txn.return_ns == kNeverNs) {
+        running_.insert(txn.op_id);
       }
       if (!txn.Writes()) continue;
       for (const TxnAccess& access : txn.accesses) {
@@ -168,7 +170,8 @@ class TransactionChecker {
         if (writer != kNoTxn) {
           graph->Add(writer, self, EdgeKind::kWr, access.key);
           dependent_ |= writer != self;
-        } else if (access.seen != kInitialTag) {
+        } else if (access.seen != kInitialTag &&
+                   !running_.contains(access.seen)) {
           NeverCommitted(txn, access.key, access.seen, "read");
         }
         const auto next = next_.find({access.key, access.seen});
@@ -304,6 +307,7 @@ class TransactionChecker {
   // Hash tables are only looked up, never iterated.
   absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // index in txns_
   absl::flat_hash_set<Tag> recorded_;     // transactions whose writes are known
+  absl::flat_hash_set<Tag> running_;      // they may have written any key
   std::vector<std::uint32_t> number_of_;  // graph node, by index in txns_
   std::vector<std::uint32_t> numbers_;    // index in txns_, by graph node
   std::vector<TxnTimes> times_;

@@ -174,7 +174,7 @@ class Judgement {
     if (result_.lost_by_logs) {
       AddLostByLogs(result_.history, *result_.lost_by_logs, &verdict_.checks);
     }
-    AddLostTransactions(result_, &verdict_.checks);
+    AddLostTransactions(scenario_, result_, &verdict_.checks);
     if (result_.conflicts) {
       CorrectByConflicts(*result_.conflicts, &verdict_.checks);
     }
@@ -231,6 +231,7 @@ class Judgement {
                               : Before(from, result_, &coverage),
                 always);
     }
+    if (verdict_.excused_from) JudgeManyKeys(*verdict_.excused_from, always);
     // OverlapOracle has checked each answer of a leaderless group against the
     // copies, also where faults excuse the design's promises.
     const auto& copies = result_.copies;
@@ -248,6 +249,26 @@ class Judgement {
                       Check::kAtMostOnce};
     std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
     if (result_.forks) AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
+    KeepViolated(std::move(checks));
+  }
+
+  // Checks the transactions and scans that were answered before `until`.
+  void JudgeManyKeys(Nanos until, std::uint8_t always) {
+    const reports::History& all = result_.history;
+    if (all.transactions().empty() && all.scans().empty()) return;
+    reports::History before = all;
+    before.CutAt(until);
+    reports::CheckOptions options = Promises(scenario_, result_, always);
+    options.checks = {Check::kScans};
+    std::vector<CheckResult> checks = reports::CheckHistory(before, options);
+    reports::AddTransactionChecks(before, TxnLevelOf(scenario_, always),
+                                  &checks);
+    KeepViolated(std::move(checks));
+  }
+
+  // A broken promise in a part of the history replaces the excused result for
+  // the whole history.
+  void KeepViolated(std::vector<CheckResult> checks) {
     for (CheckResult& check : checks) {
       if (!check.promised || check.status != CheckStatus::kViolated) continue;
       for (CheckResult& whole : verdict_.checks) {

@@ -9,6 +9,7 @@
 #include "reports/history/describe.h"
 #include "sim/design/expectation.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/evidence.h"
 
 namespace wringer::sim {
 namespace {
@@ -82,39 +83,79 @@ Successors SuccessorsOf(const History& history) {
   return successors;
 }
 
+// Returns the versions that lead to the final version of their key. The chain
+// of a key is complete if it contains kInitialTag.
+std::set<KeyVersion> KeptVersions(const Scenario& scenario,
+                                  const RunResult& result) {
+  // Except at read committed, a write can replace only the version that its
+  // transaction read. This is known even if the outcome is not.
+  const bool replaces_seen =
+      scenario.workload.levels.isolation != txn::Isolation::kReadCommitted;
+  std::map<KeyVersion, reports::Tag> previous;
+  for (const Transaction& txn : result.history.transactions()) {
+    const bool ok = txn.outcome == reports::Outcome::kOk;
+    if (!txn.Writes() || (!ok && !replaces_seen)) continue;
+    for (const reports::TxnAccess& access : txn.accesses) {
+      if (!access.writes) continue;
+      previous[{access.key, txn.op_id}] = ok ? access.replaced : access.seen;
+    }
+  }
+  std::set<KeyVersion> kept;
+  for (KeyVersion version : result.txn_versions) {
+    while (kept.insert(version).second && previous.contains(version)) {
+      version.second = previous[version];
+    }
+  }
+  return kept;
+}
+
 struct TxnWrite {
   const Transaction* txn = nullptr;
   reports::KeyId key = 0;
 };
 
-// Maps the id of each provably lost transaction to one of its lost writes.
-std::map<reports::Tag, TxnWrite> LostTransactions(const RunResult& result) {
+struct TxnLosses {
+  // Maps the id of each provably lost transaction to one of its lost writes.
+  std::map<reports::Tag, TxnWrite> lost;
+  // Some acknowledged write is neither provably lost nor provably kept.
+  bool unknown = false;
+};
+
+TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
   const Successors successors = SuccessorsOf(result.history);
+  const std::set<KeyVersion> kept = KeptVersions(scenario, result);
   std::vector<TxnWrite> open;
+  std::size_t writes = 0;  // that are not provably kept
   for (const auto& [version, txns] : successors) {
-    // Without a loss, each version is replaced at most once, and the final
-    // version is never replaced.
-    const auto last = result.txn_versions.find(version.first);
-    const bool is_final =
-        last != result.txn_versions.end() && last->second == version.second;
-    const std::size_t kept = is_final ? 0 : 1;
-    for (std::size_t i = 0; i + kept < txns.size(); ++i) {
-      open.push_back({txns[i], version.first});
+    const reports::KeyId key = version.first;
+    // Without a loss, each version is replaced at most once. If the chain does
+    // not show which successor was kept, assume the one that returned last.
+    const bool shown =
+        kept.contains(version) || kept.contains({key, reports::kInitialTag});
+    const Transaction* last = *std::max_element(
+        txns.begin(), txns.end(), [](const auto* a, const auto* b) {
+          return a->return_seq < b->return_seq;
+        });
+    for (const Transaction* txn : txns) {
+      if (kept.contains({key, txn->op_id})) continue;
+      ++writes;
+      if (shown || txn != last) open.push_back({txn, key});
     }
   }
-  std::map<reports::Tag, TxnWrite> lost;
+  TxnLosses losses;
   std::set<KeyVersion> visited;
   while (!open.empty()) {
     const auto [txn, key] = open.back();
     open.pop_back();
     if (!visited.emplace(key, txn->op_id).second) continue;
-    lost.emplace(txn->op_id, TxnWrite{txn, key});
+    losses.lost.emplace(txn->op_id, TxnWrite{txn, key});
     // A write that replaced a lost version is lost, too.
     const auto next = successors.find({key, txn->op_id});
     if (next == successors.end()) continue;
     for (const Transaction* later : next->second) open.push_back({later, key});
   }
-  return lost;
+  losses.unknown = visited.size() < writes;
+  return losses;
 }
 
 reports::Finding LostFinding(const History& history, const Transaction& txn,
@@ -211,7 +252,7 @@ void ExplainByLogs(const RunResult& result,
   }
 }
 
-void AddLostTransactions(const RunResult& result,
+void AddLostTransactions(const Scenario& scenario, const RunResult& result,
                          std::vector<reports::CheckResult>* checks) {
   using reports::CheckStatus;
   const History& history = result.history;
@@ -221,7 +262,7 @@ void AddLostTransactions(const RunResult& result,
         return txn.outcome == reports::Outcome::kOk && txn.Writes();
       }));
   if (acknowledged == 0) return;
-  const auto lost = LostTransactions(result);
+  const auto [lost, unknown] = LostTransactions(scenario, result);
   for (reports::CheckResult& check : *checks) {
     if (check.id != "lost-acks") continue;
     check.coverage += acknowledged;
@@ -234,6 +275,9 @@ void AddLostTransactions(const RunResult& result,
       check.status = CheckStatus::kViolated;
       check.summary = absl::StrCat(check.violations, " of ", check.coverage,
                                    " acknowledged writes and transactions");
+    } else if (unknown && (HazardsFelt(scenario, result) & kDur) != 0) {
+      check.status = CheckStatus::kNotApplicable;
+      check.summary = "the final data does not show which transactions it has";
     } else if (!result.txn_versions.empty() || check.holds()) {
       check.status = CheckStatus::kHolds;
       check.summary = absl::StrCat(check.coverage, " acknowledged");

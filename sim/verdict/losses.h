@@ -29,9 +29,10 @@ void ExplainByLogs(const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
 // The check "lost-acks" covers only single writes. This function adds the
-// transactions that write. A transaction is lost if the version that it
-// replaced was replaced again later, or is still there at the end.
-void AddLostTransactions(const RunResult& result,
+// transactions that write. A transaction is lost if the final version of a key
+// does not descend from its write. If that cannot be decided, and the faults
+// allow the design to lose writes, the result is "not checked".
+void AddLostTransactions(const Scenario& scenario, const RunResult& result,
                          std::vector<reports::CheckResult>* checks);
 
 // With several leaders, a read may return any of the concurrent values, so the

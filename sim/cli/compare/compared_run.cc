@@ -68,7 +68,7 @@ void JudgeGuarantees(const sim::Scenario& scenario,
   if (result.lost_by_logs) {
     sim::AddLostByLogs(result.history, *result.lost_by_logs, &checks);
   }
-  sim::AddLostTransactions(result, &checks);
+  sim::AddLostTransactions(scenario, result, &checks);
   if (result.conflicts) sim::CorrectByConflicts(*result.conflicts, &checks);
   reports::AddTransactionChecks(result.history, /*level=*/std::nullopt,
                                 &checks);

@@ -65,6 +65,35 @@ TEST_F(JudgeTest, AFaultExcusesNothingThatWasSeenBeforeIt) {
   EXPECT_EQ(verdict.excused_from, 100 * kMillisecond);
 }
 
+TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
+  // Transaction 2 is still running at the crash. The last one reads its write,
+  // and replaces either that version or the same version as transaction 1.
+  const auto add = [this](Tag id, Tag seen, Tag replaced, std::int64_t to_ms) {
+    reports::Transaction txn{.op_id = id, .client = std::uint32_t(id)};
+    txn.accesses = {{s_.history.InternKey("x"), true, true, seen, replaced}};
+    s_.history.CompleteTxn(s_.history.CallTxn(txn, {id, 0}),
+                           reports::Outcome::kOk,
+                           {std::uint64_t(to_ms), to_ms * kMillisecond});
+  };
+  for (const Tag replaced : {Tag{2}, reports::kInitialTag}) {
+    s_ = Sketch();
+    add(1, 0, 0, 10);
+    add(2, 1, 1, 150);
+    add(3, 2, replaced, 50);
+    EXPECT_EQ(Judged().id(), replaced == 2 ? "" : "safety/G0");
+  }
+}
+
+TEST_F(JudgeTest, NorDoesItExcuseEarlierScans) {
+  s_.Put("x", 1, 2);
+  s_[0].witness = {.index = 1};
+  reports::Scan scan{.op_id = 99, .read_given = reports::ReadLevel::kStrong};
+  scan.parts = {{.keys = {{}}}};  // all keys, but it returns no row
+  s_.history.CompleteScan(s_.history.CallScan(scan, {1000, 50 * kMillisecond}),
+                          reports::Outcome::kOk, {1001, 51 * kMillisecond});
+  EXPECT_EQ(Judged().id(), "safety/stale-scan");
+}
+
 TEST_F(JudgeTest, WithoutLogsAFaultExcusesAllThatTheDesignMayLoseByIt) {
   s_.Put("x", 1, 2);
   s_.Get("x", reports::kInitialTag, 150, 151);

@@ -44,24 +44,33 @@ TEST(CorrectByConflicts, ALossCountsEvenIfNoClientSawIt) {
   }
 }
 
-// Transaction i + 1 replaces version `replaced[i]` of one key, which has the
-// version `last` in the end.
-std::uint64_t LostOf(const std::vector<reports::Tag>& replaced,
-                     reports::Tag last) {
+// Transaction i + 1 reads and replaces version `replaced[i]` of one key, which
+// has the version `last` in the end. The outcome of `unknown` is not known.
+CheckResult CheckOf(const std::vector<reports::Tag>& replaced,
+                    reports::Tag last, reports::Tag unknown,
+                    const Scenario& scenario) {
   RunResult result;
   reports::History& history = result.history;
   const reports::KeyId key = history.InternKey("x");
   for (std::uint64_t i = 0; i < replaced.size(); ++i) {
     reports::Transaction txn{.op_id = i + 1};
-    txn.accesses = {{.key = key, .writes = true, .replaced = replaced[i]}};
+    const bool ok = txn.op_id != unknown;
+    txn.accesses = {{key, ok, true, replaced[i], ok ? replaced[i] : 0}};
     history.CompleteTxn(history.CallTxn(txn, {2 * i + 1, 0}),
-                        reports::Outcome::kOk, {2 * i + 2, 0});
+                        ok ? reports::Outcome::kOk : reports::Outcome::kUnknown,
+                        {2 * i + 2, 0});
   }
   result.txn_versions[key] = last;
   std::vector<CheckResult> checks = {{.id = "lost-acks"}};
-  AddLostTransactions(result, &checks);
-  EXPECT_EQ(checks[0].holds(), checks[0].violations == 0);
-  return checks[0].violations;
+  AddLostTransactions(scenario, result, &checks);
+  return checks[0];
+}
+
+std::uint64_t LostOf(const std::vector<reports::Tag>& replaced,
+                     reports::Tag last, reports::Tag unknown = 0) {
+  const CheckResult check = CheckOf(replaced, last, unknown, Scenario());
+  EXPECT_EQ(check.holds(), check.violations == 0);
+  return check.violations;
 }
 
 TEST(AddLostTransactions, CountsThoseThatDoNotLeadToTheFinalVersion) {
@@ -69,6 +78,22 @@ TEST(AddLostTransactions, CountsThoseThatDoNotLeadToTheFinalVersion) {
   EXPECT_EQ(LostOf({0, 1, 2, 1}, 4), 2u);
   EXPECT_EQ(LostOf({0, 1, 2, 3}, 1), 3u);
   EXPECT_EQ(LostOf({0, 1, 2, 3}, 0), 4u);
+  EXPECT_EQ(LostOf({0, 0, 1, 3}, 4), 1u);
+}
+
+TEST(AddLostTransactions, FollowsATransactionWithAnUnknownOutcome) {
+  EXPECT_EQ(LostOf({0, 1, 2, 3}, 4, /*unknown=*/3), 0u);
+  EXPECT_EQ(LostOf({0, 1, 1, 3}, 4, /*unknown=*/3), 1u);
+}
+
+TEST(AddLostTransactions, DoesNotClaimWhatReadCommittedHides) {
+  Scenario scenario;
+  scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
+  EXPECT_TRUE(CheckOf({0, 1, 1, 3}, 4, 3, scenario).holds());
+  scenario.replication.model = ReplicationModel::kQuorum;  // may lose writes
+  scenario.replication.quorum.w = 1;
+  EXPECT_EQ(CheckOf({0, 1, 1, 3}, 4, 3, scenario).status,
+            CheckStatus::kNotApplicable);
 }
 
 }  // namespace
