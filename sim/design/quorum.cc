@@ -370,9 +370,19 @@ class Quorum final : public Design {
 
   bool WithstandsOneWayLinks(const Scenario&) const override { return true; }
 
-  std::string WhyExcused(const Scenario&,
+  // Only anti-entropy reaches every key: hints can be lost, and a read repairs
+  // only the key that it reads.
+  std::string WhyExcused(const Scenario& s,
                          const ClusterState& state) const override {
-    return RefusedText(state);
+    std::string refused = RefusedText(state);
+    const bool must_agree = s.replication.quorum.anti_entropy > 0 ||
+                            s.expect.consistency == Consistency::kEventual;
+    if (!refused.empty() || must_agree) return refused;
+    for (const NodeId node : Remaining(state.Replicas(), state)) {
+      if (state.StatusOf(node) == nullptr) return "";
+    }
+    return "nothing repairs replicas that missed a write: "
+           "replication.quorum.anti_entropy is 0s";
   }
 
   // ---- the swarm ----

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "sim/design/design.h"
 #include "sim/design/expectation.h"
 #include "sim/verdict/losses.h"
 
@@ -309,6 +310,13 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.notes.insert(check.notes.begin(), check.summary);
     }
   }
+}
+
+bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result) {
+  return !DesignOf(scenario).facts().has_log &&
+         scenario.replication.quorum.anti_entropy == 0 &&
+         !result.stuck_because.empty() && result.refusing.empty() &&
+         result.dead.empty();
 }
 
 bool GroupsServe(const RunResult& result) {

@@ -61,6 +61,10 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
 void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<reports::CheckResult>* checks);
 
+// True if the replicas still differ only because the scenario turned off
+// anti-entropy. Such a cluster must serve like any other.
+bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result);
+
 // True if at least one group that owns a shard still answers writes.
 bool GroupsServe(const RunResult& result);
 // Says which groups no longer answer, and why: "no write is answered any more:

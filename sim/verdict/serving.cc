@@ -1,6 +1,7 @@
 #include "sim/verdict/serving.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "sim/design/design.h"
+#include "sim/verdict/evidence.h"
 #include "sim/verdict/why_unserved.h"
 
 namespace wringer::sim {
@@ -27,10 +29,17 @@ constexpr std::uint64_t kEnoughIfNone = 5;
 constexpr std::uint64_t kEnoughIfSome = 20;
 constexpr Nanos kLongEnough = 2 * kSecond;
 
+// A clock that drifts by at most this much disturbs no timeout.
+constexpr std::int64_t kHarmlessDrift = 1'000;  // ppm
+
+// A part of the load in which no fault disturbed the cluster.
 struct Quiet {
   Interval time;
-  // When the first fault began, and the last one ended; unset without faults.
+  // When the first of the earlier faults began, and the last one ended; unset
+  // if there were none.
   std::optional<Interval> faults;
+  // The design's repair time has not passed when `time` begins.
+  bool early = false;
 };
 
 // Such damage is permanent, because no other node has a copy.
@@ -39,26 +48,52 @@ bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
          InfoOf(kind).breaks == FaultClass::kDamage;
 }
 
-// Returns the last part of the load in which no fault disturbed the cluster;
-// nullopt if a fault was active until the end, or until shortly before it.
-std::optional<Quiet> QuietTime(const Scenario& scenario,
-                               const RunResult& result) {
-  Quiet quiet{.time = {0, result.load_ended}, .faults = {}};
+// When faults disturbed the cluster, sorted by their beginning.
+std::vector<Interval> Disturbances(const Scenario& scenario,
+                                   const RunResult& result) {
+  std::vector<Interval> times;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
-    if (entry.ended_at < 0 || DamagesTheOnlyCopy(scenario, entry.fault.kind)) {
-      return std::nullopt;
+    const FaultSpec& fault = entry.fault;
+    if (fault.kind == FaultKind::kClockDrift &&
+        std::abs(fault.rate) <= kHarmlessDrift) {
+      continue;
     }
-    const Nanos end = entry.ended_at + entry.effect.lasted_longer;
-    if (!quiet.faults) quiet.faults = {entry.fired_at, end};
-    quiet.faults->from_ns = std::min(quiet.faults->from_ns, entry.fired_at);
-    quiet.faults->to_ns = std::max(quiet.faults->to_ns, end);
+    const bool stays =
+        entry.ended_at < 0 || DamagesTheOnlyCopy(scenario, fault.kind);
+    times.push_back(
+        {entry.fired_at, stays ? result.load_ended
+                               : entry.ended_at + entry.effect.lasted_longer});
   }
-  if (!quiet.faults) return quiet;
-  quiet.time.from_ns =
-      quiet.faults->to_ns + DesignOf(scenario).RepairTime(scenario);
-  if (quiet.time.length() < kLongEnough) return std::nullopt;
-  return quiet;
+  std::sort(times.begin(), times.end(),
+            [](const auto& a, const auto& b) { return a.from_ns < b.from_ns; });
+  return times;
+}
+
+// Returns the quiet times that are long enough to judge: first those that begin
+// after the repair time, from the last to the first; then the early one.
+std::vector<Quiet> QuietTimes(const Scenario& scenario,
+                              const RunResult& result) {
+  const Nanos end = result.load_ended;
+  const Nanos repair = DesignOf(scenario).RepairTime(scenario);
+  std::vector<Quiet> times;
+  std::optional<Interval> past;
+  for (const Interval& fault : Disturbances(scenario, result)) {
+    const Interval before = past.value_or(Interval{fault.from_ns, 0});
+    times.push_back(
+        {{before.to_ns + repair, std::min(fault.from_ns, end)}, past});
+    past = {before.from_ns, std::max(before.to_ns, fault.to_ns)};
+  }
+  if (!past) return {{{0, end}, past}};
+  times.push_back({{past->to_ns + repair, end}, past});
+  std::reverse(times.begin(), times.end());
+  if (times.front().time.length() < kLongEnough) {
+    times.push_back({{past->to_ns, end}, past, /*early=*/true});
+  }
+  std::erase_if(times, [](const Quiet& quiet) {
+    return quiet.time.length() < kLongEnough;
+  });
+  return times;
 }
 
 bool HardlyAny(const Tally& tally) {
@@ -87,16 +122,25 @@ class Serving {
     }
   }
 
+  bool served() const { return unserved_.empty(); }
+
+  // REQUIRES: !served().
   void Judge(Verdict* verdict) const {
-    if (unserved_.empty()) return;
     const Reason why = WhyUnserved(scenario_, result_, streams_,
                                    *unserved_.front(), quiet_.time);
     const bool overload = why.kind == Reason::Kind::kOverload ||
                           why.kind == Reason::Kind::kBusyDisk ||
                           why.kind == Reason::Kind::kNoAnswer;
-    if (!result_.stuck_because.empty() || !result_.halts.empty()) {
-      return AddLine(LineSign::kNeutral, Text(why), "", verdict);
+    const bool excused =
+        !result_.halts.empty() || (!result_.stuck_because.empty() &&
+                                   !OnlyLacksRepair(scenario_, result_));
+    // The design may need more time, or a later fault may have been the repair,
+    // such as an operator's command.
+    if (quiet_.early || ServedLater()) {
+      if (!excused) AddLine(LineSign::kWarning, Text(why), kNotJudged, verdict);
+      return;
     }
+    if (excused) return AddLine(LineSign::kNeutral, Text(why), "", verdict);
     if (overload && !ServedBefore()) {
       // If the scenario expects a violation, the run fails unless it appears.
       if (scenario_.expect.violation) return;
@@ -117,14 +161,27 @@ class Serving {
   // "none of 3,402 writes succeeded from 13.2 s on, though the last fault ended
   // at 12.0 s: no node led".
   std::string Text(const Reason& why) const {
+    const bool last = quiet_.time.to_ns == result_.load_ended;
+    const std::string until =
+        last ? "" : absl::StrCat(" until ", ShortDuration(quiet_.time.to_ns));
     if (!quiet_.faults) {
-      return absl::StrCat(counts_,
-                          " succeeded, and no fault explains it: ", why.text);
+      return absl::StrCat(counts_, " succeeded", until,
+                          ", and no fault explains it: ", why.text);
     }
-    return absl::StrCat(counts_, " succeeded from ",
-                        ShortDuration(quiet_.time.from_ns),
-                        " on, though the last fault ended at ",
-                        ShortDuration(quiet_.faults->to_ns), ": ", why.text);
+    return absl::StrCat(
+        counts_, " succeeded from ", ShortDuration(quiet_.time.from_ns),
+        last ? " on" : until, ", though the last fault ended at ",
+        ShortDuration(quiet_.faults->to_ns), ": ", why.text);
+  }
+
+  bool ServedLater() const {
+    const Interval later{quiet_.time.to_ns, result_.load_ended};
+    return later.length() > 0 && std::all_of(unserved_.begin(), unserved_.end(),
+                                             [&](const ServedStream* stream) {
+                                               const Tally tally =
+                                                   stream->service.Open(later);
+                                               return tally.ok * 10 > tally.all;
+                                             });
   }
 
   bool ServedBefore() const {
@@ -152,8 +209,10 @@ class Serving {
 
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
-  const std::optional<Quiet> quiet = QuietTime(scenario, result);
-  if (quiet) Serving(scenario, result, streams, *quiet).Judge(verdict);
+  for (const Quiet& quiet : QuietTimes(scenario, result)) {
+    const Serving serving(scenario, result, streams, quiet);
+    if (!serving.served()) return serving.Judge(verdict);
+  }
 }
 
 }  // namespace wringer::sim

@@ -16,16 +16,21 @@
 
 namespace wringer::sim {
 
-// Judges the part of the load that begins when the last fault has ended and the
-// design's repair time has passed. If almost no operation of a stream
-// (streams.h) succeeded in that part, adds one of these violations:
+// The label of a warning about an outage that does not fail the run.
+inline constexpr char kNotJudged[] = "NOT JUDGED";
+
+// Judges each part of the load that begins when all earlier faults have ended
+// and the design's repair time has passed, and ends with the next fault. If
+// almost no operation of a stream (streams.h) succeeded in such a part, adds
+// one of these violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
 // If nodes halted, or the faults exceeded what the design survives, it only
 // reports the outage. If the load was too high from the beginning, the run
-// proves nothing and is inconclusive.
+// proves nothing and is inconclusive. It only warns if the cluster served again
+// after a later fault, or if the load ended within the repair time.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

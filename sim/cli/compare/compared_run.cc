@@ -175,7 +175,7 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
 // guarantee recovery. Returns "" if the cluster recovered.
 std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
                    const sim::Streams& streams) {
-  if (result.end == sim::RunEnd::kStuck) {
+  if (result.end == sim::RunEnd::kStuck && !OnlyLacksRepair(scenario, result)) {
     return result.stuck_because.empty() ? result.stuck_on
                                         : result.stuck_because;
   }
@@ -184,8 +184,10 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   judged.expect = {};
   sim::Verdict verdict;
   JudgeServing(judged, result, streams, &verdict);
-  return verdict.lines.empty() ? UnservedAtTheEnd(scenario, result, streams)
-                               : verdict.lines.front().text;
+  const bool dead =
+      !verdict.lines.empty() && verdict.lines.front().label != sim::kNotJudged;
+  return dead ? verdict.lines.front().text
+              : UnservedAtTheEnd(scenario, result, streams);
 }
 
 // True if a client's timeout may have set the length of the outage: the outage

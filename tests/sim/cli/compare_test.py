@@ -160,6 +160,17 @@ class Cases(house.InScratch):
         self.assertIn("async: acknowledged writes were lost in 6 of 6 runs", data["refused"])
         self.assertNotIn("async", re.split(r"[.:]", data["head"])[0].replace("semi-sync", ""))
 
+    def test_a_quorum_without_anti_entropy_is_not_dead(self):
+        done = house.wringer(
+            "compare", self.tiny, "--seeds", "2",
+            "--set", "replication.model=quorum",
+            "--set", "workload.keys.count=2000",
+            "--set", "replication.quorum.hints=false",
+            "--set", 'faults.timeline.f={at="100ms",do="crash",node="n2",for="200ms"}',
+            "--axis", "replication.quorum.anti_entropy=0s,200ms")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertNotRegex(done.stdout, "stuck|dead|nothing repairs")
+
     def test_an_isolation_level_that_loses_money_is_out(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1")
         self.assertEqual(data["needs"], ["lost_acks==0", "sums"])

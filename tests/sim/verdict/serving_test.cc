@@ -175,6 +175,36 @@ TEST_F(ServingTest, RefusalsWithoutAFaultAreAFailure) {
       << LineOf(verdict);
 }
 
+TEST_F(ServingTest, ASmallDriftExcusesNothing) {
+  AddFault(1000, kLoad);
+  FaultSpec& drift = result_.ledger.entries().back().fault;
+  drift.kind = FaultKind::kClockDrift;
+  drift.rate = 10;
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  EXPECT_NE(Judged().failing(), nullptr);
+}
+
+TEST_F(ServingTest, ALateFaultExcusesNoEarlierOutage) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  AddFault(kLoad - 1000, kLoad - 900);
+  WriteUntil(kFaultAt);
+  EXPECT_NE(Judged().failing(), nullptr);
+  // If the late fault ends the outage, a warning is left.
+  for (std::uint64_t t = kLoad - 800; t < kLoad; t += 100)
+    s_.Put("y", t, t + 2);
+  EXPECT_EQ(Judged().failing(), nullptr);
+  EXPECT_NE(LineOf(Judged()).find("until 39"), std::string::npos);
+}
+
+TEST_F(ServingTest, AnOutageWithinTheRepairTimeGivesAWarning) {
+  scenario_.replication.raft.election = {2 * kSecond, 4 * kSecond};
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  EXPECT_EQ(Judged().failing(), nullptr);
+  EXPECT_NE(LineOf(Judged()), "");
+}
+
 TEST_F(ServingTest, AShortOutageIsNone) {
   AddFault(kFaultAt, kFaultAt + 1000);
   WriteUntil(kLoad);
