@@ -23,6 +23,9 @@ class ClusterState {
   // The members of a config service that is a Raft group; empty if the config
   // service is scripted, or if there is none.
   virtual std::vector<NodeId> ConfigGroup() const = 0;
+  // True if this member of ConfigGroup() runs, but may not vote because it lost
+  // stored data.
+  virtual bool ConfigMemberForgot(NodeId) const { return false; }
   // The config service's current view of the cluster; null if there is none.
   virtual const replication::ClusterView* ConfigView() const = 0;
 
@@ -42,7 +45,7 @@ class ClusterState {
   // The node has stopped because a fault damaged its own disk.
   virtual bool Refuses(NodeId node) const = 0;
   // What happened to lost nodes, as the end of a sentence that begins with
-  // their names: " lost what they had promised".
+  // their names: " lost stored data".
   virtual const char* HowLost() const = 0;
 };
 

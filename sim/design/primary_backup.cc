@@ -273,10 +273,15 @@ Design::Expectations SyncRows(const Scenario& s) {
 
 // ---- when the cluster must recover ------------------------------------------
 
-std::string WhyNobodyAppoints(const ClusterState& state) {
+// With `forgetful`, members that run but may not vote count as lost. They stop
+// no primary that is already in office.
+std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;
-  std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
+  std::erase_if(lost, [&](NodeId node) {
+    return !state.IsLost(node) &&
+           !(forgetful && state.ConfigMemberForgot(node));
+  });
   if (members.empty() || members.size() - lost.size() > members.size() / 2) {
     return "";
   }
@@ -306,9 +311,9 @@ std::string WhyNobodyInSync(const PrimaryBackupOptions& pb,
   const std::size_t needed =
       counts && view.in_sync.size() > pb.k + 1 ? view.in_sync.size() - pb.k : 1;
   if (left < needed) {
-    return absl::StrCat(NodeNames(lost), " of ", view.in_sync.size(),
-                        " in sync", state.HowLost(),
-                        ", and the others may not have it");
+    return absl::StrCat(NodeNames(lost), state.HowLost(),
+                        ", so the in-sync replicas (", NodeNames(view.in_sync),
+                        ") may lack acknowledged writes");
   }
   if (counts && best < view.floor) {
     return absl::StrCat(NodeNames(lost), state.HowLost(),
@@ -512,7 +517,7 @@ class PrimaryBackup final : public Design {
   std::string WhyNoService(const Scenario& s,
                            const ClusterState& state) const override {
     if (!IsFenced(s)) return "";
-    std::string why = WhyNobodyAppoints(state);
+    std::string why = WhyNobodyAppoints(state, /*forgetful=*/false);
     if (!why.empty() || state.ConfigView() == nullptr) return why;
     return WhyNobodyInSync(OptionsOf(s), state);
   }
@@ -520,7 +525,8 @@ class PrimaryBackup final : public Design {
   std::string WhyExcused(const Scenario& s,
                          const ClusterState& state) const override {
     if (IsFenced(s)) {
-      std::string why = WhyNoService(s, state);
+      std::string why = WhyNobodyAppoints(state, /*forgetful=*/true);
+      if (why.empty()) why = WhyNoService(s, state);
       return why.empty() ? WhyWritesWait(OptionsOf(s), state) : why;
     }
     std::string refused = RefusedText(state);

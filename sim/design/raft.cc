@@ -102,8 +102,9 @@ class RaftElection {
         if (vote == Vote::kLogIsLonger) ++ahead;
       }
       if (voters->size() - never.size() - ahead < MajorityOf(*voters)) {
-        return absl::StrCat(NodeNames(never), " of ", voters->size(), " voters",
-                            state_.HowLost(), ": the others are no majority");
+        return absl::StrCat(NodeNames(never), state_.HowLost(),
+                            ", so the voters (", NodeNames(*voters),
+                            ") cannot form a majority");
       }
     }
     return "";

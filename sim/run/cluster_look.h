@@ -29,6 +29,10 @@ class ClusterLook : public ClusterState {
     if (cluster_->config_members().empty()) return {};
     return cluster_->ConfigNodes();
   }
+  bool ConfigMemberForgot(NodeId member) const final {
+    const SimNode* node = cluster_->FindProcess(member);
+    return node->serving() && !node->process().election().votes_from;
+  }
   const replication::ClusterView* ConfigView() const final {
     return cluster_->ConfigView();
   }

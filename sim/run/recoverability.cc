@@ -47,9 +47,8 @@ bool Recoverability::Group::IsLost(NodeId id) const {
 }
 
 const char* Recoverability::Group::HowLost() const {
-  return owner_.lost_.empty()
-             ? " lost what they had promised"
-             : " failed for good or lost what they had promised";
+  return owner_.lost_.empty() ? " lost stored data"
+                              : " failed for good or lost stored data";
 }
 
 bool Recoverability::Excused(const SimNode& node) const {

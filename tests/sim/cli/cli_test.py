@@ -313,7 +313,7 @@ survives = false
         self.assertIn("wipe of n1 at 0.500 s", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIn("and need not", run.stdout)
-        said = re.search(r"excused: (n\d.* lost what they had promised.*)",
+        said = re.search(r"excused: (n\d.* lost stored data.*)",
                          run.stdout)
         self.assertIsNotNone(said, run.stdout)
         self.assertTrue(plain.stdout.isascii(), plain.stdout)

@@ -21,10 +21,24 @@ TEST(RecoverabilityTest, AMajorityThatLostItsDisksNeedNotComeBack) {
          {Target::Node(NodeId(2))}, 100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("lost what they had promised"),
-            std::string::npos)
+  EXPECT_NE(result.stuck_because.find("lost stored data"), std::string::npos)
       << result.stuck_because;
   EXPECT_FALSE(result.history.final_state().at_rest);
+}
+
+TEST(RecoverabilityTest, NorNeedAConfigServiceWhoseMajorityLostItsDisks) {
+  Scenario scenario = Small();
+  scenario.cluster.config_service = ConfigServiceKind::kRaft;
+  scenario.run.settle = 3 * kSecond;
+  scenario.faults.timeline = {
+      At("wiped", FaultKind::kWipe, 300 * kMillisecond,
+         {Target::Node(NodeId(kConfigNodeBase + 2)),
+          Target::Node(NodeId(kConfigNodeBase + 3))},
+         100 * kMillisecond),
+      At("down", FaultKind::kCrash, 700 * kMillisecond,
+         {Target::Node(NodeId(1))}, 100 * kMillisecond)};
+  EXPECT_EQ(MustRun(scenario).stuck_because,
+            "the config service has no majority: m2, m3 lost stored data");
 }
 
 TEST(RecoverabilityTest, WithoutAnOperatorNobodyLeadsByHand) {
@@ -115,7 +129,8 @@ TEST(RecoverabilityTest, AVoterThatLostTheEndOfItsLogIsNoSupporter) {
   options.seed = 1;
   const RunResult result = MustRun(scenario, options);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("n1, n2 of 3 voters lost"),
+  EXPECT_NE(result.stuck_because.find(
+                "n1, n2 lost stored data, so the voters (n1, n2, n3)"),
             std::string::npos)
       << result.stuck_because;
 }
@@ -139,7 +154,8 @@ TEST(RecoverabilityTest, EachNodeIsElectedByTheMembershipItKnows) {
          100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find(" of 2 voters lost"), std::string::npos)
+  EXPECT_NE(result.stuck_because.find("voters (n1, n3) cannot"),
+            std::string::npos)
       << result.stuck_because;
 }
 
