@@ -6,7 +6,7 @@
 // value. For Knossos, a read of nil may have seen anything. So such reads also
 // have `:found false`, which tells `wringer check` that they saw no value.
 //
-// Scans are left out, because the register model has no scans.
+// Scans and transactions are left out, because the register model has neither.
 #ifndef WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 #define WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 

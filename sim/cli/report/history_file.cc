@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "reports/history/jepsen_writer.h"
 #include "reports/history/jsonl.h"
 #include "sim/cli/load.h"
@@ -35,9 +36,17 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
 int WriteHistory(const std::string& path, const reports::History& history,
                  int code) {
   if (path.empty()) return code;
-  const absl::Status written = WriteFile(
-      path, absl::EndsWith(path, ".edn") ? reports::WriteJepsenEdn(history)
-                                         : reports::WriteJsonl(history));
+  const bool edn = absl::EndsWith(path, ".edn");
+  const std::size_t txns = history.transactions().size();
+  const std::size_t scans = history.scans().size();
+  if (edn && txns + scans > 0) {
+    Err(absl::StrCat("warning: \"", path, "\" leaves out ",
+                     Counted(txns, "transaction"), " and ",
+                     Counted(scans, "scan"), "; a .jsonl file has them\n"));
+  }
+  const absl::Status written =
+      WriteFile(path, edn ? reports::WriteJepsenEdn(history)
+                          : reports::WriteJsonl(history));
   if (written.ok()) return code;
   Complain(written.message(),
            "the verdict is valid, but the history was not written");

@@ -368,6 +368,12 @@ class Files(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertIn("32 keys", done.stdout)
 
+    def test_an_export_for_jepsen_says_what_it_leaves_out(self):
+        with tempfile.TemporaryDirectory() as folder:
+            done = wringer("run", "scenarios/mutants/txn_answers_before_all.toml",
+                           "--history", os.path.join(folder, "h.edn"))
+        self.assertRegex(done.stderr, r"leaves out \d+ transactions and 0 scans")
+
     def test_a_history_that_was_cut_is_refused(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "h.jsonl")
