@@ -185,7 +185,7 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   sim::Verdict verdict;
   JudgeServing(judged, result, streams, &verdict);
   const bool dead =
-      !verdict.lines.empty() && verdict.lines.front().label != sim::kNotJudged;
+      !verdict.lines.empty() && verdict.lines.front().word != sim::kNotJudged;
   return dead ? verdict.lines.front().text
               : UnservedAtTheEnd(scenario, result, streams);
 }
