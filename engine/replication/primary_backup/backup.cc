@@ -105,6 +105,13 @@ bool PrimaryBackup::Accept(NodeId from, const Append& append, Ready& ready) {
       ready.truncate_after = entry.index.prev();
     }
     if (entry.term < log_.last().term) return false;  // not a valid log
+    // After damage the log may end before the state, which then must agree too.
+    const bool differs = entry.index == applied_ ? entry.term != applied_term_
+                                                 : entry.term > applied_term_;
+    if (entry.index <= applied_ && differs) {
+      SendReject(from, AskForSnapshot(append.prev.index), ready);
+      return false;
+    }
     ready.append.push_back(entry);
     log_.Append(entry);
   }
@@ -126,6 +133,8 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
       !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
     return;
   }
+  // This node has lost its epoch too, so it may follow a deposed primary.
+  if (TakesEpochs(pb_) && granted_ != view_.epoch) return;
   WR_MARK(kPrimaryBackupRebuilt);
   SetForgot(false, ready);
 }
@@ -229,6 +238,7 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   log_.Reset(empty);
   durable_ = installed.at.index;
   applied_ = installed.at.index;
+  applied_term_ = installed.at.term;
   safe_ = installed.at.index;
   idle_log_ = 0;
   idle_state_ = 0;

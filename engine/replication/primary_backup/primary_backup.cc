@@ -126,15 +126,7 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       if (self.leads()) self.BecomeBackup(ready);
     }
     void operator()(const Fetched& in) const { self.OnFetched(in, ready); }
-    void operator()(const Applied& in) const {
-      self.applied_ = in.upto.index;
-      self.idle_state_ = 0;
-      const bool tell = self.pb_.acked_by == AckedBy::kRemoteApply;
-      if (tell && !self.leads() && self.view_.primary != kNoNode) {
-        const LogIndex held = std::min(self.durable_, self.agreed_);
-        self.Acknowledge(self.view_.primary, held, held, {}, ready);
-      }
-    }
+    void operator()(const Applied& in) const { self.OnApplied(in.upto, ready); }
     void operator()(const ConfigChanged& in) const { self.OnConfig(in, ready); }
     void operator()(const SnapshotPart& in) const {
       self.OnSnapshotPart(in, ready);
@@ -168,6 +160,17 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
   };
   std::visit(Dispatch{*this, ready}, input.body);
   UpdateStatus();
+}
+
+void PrimaryBackup::OnApplied(LogPosition upto, Ready& ready) {
+  applied_ = upto.index;
+  applied_term_ = upto.term;
+  idle_state_ = 0;
+  const bool tell = pb_.acked_by == AckedBy::kRemoteApply;
+  if (tell && !leads() && view_.primary != kNoNode) {
+    const LogIndex held = std::min(durable_, agreed_);
+    Acknowledge(view_.primary, held, held, {}, ready);
+  }
 }
 
 void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
@@ -205,6 +208,7 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   }
   durable_ = log_.last().index;
   applied_ = start.applied.index;
+  applied_term_ = start.applied.term;
   safe_ = std::max(applied_, log_.base().index);
   status_.kept_epoch = view_.epoch;
 
@@ -378,6 +382,7 @@ void PrimaryBackup::ArmSilence(Nanos silence, Ready& ready) const {
 void PrimaryBackup::OnConfig(const ConfigChanged& change, Ready& ready) {
   if (change.by_hand) return OnPromotion(ready);
   if (!TakesEpochs(pb_) || latched_) return;
+  granted_ = std::max(granted_, change.view.epoch);
   OnView(change.view, ready);
   // A longer lease from an earlier message stays valid.
   const bool holds = leads() ? change.view.primary == options_.self

@@ -115,6 +115,7 @@ class PrimaryBackup : public Replicator {
 
   // primary_backup.cc: dispatches inputs; start, epochs and failover.
   void OnStart(const Start& start, Ready& ready);
+  void OnApplied(LogPosition upto, Ready& ready);
   void OnReceive(const Receive& receive, Ready& ready);
   void OnMessage(NodeId from, const Message& message, Ready& ready);
   void OnTimer(const Timer& timer, Ready& ready);
@@ -287,10 +288,12 @@ class PrimaryBackup : public Replicator {
   LogView log_;
   LogIndex durable_;  // durable end of this node's log
   LogIndex applied_;
+  Term applied_term_;  // of the entry at `applied_`
   LogIndex safe_;
   // The disk was lost or damaged. This node may not lead until it has been
   // brought up to date.
   bool forgot_ = false;
+  Epoch granted_;  // the newest that the config service has named since boot
   // A power loss may have erased entries that this node had acknowledged
   // without a sync, and it has not compared its log with the primary's since.
   // Only chains use this.
