@@ -68,9 +68,7 @@ void Maintenance::MakeRoom() {
   LogIndex done;
   while (!stopped_ && NearlyFull()) {
     const Nanos began = env_->clock->Monotonic();
-    // A checkpoint that does not fit would take the space of the deletions.
-    const bool fits = env_->files->FreeBytes() >= engine_->CheckpointNeeds();
-    if (fits && done != applier_->applied().index) {
+    if (done != applier_->applied().index) {
       done = applier_->applied().index;
       room_due_ = true;
       work_.WakeOne();

@@ -187,9 +187,6 @@ class StorageEngine {
   // Call when the disk is nearly full. Work then frees the space of overwritten
   // values, in steps that need little extra space. Does not yield.
   virtual void Reclaim() {}
-  // The free space that a checkpoint needs, if it is a copy of all data; else
-  // 0.
-  virtual std::uint64_t CheckpointNeeds() const { return 0; }
 
   // Finds damage in data that is rarely read. Reads about `budget` more bytes
   // of the files in use from the device, not from a cache, and checks their

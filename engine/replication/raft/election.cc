@@ -69,8 +69,8 @@ void Raft::OnElectionTimeout(Ready& ready) {
   if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
   // A new term needs another sync. So if a sync takes longer than the timeout,
-  // the node would never be able to count its own vote.
-  if (status_.role == Role::kCandidate && durable_meta_ < vote_version_) return;
+  // no vote would ever be durable in time.
+  if (durable_meta_ < vote_version_) return;
   // A node that is being removed, or whose disk is an old copy, always uses
   // PreVote, so that it does not disturb the group.
   const bool pre =

@@ -227,6 +227,10 @@ absl::Status MemoryEngine::Work() {
 
 absl::Status MemoryEngine::Begin() {
   WR_CHECK(progress_ == nullptr);
+  // A checkpoint that does not fit would take the space that the log needs.
+  if (env_->files->FreeBytes() < table_->live_bytes()) {
+    return absl::ResourceExhaustedError("a checkpoint waits for disk space");
+  }
   auto progress = std::make_unique<Progress>();
   progress->header = {.number = next_number_++,
                       .generation = journal_.generation(),

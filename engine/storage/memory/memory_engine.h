@@ -62,7 +62,6 @@ class MemoryEngine : public StorageEngine {
   absl::Status Work() override;
   absl::StatusOr<Verified> Verify(std::uint64_t budget) override;
   EngineStats stats() const override;
-  std::uint64_t CheckpointNeeds() const override { return stats().live_bytes; }
 
  private:
   friend class NewContents;
