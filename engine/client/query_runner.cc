@@ -52,17 +52,24 @@ void QueryRunner::Begin() {
     pause_ = env_->fibers->ArmTimer(0, this, kPause);
     return;
   }
-  const bool pins = query_.snapshot && !query_.explain && run_->groups() > 1;
-  // A pin that has failed is not repeated at once. The locks then probably
-  // belong to a client that has died, and writers should not wait for that.
-  std::exchange(pins_next_, false) || pins ? BeginPin() : GoOn();
-}
-
-void QueryRunner::BeginPin() {
+  std::vector<GroupId> groups = GroupsToPin();
+  if (groups.empty()) return GoOn();
+  unread_ = {groups.begin(), groups.end()};
   const std::uint64_t number =
       Mix64(op_.value() + (std::uint64_t{round_} << 56));
-  pin_.emplace(OpId{number}, run_->GroupsToAsk());
+  pin_.emplace(OpId{number}, std::move(groups));
   SendSteps();
+}
+
+std::vector<GroupId> QueryRunner::GroupsToPin() const {
+  if (query_.snapshot && !query_.explain && run_->groups() > 1) {
+    return run_->GroupsToAsk();
+  }
+  if (locked_.empty() || round_ < pin_from_) return {};
+  std::vector<GroupId> groups = run_->GroupsToAsk();
+  std::erase_if(groups,
+                [this](GroupId group) { return !locked_.contains(group); });
+  return groups;
 }
 
 void QueryRunner::SendSteps() {
@@ -93,6 +100,9 @@ void QueryRunner::OnStep(const Completion& completion) {
       return GoOn();
     case txn::Pin::State::kRefused:
     case txn::Pin::State::kBroken:
+      // The locks may belong to a transaction that cannot end, and writers
+      // should not wait for that. So pins become rarer with each failure.
+      pin_from_ = 2 * round_;
       return BeginAnew();
     case txn::Pin::State::kAsking:
     case txn::Pin::State::kReleasing:
@@ -115,7 +125,7 @@ void QueryRunner::BeginAnew() {
 void QueryRunner::GoOn() {
   if (run_->lost()) return BeginAnew();
   const bool read =
-      run_->begun() || run_->done() || WR_MUTANT(kPinReleasedEarly);
+      unread_.empty() || run_->done() || WR_MUTANT(kPinReleasedEarly);
   if (pin_ && pin_->state() == txn::Pin::State::kHolds && read) {
     pin_->Release();
     SendSteps();
@@ -160,6 +170,7 @@ void QueryRunner::OnCompleted(Completion& completion) {
       completion.reply.read_level.kind < given_.kind) {
     given_ = completion.reply.read_level;
   }
+  unread_.erase(GroupId(std::uint32_t(cookie)));
   run_->OnPage(GroupId(std::uint32_t(cookie)), completion.node,
                completion.reply.position, std::move(result));
   GoOn();
@@ -176,7 +187,7 @@ void QueryRunner::OnRefused(const Completion& completion) {
       WR_MARK(kQueryRoutedAgain);
       break;
     case Outcome::kLocked:
-      met_locks_ = pins_next_ = true;
+      locked_.insert(GroupId(std::uint32_t(completion.operation.cookie)));
       break;
     case Outcome::kSessionUnknown:  // a new session is being opened
       break;
@@ -199,7 +210,7 @@ std::string AmountText(Nanos limit) {
 absl::Status QueryRunner::TooLate() const {
   const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
   std::string done = "and a shard still moved";
-  if (met_locks_) {
+  if (met_locks()) {
     done = "transactions had locked its keys";
   } else if (run_ != nullptr) {
     done = absl::StrCat(run_->answered(), " of ", run_->groups(),

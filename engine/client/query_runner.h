@@ -7,8 +7,8 @@
 // if it could not read all groups at the same point in time.
 //
 // A group refuses a query while a transaction has locked one of its keys. If
-// that lasts, the query starts again and blocks the writers with a pin, as a
-// snapshot query does.
+// that lasts, the query starts again and blocks the writers of that group with
+// a pin, as a snapshot query does for all groups.
 //
 // QueryRunner never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_QUERY_RUNNER_H_
@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 
+#include "absl/container/btree_set.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "engine/base/group.h"
@@ -75,16 +76,16 @@ class QueryRunner final : private env::TimerTarget {
   // Sends no more requests, and never calls `done`.
   void Cancel();
   // True if the locks of transactions have made the query start again.
-  bool met_locks() const { return met_locks_; }
+  bool met_locks() const { return !locked_.empty(); }
 
  private:
   enum Timer : std::uint64_t { kDeadline, kPause };
 
   void OnTimer(std::uint64_t cookie) override;
   void Begin();
-  // Blocks writes in all groups (engine/txn/pin.h), so that the first pages of
-  // all groups are read at the same point in time.
-  void BeginPin();
+  // The groups whose writers must be blocked (engine/txn/pin.h) until they have
+  // answered the first page.
+  std::vector<GroupId> GroupsToPin() const;
   void SendSteps();
   void OnStep(const Completion& completion);
   void BeginAnew();
@@ -106,8 +107,11 @@ class QueryRunner final : private env::TimerTarget {
   std::unique_ptr<query::Run> run_;  // null in the pause before a restart
   std::uint32_t round_ = 0;          // counts starts, to drop old answers
   std::optional<txn::Pin> pin_;
-  bool met_locks_ = false;
-  bool pins_next_ = false;  // the next start blocks the writers
+  absl::btree_set<GroupId>
+      locked_;  // groups that have refused because of locks
+  absl::btree_set<GroupId>
+      unread_;                  // pinned groups whose first page is missing
+  std::uint32_t pin_from_ = 0;  // the first round that may pin `locked_`
   env::TimerId deadline_;
   env::TimerId pause_;
 };

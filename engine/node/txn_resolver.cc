@@ -89,13 +89,17 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
     seen.under_way = true;
     return Transactions().Forget(key.first, key.second);
   }
-  std::size_t& ending = ending_[record.groups];
+  // A pin writes nothing, so each group may end it alone. Otherwise a group
+  // that is down would stop all writes of the others.
+  const std::vector<GroupId> groups =
+      record.reads_all ? std::vector<GroupId>{key.first} : record.groups;
+  std::size_t& ending = ending_[groups];
   if (ending >= kAtOnce) return;
   ++ending;
   seen.under_way = true;
-  Transactions().End(key.second, record.groups,
+  Transactions().End(key.second, groups,
                      /*committed=*/seen.state == State::kCommitted,
-                     [this, groups = record.groups] {
+                     [this, groups] {
                        --ending_[groups];
                        WR_MARK(kTxnResolved);
                      });

@@ -80,12 +80,6 @@ std::vector<Question> Run::TakeQuestions() {
   return questions;
 }
 
-bool Run::begun() const {
-  return std::all_of(parts_.begin(), parts_.end(), [](const Part& part) {
-    return part.done || part.answer.at.index != LogIndex{};
-  });
-}
-
 std::vector<GroupId> Run::GroupsToAsk() const {
   std::vector<GroupId> groups;
   for (const Part& part : parts_) groups.push_back(part.answer.group);

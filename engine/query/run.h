@@ -76,8 +76,6 @@ class Run {
 
   // True if all requests were answered, or the query has failed.
   bool done() const { return !failure_.ok() || answered() == parts_.size(); }
-  // True once every group has answered its first request.
-  bool begun() const;
   // True if a snapshot query must start again, because a group has lost the
   // state that the query was reading.
   bool lost() const { return lost_; }
