@@ -121,8 +121,8 @@ class Exporter final : private replica::ReplicaObserver {
 }  // namespace
 
 absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
-                                const NodeFile& options,
-                                const std::string& to) {
+                                const NodeFile& options, const std::string& to,
+                                bool may_retire) {
   const Identity& identity = folder->identity();
   WR_ASSIGN_OR_RETURN(replica::ReplicaOptions replica,
                       ReplicaOptionsOf(options, identity));
@@ -132,6 +132,11 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
         "newest value of a key may be on any node");
   }
   const bool retires = replica.replication.members.size() > 1;
+  if (retires && !may_retire) {
+    return absl::FailedPreconditionError(
+        "after an export this node could never run again in its cluster. Use "
+        "`wringer deploy backup`; if the other nodes are lost, add --retire");
+  }
   replica.executes_whole_log = true;
   // No other node can answer, so elections would only write to the disk.
   replica.replication.raft.election = {3600 * kSecond, 7200 * kSecond};
@@ -155,11 +160,7 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
   absl::StatusOr<Exported> exported =
       ready.ok() ? Exporter(world.get(), file).Run(node) : ready;
   ::close(file);
-  if (!exported.ok()) {
-    ::unlink(to.c_str());
-    return exported;
-  }
-  exported->retired = retires;
+  if (!exported.ok()) ::unlink(to.c_str());
   return exported;
 }
 

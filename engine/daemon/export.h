@@ -27,13 +27,15 @@ struct Exported {
   std::uint64_t keys = 0;
   IndexOrders indexes{};  // not in the file, because Redis has none
   ExportedGroups groups{};
-  bool retired = false;  // the node must not run again
 };
 
 // Returns kAlreadyExists if the file `to` exists, and kUnimplemented for
-// leaderless nodes. Removes the incomplete file if the export fails.
+// leaderless nodes. Returns kFailedPrecondition if the cluster has further
+// nodes, unless `may_retire` is set. Removes the incomplete file if the export
+// fails.
 absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
-                                const NodeFile& options, const std::string& to);
+                                const NodeFile& options, const std::string& to,
+                                bool may_retire);
 
 }  // namespace wringer::daemon
 

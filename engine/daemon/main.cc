@@ -30,7 +30,8 @@ struct CommandLine {
   std::string metrics;
   bool has_metrics = false;  // "" turns them off
   std::string log;
-  std::string to;  // output file of the command `export`
+  std::string to;       // output file of the command `export`
+  bool retire = false;  // allows `export` to end the life of the node
   // Options of the command `format`.
   std::uint32_t node = 1;
   std::string config;
@@ -328,7 +329,7 @@ int ExportNode(const CommandLine& line) {
   const int code = Open(line, &opened);
   if (code != 0) return code;
   const absl::StatusOr<Exported> exported =
-      Export(std::move(opened.folder), opened.options, line.to);
+      Export(std::move(opened.folder), opened.options, line.to, line.retire);
   if (!exported.ok()) {
     return Complain(
         absl::IsDataLoss(exported.status()) ? kExitDiskFailed : kExitMistake,
@@ -350,11 +351,6 @@ int ExportNode(const CommandLine& line) {
   if (!for_person) return 0;
   std::fprintf(stderr, "To import them: redis-cli -p PORT --pipe < %s\n",
                line.to.c_str());
-  if (exported->retired) {
-    std::fprintf(stderr,
-                 "This node cannot run again: it may now have writes that its "
-                 "cluster never had\n");
-  }
   return 0;
 }
 
@@ -388,6 +384,8 @@ void AddFormat(CLI::App* app, CommandLine* line) {
 void AddExport(CLI::App* app, CommandLine* line) {
   app->add_option("--to", line->to, "The file to write; it must not exist")
       ->required();
+  app->add_flag("--retire", line->retire,
+                "Accept that a node of a larger cluster never runs again");
 }
 
 int Main(int argc, char** argv) {

@@ -73,7 +73,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
       done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
       return !absl::StrContains(done.message(), "-TRYAGAIN");
     };
-    if (up) WaitUntil(kRetrySeconds, imported);
+    if (up && !imported()) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
       order.Complain(
           done.message(),

@@ -330,10 +330,11 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  const Ended ended = RunProgram(
-      {.words = {task.binary, "export", "--data", task.folder, "--to", file},
-       .folder = "",
-       .capture = true});
+  const Ended ended =
+      RunProgram({.words = {task.binary, "export", "--data", task.folder,
+                            "--to", file, "--retire"},
+                  .folder = "",
+                  .capture = true});
   if (ended.ok()) return ended.out;
   return absl::UnavailableError("its data cannot be read");  // see stderr
 }

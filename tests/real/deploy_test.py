@@ -202,6 +202,17 @@ class DeployTest(RealTest):
         text = self.cluster.deploy("up", *self.binary_that("sleep 1.2"))[1]
         self.assertIn("leads after", text)
 
+    def test_an_export_does_not_retire_a_node_unasked(self):
+        self.cluster.deploy("up")
+        self.cluster.deploy("down")
+        folder = self.cluster.folder
+        done = subprocess.run(
+            [WRINGERD, "export", "--data", f"{folder}/n1", "--to", f"{folder}.resp"],
+            capture_output=True, text=True, timeout=100, check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("--retire", done.stderr)
+        self.cluster.deploy("up")
+
     def test_add_says_that_the_new_node_has_ended(self):
         self.cluster.deploy("up")
         code, text = self.cluster.deploy(
