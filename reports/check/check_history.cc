@@ -22,7 +22,8 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
       return {CheckLinearizable(index, {.only_claimed = options.only_claimed,
                                         .search = options.search})};
     case Check::kLostAcks:
-      return {CheckLostAcks(index, options.may_stay_apart)};
+      return {
+          CheckLostAcks(index, options.may_stay_apart, options.weak_quorums)};
     case Check::kPhantoms:
       return {CheckPhantoms(index, options.effects_may_be_undone)};
     case Check::kConvergence:

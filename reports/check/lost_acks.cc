@@ -24,8 +24,9 @@ struct Acked {
 
 class LostAckChecker {
  public:
-  LostAckChecker(const HistoryIndex& index, bool may_stay_apart)
-      : index_(index), history_(index.history()) {
+  LostAckChecker(const HistoryIndex& index, bool may_stay_apart,
+                 bool weak_quorums)
+      : index_(index), history_(index.history()), weak_quorums_(weak_quorums) {
     result_.name = "no acknowledged write lost";
     result_.id = "lost-acks";
     result_.method = "final state + later operations";
@@ -175,7 +176,9 @@ class LostAckChecker {
 
   // True if the read proves that the write is lost.
   bool ProvesLoss(OpIndex reader, const Acked& write) const {
-    if (write.last_met >= history_.op(reader).return_seq) return false;
+    const Operation& read = history_.op(reader);
+    if (write.last_met >= read.return_seq) return false;
+    if (weak_quorums_ && read.read_given == ReadLevel::kQuorum) return false;
     return !HeldAtTheEnd(history_.op(write.op)) &&
            ShowsStoreState(history_, reader, write.op);
   }
@@ -324,6 +327,7 @@ class LostAckChecker {
 
   const HistoryIndex& index_;
   const History& history_;
+  const bool weak_quorums_;
   const FinalReplica* leader_ = nullptr;
   const FinalReplica* authority_ = nullptr;  // for the current key
   bool judged_end_ = false;  // an authority existed for some key
@@ -339,8 +343,9 @@ class LostAckChecker {
 
 }  // namespace
 
-CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart) {
-  return LostAckChecker(index, may_stay_apart).Run();
+CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
+                          bool weak_quorums) {
+  return LostAckChecker(index, may_stay_apart, weak_quorums).Run();
 }
 
 }  // namespace wringer::reports

@@ -174,19 +174,22 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison) {
 }
 
 std::vector<std::size_t> Front(const Comparison& comparison) {
-  const std::vector<std::size_t> cells = SafestCells(comparison);
-  // Dominates ignores small differences, so cells may beat each other in a
-  // cycle. Only a cell that is still in the front can remove another one. So
-  // the front never becomes empty.
-  std::vector<std::size_t> front = cells;
-  for (const std::size_t i : cells) {
-    const bool beaten = absl::c_any_of(front, [&](std::size_t other) {
-      return Dominates(comparison.cells[other], comparison.cells[i],
-                       comparison.best);
-    });
-    if (beaten) std::erase(front, i);
+  const auto beaten_by = [&](const std::vector<std::size_t>& others) {
+    return [&](std::size_t cell) {
+      return absl::c_any_of(others, [&](std::size_t other) {
+        return Dominates(comparison.cells[other], comparison.cells[cell],
+                         comparison.best);
+      });
+    };
+  };
+  // Dominates ignores small differences, which can add up along a chain of
+  // cells. So only a cell that stays in the front may remove another one.
+  std::vector<std::size_t> front = SafestCells(comparison);
+  for (;;) {
+    std::vector<std::size_t> unbeaten = front;
+    std::erase_if(unbeaten, beaten_by(front));
+    if (std::erase_if(front, beaten_by(unbeaten)) == 0) return front;
   }
-  return front;
 }
 
 std::vector<Choice> Choose(const Comparison& comparison) {

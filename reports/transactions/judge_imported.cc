@@ -685,8 +685,8 @@ class ForeignTxnChecker {
       if (order.result == SerialOrder::Result::kFound) break;
       if (order.result == SerialOrder::Result::kNone) {
         weakest = {anomaly, std::move(order)};
-      } else if (level == level_) {
-        search_ended_ = true;
+      } else {
+        unproven_.push_back(level);
       }
     }
     if (!weakest) return;
@@ -782,9 +782,14 @@ class ForeignTxnChecker {
   void NoteLevels() {
     std::vector<Slice> hold;
     std::vector<Slice> undecided;
+    std::vector<Slice> unproven;
     for (const TxnLevel one : LevelsThatHold(found_)) {
       const bool sure = !doubt_ || one < doubt_->from;
-      (sure ? hold : undecided).push_back(TxnLevelName(one));
+      const bool proven = !absl::c_linear_search(unproven_, one);
+      (!sure    ? undecided
+       : proven ? hold
+                : unproven)
+          .push_back(TxnLevelName(one));
       if (!sure && one == level_) result_.status = CheckStatus::kInconclusive;
     }
     std::vector<std::string>& notes = result_.notes;
@@ -792,6 +797,12 @@ class ForeignTxnChecker {
     if (!hold.empty()) {
       notes.push_back(
           absl::StrCat("levels that hold: ", absl::StrJoin(hold, ", ")));
+    }
+    if (!unproven.empty()) {
+      notes.push_back(absl::StrCat(
+          "no cycle, but not proven, because the search for an order of the "
+          "writes ended early: ",
+          absl::StrJoin(unproven, ", ")));
     }
     if (undecided.empty()) return;
     notes.push_back(
@@ -812,11 +823,6 @@ class ForeignTxnChecker {
           absl::StrCat("found: ", absl::StrJoin(names, ", ")));
     }
     NoteLevels();
-    if (search_ended_ && result_.holds()) {
-      result_.notes.push_back(
-          "there is no cycle, but the search for an order of the writes ended "
-          "early, so an anomaly may be missed");
-    }
     if (unknown_sources_ > 0) {
       result_.notes.push_back(
           absl::StrCat(unknown_sources_ == 1
@@ -844,7 +850,7 @@ class ForeignTxnChecker {
   std::vector<Read> reads_;
   std::optional<Cycle> lost_update_;
   std::optional<Doubt> doubt_;
-  bool search_ended_ = false;  // for `level_`, without a result
+  std::vector<TxnLevel> unproven_;  // their search ran out of budget
   std::size_t spare_edges_ = 0;
   std::vector<bool> committed_;
   std::vector<Anomaly> found_;

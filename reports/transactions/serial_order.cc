@@ -51,7 +51,8 @@ class Search {
       }
       if (level == TxnLevel::kSerializable) continue;
       const TxnTimes& times = txns[i].times;
-      const auto [last, is_first] = last_of_process.try_emplace(times.process, i);
+      const auto [last, is_first] =
+          last_of_process.try_emplace(times.process, i);
       const std::uint32_t before = std::exchange(last->second, i);
       if (!is_first && txns[before].times.ret <= times.call) Order(before, i);
     }
@@ -62,7 +63,9 @@ class Search {
     SerialOrder found{.result = SerialOrder::Result::kNone};
     std::uint32_t after = end_;  // the last choice that was tried in this state
     while (order_.size() < end_) {
-      if (looks_ > budget || failed_.size() > kMostFailed) { return {.result = SerialOrder::Result::kOutOfBudget}; }
+      if (looks_ > budget || failed_.size() > kMostFailed) {
+        return {.result = SerialOrder::Result::kOutOfBudget};
+      }
       const Choice choice = Choose(after);
       if (choice.txn != end_) {
         order_.push_back(choice);

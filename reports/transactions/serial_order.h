@@ -33,13 +33,14 @@ struct RegisterTxn {
 struct SerialOrder {
   enum class Result : std::uint8_t { kFound, kNone, kOutOfBudget };
   Result result = Result::kFound;
-  // For kNone: the length of the longest order, and the first transactions that it lacks.
+  // For kNone: the length of the longest order, and the first transactions that
+  // it lacks.
   std::size_t longest = 0;
   std::vector<std::uint32_t> left{};
 };
 
-// `level` is kSerializable, kStrongSession or kStrict. Looks at a transaction at
-// most `budget` times. REQUIRES: all keys are below `keys`.
+// `level` is kSerializable, kStrongSession or kStrict. Looks at a transaction
+// at most `budget` times. REQUIRES: all keys are below `keys`.
 SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
                             std::size_t keys, TxnLevel level,
                             std::uint64_t budget);

@@ -151,6 +151,8 @@ class Design {
   virtual bool ShowsUnacknowledgedWrites(const Scenario& /*s*/) const {
     return false;
   }
+  // True if the replicas of a read and those of a write need not overlap.
+  virtual bool HasWeakQuorums(const Scenario& /*s*/) const { return false; }
 
   // ---- when the cluster must recover ----------------------------------------
 

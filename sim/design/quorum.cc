@@ -103,11 +103,15 @@ bool ClocksAreTrue(const Scenario& s) {
   return zero(s.clocks.offset) && zero(s.clocks.drift);
 }
 
+bool IsWeak(const Scenario& s) {
+  const QuorumOptions& q = s.replication.quorum;
+  return q.scope == QuorumScope::kRegion || q.r + CopiesOfAWrite(s) <= q.n;
+}
+
 const Expectation& ExpectationOf(const Scenario& s) {
   const QuorumOptions& q = s.replication.quorum;
   const bool synced = SyncsBeforeAck(s.wal);
-  const bool weak =
-      q.scope == QuorumScope::kRegion || q.r + CopiesOfAWrite(s) <= q.n;
+  const bool weak = IsWeak(s);
   // The node that assigns a version may not have seen the previous version. If
   // its clock is behind, the later write loses. This can happen without a
   // fault.
@@ -368,6 +372,7 @@ class Quorum final : public Design {
     return lost + asked <= q.n && lost < copies;
   }
 
+  bool HasWeakQuorums(const Scenario& s) const override { return IsWeak(s); }
   bool WithstandsOneWayLinks(const Scenario&) const override { return true; }
 
   // Only anti-entropy reaches every key: hints can be lost, and a read repairs

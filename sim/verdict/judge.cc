@@ -98,6 +98,7 @@ reports::CheckOptions Promises(const Scenario& scenario,
   const bool seen_early =
       DesignOf(scenario).ShowsUnacknowledgedWrites(scenario);
   options.may_stay_apart = (may & kConv) != 0;
+  options.weak_quorums = DesignOf(scenario).HasWeakQuorums(scenario);
   options.effects_may_be_undone = (may & kDur) != 0 || seen_early;
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "sim/design/design.h"
@@ -136,7 +137,7 @@ class Serving {
                                    !OnlyLacksRepair(scenario_, result_));
     // The design may need more time, or a later fault may have been the repair,
     // such as an operator's command.
-    if (quiet_.early || ServedLater()) {
+    if (quiet_.early || ServedLater() || OperatorActsLater()) {
       if (!excused) AddLine(LineSign::kWarning, Text(why), kNotJudged, verdict);
       return;
     }
@@ -153,6 +154,13 @@ class Serving {
   }
 
  private:
+  bool OperatorActsLater() const {
+    return absl::c_any_of(result_.ledger.entries(), [&](const auto& entry) {
+      return entry.fired && entry.fired_at >= quiet_.time.to_ns &&
+             InfoOf(entry.fault.kind).breaks == FaultClass::kConfig;
+    });
+  }
+
   static void AddLine(LineSign sign, std::string text, const char* word,
                       Verdict* verdict) {
     verdict->lines.push_back({sign, "serves", std::move(text), word});

@@ -155,6 +155,12 @@ TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
           .empty());
 }
 
+TEST(Choice, SmallDifferencesDoNotAddUpAlongAChain) {
+  const std::vector<std::size_t> ends = {0, 2};
+  EXPECT_EQ(Front(WithLatencies({{100, 90}, {108, 60}, {116, 30}})), ends);
+  EXPECT_EQ(Front(WithLatencies({{116, 30}, {108, 60}, {100, 90}})), ends);
+}
+
 TEST(Choice, NothingIsRecommendedWithoutEnoughToCompare) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) cell.runs.resize(3);

@@ -60,6 +60,7 @@ void JudgeGuarantees(const sim::Scenario& scenario,
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
   options.may_stay_apart = (may & sim::kConv) != 0;
+  options.weak_quorums = sim::DesignOf(scenario).HasWeakQuorums(scenario);
   options.effects_may_be_undone =
       (may & sim::kDur) != 0 ||
       sim::DesignOf(scenario).ShowsUnacknowledgedWrites(scenario);
@@ -159,6 +160,11 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   const Nanos length = std::max(kShortest, std::min(end / 2, repair));
   if (length > end) return "";
   const reports::Interval last{end - length, end};
+  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+    const bool late = entry.ended_at < 0 || entry.ended_at > last.from_ns;
+    const bool effective = entry.verdict() == sim::FaultVerdict::kEffective;
+    if (effective && late && entry.fault.duration) return "";  // it would end
+  }
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Tally calls = stream.service.Open(last);
     if (calls.ok > 0) continue;

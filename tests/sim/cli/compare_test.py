@@ -193,6 +193,12 @@ class Cases(house.InScratch):
         self.assertIn("no writes succeeded in the last 2.5", data["refused"][0])
         self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
 
+    def test_a_late_fault_that_ends_makes_no_design_dead(self):
+        late = FAILOVER.replace('for = "1s"', 'for = "3900ms"').replace('"3s"', '"5s"')
+        _, data = compare(self.write("late.toml", late), "--seeds", "1",
+                          "--axis", "cluster.nodes=2,3")
+        self.assertNotIn("succeeded in the last", " ".join(data["refused"]))
+
     def test_a_power_loss_shows_what_the_design_already_said(self):
         text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()
         power = """[faults]

@@ -80,6 +80,13 @@ TEST_F(DecisionOracleTest, FindsAGroupThatDoesTheOpposite) {
   EXPECT_EQ(log_.findings()[0].rule, "decision");
 }
 
+TEST_F(DecisionOracleTest, AfterASilentLossGroupsMayDiffer) {
+  Decide(1, /*commit=*/true);
+  oracle_.OnSilentLoss(kN1);
+  Decide(1, /*commit=*/false);
+  EXPECT_EQ(log_.total(), 0u);
+}
+
 TEST_F(DecisionOracleTest, ALaterDecisionHasNoEffect) {
   Decide(1, /*commit=*/true);
   Decide(1, /*commit=*/false, /*first=*/false);
