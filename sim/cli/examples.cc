@@ -33,7 +33,7 @@ constexpr Example kExamples[] = {
     {"compare", "FILE --axis storage.engine=btree,lsm --best write_p99"},
     {"compare", "FILE --seeds 500 --runner parallel --shards 16"},
     {"shrink", "results/latest/findings/NAME/capsule.toml --for 5min"},
-    {"shrink", "--swarm --seed 0x3c8 -o small.toml"},
+    {"shrink", "scenarios/gallery/async-failover.toml -o small.toml"},
     {"crashcheck", "--run 'python3 save.py' --verify 'python3 load.py'"},
     {"crashcheck", "--engine btree --ops 20 --file-system ext4-ordered"},
     {"crashcheck", "scenarios/smoke/three_nodes.toml --runs 40"},

@@ -2,7 +2,8 @@
 
 If a file shows a violation, its command applies the remedy, and the violation
 must disappear. If a file shows a design that works, its command weakens the
-design, and a violation must appear.
+design, and a violation must appear. Both are judged without --no-expect. With it,
+as the user types it, the command must pass.
 
 Usage: comments_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -36,6 +37,10 @@ class Comments(unittest.TestCase):
             for _, *words in commands(os.path.join(house.SOURCE, path)):
                 with self.subTest(command=" ".join(words)):
                     self.assertEqual(words[:2], ["run", path])
+                    if "--no-expect" in words:
+                        done = wringer(*words, "--no-keep")
+                        self.assertEqual(done.returncode, 0, done.stdout)
+                        words.remove("--no-expect")
                     done = wringer(*words, "--json", "--no-keep")
                     self.assertEqual(done.returncode, 1, done.stderr)
                     verdict = json.loads(done.stdout)["verdict"]
