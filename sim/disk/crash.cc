@@ -100,7 +100,7 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
       out->push_back(u);
       continue;
     }
-    u.extends = unit.extends;
+    u.extends = unit.extends && !unit.in_tail;
     u.in_flight = InFlightAt(file, unit);
     if (unit.atomic) {
       u.atomic = true;

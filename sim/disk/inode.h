@@ -54,6 +54,7 @@ struct FileUnit {
   UnitState state = UnitState::kCached;
   bool atomic = false;     // write: survives a crash as a whole or not at all
   bool extends = false;    // write: some byte was beyond the size at that time
+  bool in_tail = false;    // write: see DiskProfile::size_before_tail
   bool journaled = false;  // kExtend: its data was written back
   bool promised = false;   // covered by a sync that the device ignored
   // The old bytes from `offset` on, for an undo. If the unit covers more bytes,

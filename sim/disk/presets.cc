@@ -149,6 +149,7 @@ DiskProfile Ext4Ordered() {
   DiskProfile p = Journaled("ext4-ordered");
   p.delayed_size = true;
   p.data_before_size = true;
+  p.size_before_tail = true;
   p.replace_forces_data = true;
   return p;
 }

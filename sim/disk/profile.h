@@ -45,6 +45,10 @@ struct DiskProfile {
   bool delayed_size = false;
   // Data that extends a file is durable before its new size is.
   bool data_before_size = false;
+  // An exception from `data_before_size`: a buffered append into the last,
+  // partly filled page needs no new block, so the size can be durable without
+  // these bytes.
+  bool size_before_tail = false;
   // If a file is replaced by rename, or truncated to zero and rewritten, its
   // new data is written before the journal commits that change (auto_da_alloc).
   // This does not apply to files above kForcedBytesMax, for which it is only a

@@ -115,6 +115,24 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
   NoteDirty(file);
 }
 
+// With `size_before_tail`, the part of an append that fills the last page is a
+// write of its own, and its size does not wait for it. This holds for unsynced
+// pages too, because a real system may write them back at any time.
+void SimDisk::WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes) {
+  const std::uint64_t size = file.bytes.size();
+  const std::uint64_t page_end = PagesFor(size) * kPageBytes;
+  if (!options_.profile.size_before_tail || size == page_end ||
+      offset >= page_end || offset + bytes.size() <= size) {
+    return Write(file, offset, bytes);
+  }
+  const Slice tail = bytes.substr(0, page_end - offset);
+  Write(file, offset, tail);
+  // The last two units are this write and its size.
+  file.units[file.units.size() - 2].in_tail = true;
+  bytes.remove_prefix(tail.size());
+  if (!bytes.empty()) Write(file, page_end, bytes);
+}
+
 void SimDisk::LogSize(Inode& file, std::uint64_t old_size,
                       std::uint64_t new_size) {
   FileUnit& unit = file.units.emplace_back();

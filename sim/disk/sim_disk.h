@@ -303,6 +303,7 @@ class SimDisk {
   // ---- sim_disk.cc: changes in the page cache ----
   void Write(Inode& file, std::uint64_t offset, Slice bytes,
              bool atomic = false);
+  void WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes);
   void SetSize(Inode& file, std::uint64_t size);
   void TouchWritten(Inode& file, std::uint64_t low, std::uint64_t high,
                     UnitSeq seq);

@@ -222,10 +222,11 @@ absl::Status SimFile::WriteAtomically(std::uint64_t offset, Slice bytes) {
         ": it needs direct I/O, and an aligned power of two up to ",
         device.atomic_write_max));
   }
-  return Write(offset, bytes, /*atomic=*/true);
+  return Write(offset, bytes, /*direct=*/true, /*atomic=*/true);
 }
 
-absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool atomic) {
+absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
+                            bool atomic) {
   WR_RETURN_IF_ERROR(BeginChange("write"));
   if (options_.direct) WR_RETURN_IF_ERROR(CheckAligned(offset, bytes.size()));
   ++disk().stats_.writes;
@@ -237,7 +238,8 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool atomic) {
     if (!options_.direct && offset < inode_->bytes.size()) {
       WR_RETURN_IF_ERROR(LoadBorders(offset, end));
     }
-    disk().Write(*inode_, offset, fits, atomic);
+    direct ? disk().Write(*inode_, offset, fits, atomic)
+           : disk().WriteBuffered(*inode_, offset, fits);
     disk().stats_.bytes_written += fits.size();
     wrote_ = true;
     if (options_.direct) WR_RETURN_IF_ERROR(WriteDirect(offset, end));

@@ -370,7 +370,8 @@ env::DeviceInfo SimFileSystem::Device() const {
   info.power_safe_overwrite = device.power_safe_overwrite;
   info.atomic_write_max = device.atomic_write_max;
   const DiskProfile& profile = view_->disk->options().profile;
-  info.safe_append = profile.data_before_size || profile.total_order;
+  info.safe_append = (profile.data_before_size && !profile.size_before_tail) ||
+                     profile.total_order;
   return info;
 }
 

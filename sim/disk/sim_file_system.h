@@ -113,7 +113,12 @@ class SimFile final : public env::File {
   absl::Status ReadAt(std::uint64_t offset, std::size_t n,
                       std::string* out) override;
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
-    return Write(offset, bytes, /*atomic=*/false);
+    return Write(offset, bytes, options_.direct, /*atomic=*/false);
+  }
+  // Repeats a recorded write. If it was `direct`, a new size waits for all its
+  // bytes, even if this file is not opened for direct I/O.
+  absl::Status ReplayWrite(std::uint64_t offset, Slice bytes, bool direct) {
+    return Write(offset, bytes, direct, /*atomic=*/false);
   }
   absl::Status WriteAtomically(std::uint64_t offset, Slice bytes) override;
   absl::Status Truncate(std::uint64_t size) override;
@@ -145,7 +150,8 @@ class SimFile final : public env::File {
   // Runs the checks that precede every change of the file. `call` names the
   // change in error messages.
   absl::Status BeginChange(Slice call);
-  absl::Status Write(std::uint64_t offset, Slice bytes, bool atomic);
+  absl::Status Write(std::uint64_t offset, Slice bytes, bool direct,
+                     bool atomic);
   // The prefix of `bytes` for which there is space at `offset`.
   Slice FitToSpace(std::uint64_t offset, Slice bytes) const;
   // Makes pages [first, first + count) resident. May yield.

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Redis keeps every SET that it has answered, also while it rewrites its log.
+# Redis while it rewrites its log. On ext4 it fails for the reason in redis.sh.
 # package: redis-server redis-tools
-# result: safe
+# result: fails, Redis does not start
 # portable: fails
 REWRITE=yes exec sh "$(dirname "$0")/redis.sh" "$1"

@@ -1,7 +1,8 @@
 #!/bin/sh
-# Redis with `appendfsync always` keeps every SET that it has answered.
+# Redis with `appendfsync always` keeps every SET that it has answered. But ext4
+# may leave zeros at the end of its log, and Redis then does not start.
 # package: redis-server redis-tools
-# result: safe
+# result: fails, Redis does not start
 # portable: fails
 start() {
   redis-server --appendonly yes --appendfsync "${FSYNC:-always}" --save "" --dir . > /dev/null &

@@ -76,7 +76,9 @@ class RealDevice {
       return absl::FailedPreconditionError(
           absl::StrCat("cannot make ", device_, ": ", std::strerror(errno)));
     }
-    const std::string force = file_system_ == "ext4" ? " -q -F " : " -q -f ";
+    // Without -b, a small ext4 gets smaller blocks than a real disk has.
+    const std::string force =
+        file_system_ == "ext4" ? " -q -F -b 4096 " : " -q -f ";
     WR_RETURN_IF_ERROR(
         Command(absl::StrCat("mkfs.", file_system_, force, device_)));
     ::mkdir(mounted_.c_str(), 0755);

@@ -161,8 +161,8 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
     step = op.direct ? kSectorBytes
            : by_page ? kPageBytes - (op.offset + at) % kPageBytes
                      : op.data.size();
-    WR_RETURN_IF_ERROR(
-        file->WriteAt(op.offset + at, Slice(op.data).substr(at, step)));
+    WR_RETURN_IF_ERROR(file->ReplayWrite(
+        op.offset + at, Slice(op.data).substr(at, step), op.direct));
   }
   return absl::OkStatus();
 }

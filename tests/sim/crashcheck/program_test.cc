@@ -87,6 +87,40 @@ TEST(ProgramStates, ARenameNeedsASyncOfTheFolder) {
   }
 }
 
+// As "append-within-block" and "append-unsynced" in power_losses.txt.
+TEST(ProgramStates, OnExt4AnAppendMayLeaveZerosUpToTheEndOfTheBlock) {
+  const std::string old(4090, 'x');
+  Script script;
+  script.Create(1, "/log", old);
+  script.EndSetup();
+  FileOperation& append = script.Add(Kind::kWrite, 1);
+  append.path = "/log";
+  append.offset = old.size();
+  append.data = "123456789";
+  script.Add(Kind::kPromise).data = "saved";
+  const std::string zeros(6, '\0');
+  EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
+            (std::set<std::string>{old, old + zeros, old + zeros + "789",
+                                   old + "123456", old + "123456789"}));
+  EXPECT_EQ(Possible(script.recording(), "xfs-like", "/log"),
+            (std::set<std::string>{old, old + "123456789"}));
+}
+
+TEST(ProgramStates, OnExt4TheSizeWaitsForADirectAppend) {
+  const std::string old(512, 'x');
+  Script script;
+  script.Create(1, "/log", old);
+  script.EndSetup();
+  FileOperation& append = script.Add(Kind::kWrite, 1);
+  append.path = "/log";
+  append.offset = old.size();
+  append.data = old;
+  append.direct = true;
+  script.Add(Kind::kPromise).data = "saved";
+  EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
+            (std::set<std::string>{old, old + old}));
+}
+
 // As "sync-rename-other-synced" in power_losses.txt: the sync of another file
 // writes the new name of a synced one. If btrfs committed everything between
 // the two, it does not, but then everything before that commit is there.

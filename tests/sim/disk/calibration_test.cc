@@ -136,7 +136,7 @@ std::set<std::string> AllowedStates(const Sequence& sequence,
 
 TEST(Calibration, ProfilesAllowWhatRealFileSystemsLeave) {
   const std::vector<Sequence> sequences = ReadSequences();
-  EXPECT_EQ(sequences.size(), 15u);
+  EXPECT_EQ(sequences.size(), 16u);
   for (const Sequence& sequence : sequences) {
     EXPECT_EQ(sequence.results.size(), 3u) << sequence.name;
     for (const auto& [file_system, real] : sequence.results) {

@@ -300,10 +300,10 @@ TEST(Durability, ASectorNeverShowsAnOlderVersionOnceANewerPersisted) {
   EXPECT_EQ(seen, (std::set<std::string>{"00", "10", "12", "32"}));
 }
 
-TEST(Durability, SizeNeverExceedsDurableDataInExt4Ordered) {
+TEST(Durability, SizeNeverExceedsDurableDataInXfsLike) {
   int grown = 0;
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    TestDisk d("ext4-ordered", seed);
+    TestDisk d("xfs-like", seed);
     d.Install("/f", Fill('a', 100));
     auto file = d.Open("/f");
     ASSERT_TRUE(file->WriteAt(100, Fill('b', 2000)).ok());
@@ -315,6 +315,19 @@ TEST(Durability, SizeNeverExceedsDurableDataInExt4Ordered) {
     grown += now.size() > 100;
   }
   EXPECT_GT(grown, 20);
+}
+
+TEST(Durability, OnlyTheOldLastPageMayReadZerosInExt4Ordered) {
+  const int zeros = CountSeeds([](std::uint64_t seed) {
+    TestDisk d("ext4-ordered", seed);
+    d.Install("/f", Fill('a', 4000));
+    EXPECT_TRUE(d.Open("/f")->WriteAt(4000, Fill('b', 2000)).ok());
+    d.PowerLoss();
+    const std::string now = d.Read("/f");
+    EXPECT_EQ(now.find('\0', 4096), std::string::npos) << "seed " << seed;
+    return now.find('\0') == 4000;
+  });
+  EXPECT_GT(zeros, 0);
 }
 
 TEST(Durability, TheTailMayReadZerosInPosixStrict) {

@@ -19,7 +19,8 @@ import sys
 import tempfile
 
 FILE_SYSTEMS = {
-    "ext4": (["mkfs.ext4", "-q"], 64),
+    # Without -b, a small ext4 gets smaller blocks than a real disk has.
+    "ext4": (["mkfs.ext4", "-q", "-b", "4096"], 64),
     "xfs": (["mkfs.xfs", "-q"], 320),
     "btrfs": (["mkfs.btrfs", "-q"], 128),
 }
