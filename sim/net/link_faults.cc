@@ -69,7 +69,7 @@ void SimNetwork::Reset(std::uint32_t index, LinkFaultEffect* effect) {
     ++effect->reset;
     Lose(link.in_flight.head(), "connection reset");
   }
-  link.last_arrival = 0;
+  link.last_arrival = link.line_free = 0;
 }
 
 void SimNetwork::Hold(Message* message) {

@@ -143,6 +143,18 @@ void SimNetwork::Attach(SimBus* bus) {
   WR_CHECK(bus->party_ != kNoIndex);
   WR_CHECK(parties_[bus->party_].bus == nullptr);
   parties_[bus->party_].bus = bus;
+  // Messages in flight were scheduled without a node. Schedule them again, so
+  // that they wait if the new incarnation is paused or busy.
+  for (std::uint32_t from = 0; from < parties_.size(); ++from) {
+    const std::uint32_t index = LinkIndex(from, bus->party_);
+    if (index == kNoIndex) continue;
+    links_[index].last_arrival = 0;
+    for (Message* message = links_[index].in_flight.head(); message != nullptr;
+         message = message->next) {
+      world_->Cancel(message->event);
+      ScheduleArrival(message);
+    }
+  }
 }
 
 void SimNetwork::Detach(SimBus* bus) {
@@ -178,7 +190,7 @@ void SimNetwork::Detach(SimBus* bus) {
     link.last_arrival = message->arrives;
   }
   // The world drops events for a dead node. If the receiver is down, schedule
-  // the event without a node; Arrive then checks whether it is up again.
+  // the event without a node; Attach schedules it again after a restart.
   const bool up = parties_[link.to_party].bus != nullptr;
   message->event = world_->Schedule({.at = message->arrives,
                                      .kind = EventKind::kDelivery,
@@ -283,7 +295,7 @@ std::uint64_t SimNetwork::Retime(Link& link, std::uint64_t old_rate) {
     world_->Cancel(message->event);
     ScheduleArrival(message);
   }
-  if (count > 0) link.line_free = free;
+  link.line_free = free;
   return count;
 }
 
@@ -357,13 +369,18 @@ void SimNetwork::Lose(Message* message, Slice why) {
 
 // Messages on the wire still arrive; those that had not left are lost.
 void SimNetwork::SenderDied(std::uint32_t index) {
-  Message* message = links_[index].in_flight.head();
+  Link& link = links_[index];
+  link.last_arrival = link.line_free = 0;
+  Message* message = link.in_flight.head();
   while (message != nullptr) {
     Message* const next = message->next;
-    if (message->departs > world_->now()) Lose(message, "sender died");
+    if (message->line_until > world_->now()) {
+      Lose(message, "sender died");
+    } else {
+      link.last_arrival = std::max(link.last_arrival, message->arrives);
+    }
     message = next;
   }
-  links_[index].line_free = 0;
 }
 
 void SimNetwork::ReceiverDied(std::uint32_t index) {
@@ -381,6 +398,7 @@ void SimNetwork::ReceiverDied(std::uint32_t index) {
     message = next;
   }
   link.last_arrival = 0;
+  if (fifo_) link.line_free = 0;
 }
 
 void SimNetwork::TraceSend(const Link& link, std::uint64_t id,

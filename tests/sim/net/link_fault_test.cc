@@ -252,5 +252,26 @@ TEST(LinkFaults, AFaultThatMeetsNoTrafficHasNoEffect) {
   EXPECT_FALSE(net.network.effect(cut).any());
 }
 
+// In each case a backlog of 10 s is lost, so it must not delay later messages.
+TEST(Worsen, ALostBacklogFreesTheLink) {
+  for (const Slice cause : {"cut", "receiver", "sender"}) {
+    Net net(true, Constant(1000));
+    net.network.AddFault(Worsen({.bytes_per_second = 1'000}), {{kN1, kN2}});
+    net.n1.Send(kN2, std::string(10'000, 'a'));
+    net.RunFor(kMillisecond);
+    if (cause == "cut") {
+      net.network.RemoveFault(net.network.AddFault(kCut, {{kN1, kN2}}));
+    } else {
+      Party& party = cause == "sender" ? net.n1 : net.n2;
+      party.Crash();
+      party.Boot();
+    }
+    net.n1.Send(kN2, "new");
+    net.RunFor(10 * kMillisecond);
+    EXPECT_EQ(net.n2.Words(), std::vector<std::string>{"new"}) << cause;
+    EXPECT_EQ(net.network.in_flight(), 0u) << cause;
+  }
+}
+
 }  // namespace
 }  // namespace wringer::sim

@@ -248,6 +248,21 @@ TEST(NetworkCrash, APausedNodeReceivesEverythingLater) {
   EXPECT_EQ(net.n2.heard.size(), 1u);
 }
 
+TEST(NetworkCrash, MessagesFromBeforeARestartWaitForAPausedNode) {
+  for (const bool fifo : {true, false}) {
+    Net net(fifo, Constant(kMillisecond));
+    net.n2.Crash();
+    net.n1.Send(kN2, "sent while it was down");
+    net.n2.Boot();
+    net.n2.runtime().Pause();
+    net.RunFor(5 * kMillisecond);
+    EXPECT_TRUE(net.n2.heard.empty());
+    net.n2.runtime().Resume();
+    net.RunFor(kMillisecond);
+    EXPECT_EQ(net.n2.heard.size(), 1u);
+  }
+}
+
 TEST(NetworkCrash, SendingAfterTheCrashIsADefectWithoutEffect) {
   Net net;
   net.n1.bus().Fence();
