@@ -18,6 +18,7 @@ void SimDisk::SettleSlow() {
     const InFlight request = *first;
     in_flight_.erase(first);
     Complete(request);
+    ReviveRewritten(request);
   }
 }
 

@@ -380,6 +380,7 @@ class SimDisk {
   void LoseUnits(Inode& file, const InFlight& request);
   void SplitByPage(Inode& file);
   void ReviveLost(Inode& file, std::uint64_t low, std::uint64_t high);
+  void ReviveRewritten(const InFlight& request);
   void RevertLostPage(Inode& file, std::uint64_t page);
   bool AnythingToFlush() const;
   void LoseOneWrite(Inode& file, const InFlight& request);

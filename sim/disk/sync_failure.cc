@@ -117,6 +117,19 @@ void SimDisk::ReviveLost(Inode& file, std::uint64_t low, std::uint64_t high) {
   }
 }
 
+// Writes that were made while `request` was running keep their pages dirty, so
+// the bytes that it lost in these pages will be written too.
+void SimDisk::ReviveRewritten(const InFlight& request) {
+  Inode* file = tree_.Find(request.inode);
+  if (file == nullptr || file->lost_units == 0) return;
+  for (const FileUnit& unit : file->units) {
+    if (unit.seq > request.upto && unit.is_write() &&
+        unit.state == UnitState::kCached) {
+      ReviveLost(*file, unit.offset, unit.end());
+    }
+  }
+}
+
 // The page left the cache, so later reads see the old bytes of the media.
 void SimDisk::RevertLostPage(Inode& file, std::uint64_t page) {
   ShowStale(file, page * kPageBytes, (page + 1) * kPageBytes);

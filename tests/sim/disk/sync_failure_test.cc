@@ -1,5 +1,6 @@
 // What a failed sync leaves behind.
 #include <set>
+#include <utility>
 
 #include "tests/sim/disk/disk_fixture.h"
 
@@ -212,6 +213,30 @@ TEST(SyncFailure, AFailedJournalWriteTurnsTheFileSystemReadOnly) {
   d.PowerLoss(0);
   EXPECT_FALSE(d.Exists("/g"));
   EXPECT_TRUE(d.fs().Remove("/f").ok());
+}
+
+TEST(SyncFailure, AWriteDuringTheLossIsDurableAfterTheNextSync) {
+  for (const DiskOp op : {DiskOp::kSync, DiskOp::kLoseWrite}) {
+    TestDisk d("ext4-ordered", 1, "sata-ssd");
+    d.Install("/f", "aaa");
+    auto file = d.Open("/f");
+    ASSERT_TRUE(file->WriteAt(0, "bb").ok());
+    IoFault fault;
+    fault.op = op;
+    d.disk().AddFault(fault);
+    env::File* writer = file.get();
+    d.untimed().set_on_wait(
+        [](void* object) {
+          env::File* once =
+              std::exchange(*static_cast<env::File**>(object), nullptr);
+          EXPECT_TRUE(once == nullptr || once->WriteAt(1, "c").ok());
+        },
+        &writer);
+    EXPECT_EQ(file->DataSync().ok(), op == DiskOp::kLoseWrite);
+    ASSERT_TRUE(file->DataSync().ok());
+    d.PowerLoss(0);
+    EXPECT_EQ(d.Read("/f"), "bca");
+  }
 }
 
 TEST(SyncFailure, TruncationAcrossLostBytesStaysExact) {
