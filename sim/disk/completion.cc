@@ -56,6 +56,9 @@ void SimDisk::Complete(const InFlight& request) {
     PersistNames(request);
   }
   Destage(request.issued);
+  tree_.MakeDurable([&](NameUnit& unit) {
+    return unit.at_device && unit.seq <= request.upto;
+  });
 }
 
 // Marks the units that the caller of an ignored sync believes to be durable.

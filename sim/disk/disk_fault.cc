@@ -115,8 +115,16 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
 }
 
 void SimDisk::ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high) {
-  std::erase_if(file.damages, [&](const MediaDamage& damage) {
-    return damage.offset < high && damage.offset + damage.length > low;
+  std::erase_if(file.damages, [&](MediaDamage& damage) {
+    if (damage.offset >= high || damage.offset + damage.length <= low)
+      return false;
+    // A write to another part of the sector writes the wrong bytes again.
+    if (low <= damage.wrong_low) {
+      damage.wrong_low = std::max(damage.wrong_low, high);
+    } else if (high >= damage.wrong_high) {
+      damage.wrong_high = std::min(damage.wrong_high, low);
+    }
+    return damage.wrong_low >= damage.wrong_high;
   });
 }
 
@@ -131,7 +139,12 @@ MediaReport SimDisk::Damage(Inode& file, std::uint64_t low, std::uint64_t high,
   const std::uint64_t end = ((high - 1) / sector + 1) * sector;
   if (high > file.durable_size || HasUnits(file, first, end)) return report;
   EvictRange(file, first, end);
-  file.damages.push_back({fault, first, end - first, kind});
+  MediaDamage damage{fault, first, end - first, kind};
+  if (kind == MediaDamage::Kind::kWrong) {
+    damage.wrong_low = low;
+    damage.wrong_high = high;
+  }
+  file.damages.push_back(damage);
   report.effective = true;
   return report;
 }
@@ -177,6 +190,7 @@ MediaReport SimDisk::FlipBits(Slice path, std::uint64_t offset,
 
 Inode* SimDisk::DrawPlace(Slice path_part, std::uint64_t key,
                           std::uint64_t* offset) {
+  tree_.RenewPaths();  // a file with two names may have lost one
   std::uint64_t total = 0;
   std::vector<Inode*> files;
   for (const auto& inode : tree_.inodes()) {

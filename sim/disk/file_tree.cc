@@ -287,6 +287,25 @@ void FileTree::MakeAllDurable() {
   MakeDurable([](NameUnit&) { return true; });
 }
 
+void FileTree::RenewPaths() {
+  // After a crash, a directory may have two names and even contain itself.
+  std::vector<bool> reached(inodes_.size(), false);
+  std::vector<const Inode*> directories = {&root()};
+  while (!directories.empty()) {
+    const Inode& directory = *directories.back();
+    directories.pop_back();
+    for (const auto& [name, id] : directory.entries) {
+      if (reached[id.value()]) continue;
+      reached[id.value()] = true;
+      Inode* child = Find(id);
+      if (Resolve(child->path).value_or(nullptr) != child) {
+        child->path = absl::StrCat(directory.path, "/", name);
+      }
+      if (child->is_directory) directories.push_back(child);
+    }
+  }
+}
+
 void FileTree::Open(Inode& inode) { ++inode.opens; }
 
 void FileTree::Close(Inode& inode) {

@@ -68,6 +68,10 @@ class FileTree {
   // Makes the visible tree durable: for a disk that is filled from an image.
   void MakeAllDurable();
 
+  // Gives a current path to each visible inode whose `path` no longer leads to
+  // it, for instance because a crash has undone a rename.
+  void RenewPaths();
+
   void Open(Inode& inode);
   void Close(Inode& inode);
   // Frees the inode if nothing needs it any more.

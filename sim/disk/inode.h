@@ -118,6 +118,9 @@ struct MediaDamage {
   // For kStale: reads now return the old bytes, because the page cache no
   // longer has the new bytes. For kUnreadable: the latest read has failed.
   bool seen = false;
+  // For kWrong and kMisplaced: the wrong bytes that no write has replaced.
+  std::uint64_t wrong_low = 0;
+  std::uint64_t wrong_high = 0;
 };
 
 // A cached page that contains the bytes of another page. The bytes on the media

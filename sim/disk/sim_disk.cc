@@ -259,6 +259,7 @@ void SimDisk::ProcessKill() {
 
 void SimDisk::StartMount() {
   ++mount_;
+  tree_.RenewPaths();
   in_flight_.clear();
   dirty_.clear();
   cache_.Clear();
@@ -272,6 +273,7 @@ void SimDisk::StartMount() {
     if (!inode) continue;
     inode->units.clear();
     inode->misreads.clear();
+    inode->arriving.clear();
     inode->lost_units = inode->size_units = 0;
     inode->listed_dirty = inode->sticky_error = false;
     inode->durable_size = inode->bytes.size();

@@ -183,6 +183,7 @@ absl::Status SimFileSystem::Rename(Slice from, Slice to) {
   unit.forces_data = replaces && disk.options_.profile.replace_forces_data &&
                      source.target->bytes.size() <= kForcedBytesMax;
   source.target->path = std::string(to);
+  if (source.target->is_directory) disk.tree_.RenewPaths();
   if (unit.forces_data) disk.StartWriteBack(*source.target);
   disk.NoteNames();
   return absl::OkStatus();
@@ -231,6 +232,9 @@ absl::Status SimFileSystem::Exchange(Slice a, Slice b) {
   disk.tree_.Exchange(first, second, seq);
   first.target->path = std::string(b);
   second.target->path = std::string(a);
+  if (first.target->is_directory || second.target->is_directory) {
+    disk.tree_.RenewPaths();
+  }
   disk.NoteNames();
   return absl::OkStatus();
 }

@@ -198,6 +198,8 @@ void SimDisk::Misplace(Inode& source, std::uint64_t page, IoFaultId fault) {
   EvictRange(*victim.file, low, high);
   victim.file->bytes.Write(low, bytes);
   MediaDamage damage{fault, low, high - low, MediaDamage::Kind::kMisplaced};
+  damage.wrong_low = low;
+  damage.wrong_high = high;
   Show(*victim.file, &damage);
   victim.file->damages.push_back(damage);
   ++write_losses_[fault.value()].overwritten;
@@ -225,6 +227,7 @@ void SimDisk::ShowStale(Inode& file, std::uint64_t low, std::uint64_t high) {
 // A truncation became durable, so the lost bytes beyond `size` do not matter.
 void SimDisk::ClipStale(Inode& file, std::uint64_t size) {
   for (MediaDamage& damage : file.damages) {
+    damage.wrong_high = std::min(damage.wrong_high, size);
     if (damage.kind != MediaDamage::Kind::kStale) continue;
     if (damage.offset + damage.length <= size) continue;
     damage.length = size > damage.offset ? size - damage.offset : 0;

@@ -100,7 +100,7 @@ bool SimDisk::Floats(const FileUnit& unit) const {
 }
 
 bool SimDisk::JournalPending() const {
-  if (!options_.profile.journal) return false;
+  if (!options_.profile.journal || read_only_) return false;
   if (!tree_.pending().empty()) return true;
   for (const InodeId id : dirty_) {
     const Inode* file = tree_.Find(id);

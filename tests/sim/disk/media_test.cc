@@ -146,5 +146,34 @@ TEST(Media, ChecksummedProfilesReportDamageInsteadOfServingIt) {
   EXPECT_EQ(d.Read("/f"), "<error>");
 }
 
+TEST(Media, FlippedBitsCountUntilAWriteReplacesThem) {
+  TestDisk d;
+  d.Install("/f", Fill('a', 100));
+  ASSERT_TRUE(d.disk().FlipBits("/f", 10, 1, IoFaultId(7)).effective);
+  auto file = d.Open("/f");
+  for (const std::uint64_t offset : {100u, 10u}) {
+    ASSERT_TRUE(file->WriteAt(offset, "a").ok());
+    ASSERT_TRUE(file->Sync().ok());
+    EXPECT_EQ(d.Read("/f") == Fill('a', 101), offset == 10);
+    EXPECT_EQ(d.disk().damaged_reads(IoFaultId(7)), 1u);
+  }
+}
+
+TEST(Media, FaultsFindAFileUnderItsCurrentPath) {
+  TestDisk d;
+  const auto hit = [&d] {
+    return d.disk().FlipBitsSomewhere("", 1, IoFaultId(7), 5).path;
+  };
+  ASSERT_TRUE(d.fs().MakeDirectory("/a").ok());
+  d.Install("/a/f", Fill('a', 4096));
+  ASSERT_TRUE(d.fs().Rename("/a", "/b").ok());
+  EXPECT_EQ(hit(), "/b/f");
+  d.PowerLoss(0);
+  EXPECT_EQ(hit(), "/a/f");
+  ASSERT_TRUE(d.fs().Link("/a/f", "/g").ok());
+  ASSERT_TRUE(d.fs().Remove("/a/f").ok());
+  EXPECT_EQ(hit(), "/g");
+}
+
 }  // namespace
 }  // namespace wringer::sim

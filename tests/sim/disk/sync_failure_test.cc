@@ -258,5 +258,29 @@ TEST(SyncFailure, TruncationAcrossLostBytesStaysExact) {
   }
 }
 
+TEST(SyncFailure, AnAbortedJournalCommitsNothingMore) {
+  TestDisk d;
+  d.Install("/a", "x");
+  IoFault fault;
+  fault.op = DiskOp::kJournal;
+  d.disk().AddFault(fault);
+  ASSERT_TRUE(d.fs().Rename("/a", "/b").ok());
+  EXPECT_FALSE(d.fs().SyncDirectory("/").ok());
+  d.untimed().AdvanceTo(d.untimed().now() + 11 * kSecond);
+  d.PowerLoss(0);
+  EXPECT_TRUE(d.Exists("/a"));
+}
+
+TEST(SyncFailure, ARealFlushWritesTheNamesOfAnIgnoredOne) {
+  TestDisk d("posix-strict", 1);
+  d.Install("/other", "x");
+  d.disk().SetIgnoresSyncs(true);
+  d.Install("/f", "new");
+  d.disk().SetIgnoresSyncs(false);
+  ASSERT_TRUE(d.Open("/other")->Sync().ok());
+  EXPECT_EQ(d.PowerLoss(0).promised_lost, 0u);
+  EXPECT_EQ(d.Read("/f"), "new");
+}
+
 }  // namespace
 }  // namespace wringer::sim
