@@ -141,6 +141,7 @@ CallReader::~CallReader() { ::close(acks_); }
 
 void CallReader::ReadAcks() {
   if (printed_ != nullptr) printed_->Copy();
+  const std::size_t before = promises_;
   char buffer[4096];
   ssize_t n = 0;
   while ((n = ::pread(acks_, buffer, sizeof buffer, off_t(acks_read_))) > 0) {
@@ -156,6 +157,7 @@ void CallReader::ReadAcks() {
       line_.clear();
     }
   }
+  if (promises_ > before + 1) buffered_ = true;
 }
 
 // ------------------------------------------------------------------- paths

@@ -57,6 +57,9 @@ class CallReader {
   // Reads acknowledgements that were written since the last call.
   void ReadAcks();
   std::size_t promises() const { return promises_; }
+  // True if several promises arrived at once, so the program probably made some
+  // of them earlier.
+  bool buffered() const { return buffered_; }
   // The source line that a script reported (script_lines.h) just before this
   // call.
   std::string TakeLine(const TracedCall& call);
@@ -115,6 +118,7 @@ class CallReader {
   std::uint64_t acks_read_ = 0;
   std::string line_;  // the last, incomplete line of the acks file
   std::size_t promises_ = 0;
+  bool buffered_ = false;
 };
 
 }  // namespace wringer::sim

@@ -175,6 +175,12 @@ class Tracer {
           "the output is probably buffered. Flush after each line, or start "
           "the program with stdbuf -oL. If the lines are one promise, let "
           "--ack match only the last line");
+    } else if (reader_.buffered()) {
+      recording_.unfollowed.push_back(
+          "the moments of the promises: many lines were written to "
+          "$WRINGER_ACKS at once, so the file is probably buffered. Flush "
+          "after each line. If the lines are one promise, write them as one "
+          "line");
     }
     if (mirror_.mismatch().empty()) return absl::OkStatus();
     return absl::DataLossError(mirror_.mismatch());

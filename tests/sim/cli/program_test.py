@@ -326,6 +326,12 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, code, text)
                 self.assertIn(said, done.stdout)
 
+    def test_many_promises_in_one_write_are_no_pass(self):
+        done, text = self.check(
+            "seq 2 > log; sync log .; seq 2 >> $WRINGER_ACKS", "true")
+        self.assertEqual(done.returncode, 4, text)
+        self.assertIn("file is probably buffered", done.stdout)
+
     def test_a_sample_is_not_called_all(self):
         run = "for f in a b c d; do echo 1 > $f; done"
         done, text = self.check(run, "true", "--states", "2", "--for", "0")
