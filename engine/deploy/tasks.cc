@@ -330,11 +330,14 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  const Ended ended =
-      RunProgram({.words = {task.binary, "export", "--data", task.folder,
-                            "--to", file, "--retire"},
-                  .folder = "",
-                  .capture = true});
+  Subprocess program{.words = {task.binary, "export", "--help"},
+                     .folder = "",
+                     .capture = true};
+  // An older wringerd has no such flag.
+  const bool asks = absl::StrContains(RunProgram(program).out, "--retire");
+  program.words = {task.binary, "export", "--data", task.folder, "--to", file};
+  if (asks) program.words.push_back("--retire");
+  const Ended ended = RunProgram(program);
   if (ended.ok()) return ended.out;
   return absl::UnavailableError("its data cannot be read");  // see stderr
 }

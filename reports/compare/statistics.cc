@@ -188,8 +188,15 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
   for (;;) {
     std::vector<std::size_t> unbeaten = front;
     std::erase_if(unbeaten, beaten_by(front));
-    if (std::erase_if(front, beaten_by(unbeaten)) == 0) return front;
+    if (std::erase_if(front, beaten_by(unbeaten)) == 0) break;
   }
+  // Cells that beat each other in a cycle stay, but not those below the cycle.
+  const std::vector<std::size_t> left = front;
+  std::erase_if(front, [&](std::size_t cell) {
+    const std::vector<std::size_t> alone = {cell};
+    return beaten_by(left)(cell) && absl::c_none_of(left, beaten_by(alone));
+  });
+  return front;
 }
 
 std::vector<Choice> Choose(const Comparison& comparison) {

@@ -150,9 +150,11 @@ TEST(Choice, EqualDesignsDoNotHideADifference) {
 }
 
 TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
-  EXPECT_FALSE(
-      Front(WithLatencies({{100, 108, 116}, {116, 100, 108}, {108, 116, 100}}))
-          .empty());
+  EXPECT_EQ(Front(WithLatencies({{100, 108, 116},
+                                 {116, 100, 108},
+                                 {108, 116, 100},
+                                 {900, 900, 900}})),
+            (std::vector<std::size_t>{0, 1, 2}));
 }
 
 TEST(Choice, SmallDifferencesDoNotAddUpAlongAChain) {

@@ -133,8 +133,9 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
       !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
     return;
   }
-  // This node has lost its epoch too, so it may follow a deposed primary.
-  if (TakesEpochs(pb_) && granted_ != view_.epoch) return;
+  // This node has lost its epoch too, so it may follow a deposed primary until
+  // the config service has told it the epoch.
+  if (TakesEpochs(pb_) && !got_view_) return;
   WR_MARK(kPrimaryBackupRebuilt);
   SetForgot(false, ready);
 }

@@ -382,7 +382,7 @@ void PrimaryBackup::ArmSilence(Nanos silence, Ready& ready) const {
 void PrimaryBackup::OnConfig(const ConfigChanged& change, Ready& ready) {
   if (change.by_hand) return OnPromotion(ready);
   if (!TakesEpochs(pb_) || latched_) return;
-  granted_ = std::max(granted_, change.view.epoch);
+  got_view_ = true;
   OnView(change.view, ready);
   // A longer lease from an earlier message stays valid.
   const bool holds = leads() ? change.view.primary == options_.self

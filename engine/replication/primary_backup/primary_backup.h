@@ -293,7 +293,7 @@ class PrimaryBackup : public Replicator {
   // The disk was lost or damaged. This node may not lead until it has been
   // brought up to date.
   bool forgot_ = false;
-  Epoch granted_;  // the newest that the config service has named since boot
+  bool got_view_ = false;  // from the config service, since boot
   // A power loss may have erased entries that this node had acknowledged
   // without a sync, and it has not compared its log with the primary's since.
   // Only chains use this.

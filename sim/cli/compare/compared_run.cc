@@ -160,14 +160,21 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   const Nanos length = std::max(kShortest, std::min(end / 2, repair));
   if (length > end) return "";
   const reports::Interval last{end - length, end};
+  // A late fault that would end explains only an outage that begins with it.
+  Nanos late_fault = end;
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
     const bool late = entry.ended_at < 0 || entry.ended_at > last.from_ns;
     const bool effective = entry.verdict() == sim::FaultVerdict::kEffective;
-    if (effective && late && entry.fault.duration) return "";  // it would end
+    if (effective && late && entry.fault.duration) {
+      late_fault = std::min(late_fault, entry.fired_at);
+    }
   }
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Tally calls = stream.service.Open(last);
-    if (calls.ok > 0) continue;
+    const bool served_before =
+        late_fault < length ||
+        stream.service.Open({late_fault - length, late_fault}).ok > 0;
+    if (calls.ok > 0 || (late_fault < end && served_before)) continue;
     if (calls.all >= kFewestCalls || stream.service.TimeServed(last) == 0) {
       return absl::StrCat("no ", streams.NameOf(stream),
                           " succeeded in the last ",

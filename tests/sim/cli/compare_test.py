@@ -198,6 +198,13 @@ class Cases(house.InScratch):
         _, data = compare(self.write("late.toml", late), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3")
         self.assertNotIn("succeeded in the last", " ".join(data["refused"]))
+        # It does not excuse an outage that began long before it.
+        for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"9s"')
+        _, data = compare(
+            self.write("for-good.toml", for_good), "--seeds", "1", "--set",
+            'faults.timeline.x={at="8s",do="pause",node="all",for="100ms"}',
+            "--axis", "cluster.nodes=2,3")
+        self.assertIn("succeeded in the last", " ".join(data["refused"]))
 
     def test_a_power_loss_shows_what_the_design_already_said(self):
         text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()
