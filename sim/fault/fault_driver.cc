@@ -64,6 +64,12 @@ void FaultDriver::Add(FaultSpec spec) {
 }
 
 void FaultDriver::Start() {
+  // An event may have fired a fault during the boot or the preload. The clock
+  // of the scenario starts again now, so such a fault gets the time 0.
+  for (LedgerEntry& entry : ledger_.entries()) {
+    entry.fired_at = std::min<Nanos>(entry.fired_at, 0);
+    entry.ended_at = std::min<Nanos>(entry.ended_at, 0);
+  }
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
     if (trigger.kind != FaultTrigger::Kind::kAt) continue;
