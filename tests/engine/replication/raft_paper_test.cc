@@ -226,6 +226,16 @@ TEST_F(RaftPaper, ACandidateWaitsForASyncThatTakesLongerThanTheTimeout) {
   EXPECT_EQ(status().role, Role::kLeader);
 }
 
+TEST_F(RaftPaper, AVoterStartsNoElectionBeforeItsVoteIsDurable) {
+  Boot();
+  const Ready voted = Hear(2, 1, raft::VoteRequest{});
+  Campaign();
+  EXPECT_EQ(status().term, Term{1});
+  Keep(voted);
+  Campaign();
+  EXPECT_EQ(status().term, Term{2});
+}
+
 TEST_F(RaftPaper, ALeaderBeginsWithANoOp) {
   Boot({Entry(1, 1)}, 1);
   Keep(Campaign());
