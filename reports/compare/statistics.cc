@@ -191,11 +191,13 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
     if (std::erase_if(front, beaten_by(unbeaten)) == 0) break;
   }
   // Cells that beat each other in a cycle stay, but not those below the cycle.
-  const std::vector<std::size_t> left = front;
-  std::erase_if(front, [&](std::size_t cell) {
-    const std::vector<std::size_t> alone = {cell};
-    return beaten_by(left)(cell) && absl::c_none_of(left, beaten_by(alone));
-  });
+  for (std::vector<std::size_t> left; left != front;) {
+    left = front;
+    std::erase_if(front, [&](std::size_t cell) {
+      const std::vector<std::size_t> alone = {cell};
+      return beaten_by(left)(cell) && absl::c_none_of(left, beaten_by(alone));
+    });
+  }
   return front;
 }
 

@@ -153,7 +153,8 @@ TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
   EXPECT_EQ(Front(WithLatencies({{100, 108, 116},
                                  {116, 100, 108},
                                  {108, 116, 100},
-                                 {900, 900, 900}})),
+                                 {900, 900, 900},
+                                 {990, 990, 990}})),
             (std::vector<std::size_t>{0, 1, 2}));
 }
 
