@@ -85,7 +85,10 @@ function refusal(text: string, { name, settings }: FileRun): string {
   return `This scenario stores its data in SQLite, which is not part of this page. Run it yourself:\n\nscripts/wringer run ${path} --html page.html`;
 }
 
-const seedOf = (text: string) => text.match(/^seed\s*=\s*"?(\w+)/m)?.[1] ?? '1';
+function seedOf(text: string, { settings }: FileRun): string {
+  const lines = [...settings.toReversed(), text].join('\n');
+  return lines.match(/^[ \t]*["']?seed["']?\s*=\s*["']?(\w+)/m)?.[1].replaceAll('_', '') ?? '1';
+}
 export const titleOf = (text: string) => text.match(/^name\s*=\s*"(.*)"/m)?.[1] ?? '';
 
 // A frame as high as its page, so that only the window has a scroll bar.
@@ -114,7 +117,7 @@ async function run(runs: Runs, file: FileRun): Promise<{ result: Result; judged:
   const text = await textOf(file);
   const refused = refusal(text, file);
   if (refused) throw new Error(refused);
-  const seed = file.seed ?? seedOf(text);
+  const seed = file.seed ?? seedOf(text, file);
   const path = file.text === undefined ? `scenarios/${file.name}` : file.name;
   const output = await runs.page(text, path, seed, [...file.settings, ...(file.faults ?? []).map(settingOf)]);
   const end = output.indexOf('\n');

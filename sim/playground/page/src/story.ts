@@ -128,13 +128,18 @@ const kBroken: Record<string, string> = {
   'safety/once': 'A write was executed twice.', 'safety/one-owner': 'Two groups own the same keys.',
 };
 
+const kDiskLosses = ['wipe', 'backup', 'foreign', 'liar', 'forgets'];
+
 function lossBecause(film: Film, design: Design): string {
   const all = design.faults.some((fault) => fault.node === 'all');
+  const disk = design.faults.find((fault) => kDiskLosses.includes(fault.kind));
+  if (disk && (design.nodes === 1 || leaderless(design))) return `A disk lost them after this fault: ${titleOf(disk)}.`;
   if (design.nodes === 1) return 'They were only in memory when the power failed, and memory forgets.';
   if (design.store === 'memory' && all) {
     return 'They were only in memory when the power failed, and memory forgets. More copies in memory do not help if all fail together.';
   }
-  if (leaderless(design)) {
+  if (design.rule === 'asked') return 'All nodes that had them lost them.';
+  if (design.rule === 'clock') {
     return 'An older write of the same key has a later time, from a clock that is ahead. All nodes keep that one.';
   }
   const [id] = film.lost;
