@@ -308,12 +308,13 @@ absl::Status DataFolder::NoticeCopy() {
   const std::string now = OriginOf(path_);
   const std::string before = ReadLine(OriginPath(path_));
   // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
-  // The operator must then create the marker file by hand.
+  // The operator must then create one marker file, which counts for all groups.
   const std::string mark =
       absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
   const bool marked = ::access(mark.c_str(), F_OK) == 0;
   if (now == before && !marked) return absl::OkStatus();
-  copied_ = identity_.born && !now.empty() && !before.empty() && now != before;
+  const bool other_files = !now.empty() && !before.empty() && now != before;
+  copied_ = identity_.born && (marked || other_files);
   for (int group = 1; copied_; ++group) {
     const std::string log = absl::StrCat(path_, "/g", group, "/log");
     if (::access(log.c_str(), F_OK) != 0) {

@@ -112,7 +112,7 @@ void Raft::CountVotes(Ready& ready) {
     // entry.
     const bool complete = log_.last() >= promised_;
     if (forgot_ == 0 && complete) votes.insert(options_.self);
-    if (forgot_ != 0) marked_votes_[options_.self] = forgot_;
+    if (forgot_ != 0 && complete) marked_votes_[options_.self] = forgot_;
   }
   const bool majority = HasQuorum(voters(), votes);
   bool won = majority || AllVoted(votes);

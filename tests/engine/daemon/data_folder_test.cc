@@ -124,8 +124,23 @@ TEST(DataFolder, NoticesThatItWasCopied) {
   fs::remove_all(path);
   fs::rename(path + ".copy", path);
   EXPECT_TRUE(NoticesCopy(path));
-  EXPECT_TRUE(fs::exists(mark));  // for the replica
+  EXPECT_TRUE(fs::remove(mark));  // as the replica does
   EXPECT_FALSE(NoticesCopy(path));
+}
+
+TEST(DataFolder, TheMarkerOfAnOperatorCountsForAllGroups) {
+  namespace fs = std::filesystem;
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/n2";
+  ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
+  for (const char* log : {"/g1/log", "/g2/log", "/g3/log"}) {
+    fs::create_directories(path + log);
+  }
+  EXPECT_FALSE(NoticesCopy(path));
+  ASSERT_TRUE(CreateMark(path + "/g2/log", "restored").ok());
+  EXPECT_TRUE(NoticesCopy(path));
+  EXPECT_TRUE(fs::exists(path + "/g1/log/restored"));
+  EXPECT_TRUE(fs::exists(path + "/g3/log/restored"));
 }
 
 TEST(ReplicaOptions, AddressesAreCheckedBeforeTheNodeStarts) {
