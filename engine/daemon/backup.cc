@@ -1,8 +1,10 @@
 #include "engine/daemon/backup.h"
 
 #include <fcntl.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -29,6 +31,18 @@ absl::Status PutBytes(int fd, Slice bytes) {
     bytes.remove_prefix(std::size_t(put));
   }
   return absl::OkStatus();
+}
+
+std::uint64_t FreeBytes(int fd) {
+  struct statvfs disk{};
+  return ::fstatvfs(fd, &disk) == 0 ? disk.f_bavail * disk.f_frsize : 0;
+}
+
+// Like PutBytes, but fails if less than `keep` bytes of the disk are free.
+absl::Status PutIfSpace(int fd, Slice bytes, std::uint64_t keep) {
+  if (FreeBytes(fd) >= keep) return PutBytes(fd, bytes);
+  return absl::ResourceExhaustedError(
+      "its disk has no space for a copy of its data");
 }
 
 absl::Status Sync(const std::string& path) {
@@ -80,6 +94,9 @@ absl::Status WriteFiles(
   const std::string data = folder + "/data.resp";
   int fd = -1;
   WR_RETURN_IF_ERROR(OnDisk(world, [&] { return Begin(folder, data, &fd); }));
+  // The node refuses writes below 256 MiB, so the backup stops before that.
+  const std::uint64_t keep =
+      std::min<std::uint64_t>(320 << 20, FreeBytes(fd) / 2);
   absl::StatusOr<std::vector<GroupView>> groups = views();
   absl::Status done = groups.status();
   WrittenData written;
@@ -98,7 +115,7 @@ absl::Status WriteFiles(
         group.engine, group.view.get(),
         since == after.entries.end() ? LogIndex{0} : since->second,
         [&](Slice bytes) {
-          return OnDisk(world, [&] { return PutBytes(fd, bytes); });
+          return OnDisk(world, [&] { return PutIfSpace(fd, bytes, keep); });
         },
         [world] { world->loop().Sleep(0); }, &written);
     group.view.reset();
@@ -163,6 +180,7 @@ absl::Status WriteBackup(
     const BackupPlace& after, const std::string& folder) {
   const absl::Status done = WriteFiles(world, views, after, folder);
   if (done.ok()) return done;
+  ::unlink((folder + "/data.resp").c_str());
   // The program that requested the backup waits until either backup.toml or the
   // file "failed" exists.
   WriteText(folder + "/failed", done.message()).IgnoreError();

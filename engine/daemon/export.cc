@@ -91,7 +91,8 @@ class Exporter final : private replica::ReplicaObserver {
           .keys = written.keys - before.keys,
           .offset = before.bytes,
           .bytes = written.bytes - before.bytes,
-          .votes = VotesOf(*replica)};
+          .votes = VotesOf(*replica),
+          .incomplete = replica->status()->forgot};
     }
     exported_.keys = written.keys;
     exported_.indexes = written.indexes;
@@ -137,6 +138,7 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
         "after an export this node could never run again in its cluster. Use "
         "`wringer deploy backup`; if the other nodes are lost, add --retire");
   }
+  WR_RETURN_IF_ERROR(folder->KeepSplit(options.split_at));
   replica.executes_whole_log = true;
   // No other node can answer, so elections would only write to the disk.
   replica.replication.raft.election = {3600 * kSecond, 7200 * kSecond};

@@ -90,6 +90,7 @@ std::string GroupLines(const ExportedGroups& groups) {
     absl::StrAppend(&text, "group = ", id.value(), " ", group.upto.term.value(),
                     " ", group.upto.index.value(), " ", group.keys, " ",
                     group.offset, " ", group.bytes, "\n");
+    if (group.incomplete) text += "incomplete = true\n";
     for (const auto& [txn, vote] : group.votes) {
       absl::StrAppend(&text, "vote = ", txn.value(), " ");
       for (const GroupId other : vote.groups) {
@@ -110,6 +111,8 @@ std::optional<ExportedGroups> ReadGroupLines(Slice text) {
       if (group == nullptr) return {};
     } else if (absl::ConsumePrefix(&line, "vote = ")) {
       if (group == nullptr || !ReadVote(line, group)) return {};
+    } else if (line == "incomplete = true" && group != nullptr) {
+      group->incomplete = true;
     }
   }
   return groups;

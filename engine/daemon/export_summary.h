@@ -7,6 +7,7 @@
 //   index = ORDER                           see IndexLines
 //   group = ID TERM ENTRY KEYS OFFSET BYTES
 //   vote = TXN GROUP,GROUP COMMANDS         of the group above; COMMANDS in hex
+//   incomplete = true                       of the group above
 #ifndef WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
 #define WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
 
@@ -45,6 +46,8 @@ struct ExportedGroup {
   std::uint64_t offset = 0;  // file offset of the group's commands
   std::uint64_t bytes = 0;
   absl::btree_map<OpId, YesVote> votes{};
+  // The node had acknowledged entries after `upto`, or may have, and lost them.
+  bool incomplete = false;
 };
 using ExportedGroups = absl::btree_map<GroupId, ExportedGroup>;
 

@@ -339,7 +339,16 @@ int ExportNode(const CommandLine& line) {
   // An older `deploy rescue` compares nodes by these sums over the groups.
   std::uint64_t term = 0;
   std::uint64_t entry = 0;
+  int result = 0;
   for (const auto& [id, group] : exported->groups) {
+    if (group.incomplete) {
+      result = Complain(
+          kExitDiskFailed,
+          absl::StrCat("the log of group ", id.value(),
+                       " is damaged or lost: the file has only the data up to "
+                       "its entry ",
+                       group.upto.index.value()));
+    }
     term += group.upto.term.value();
     entry += group.upto.index.value();
   }
@@ -348,10 +357,10 @@ int ExportNode(const CommandLine& line) {
                    "\nentry = ", entry, "\n", IndexLines(exported->indexes),
                    for_person ? "" : GroupLines(exported->groups));
   std::fputs(summary.c_str(), stdout);
-  if (!for_person) return 0;
+  if (!for_person) return result;
   std::fprintf(stderr, "To import them: redis-cli -p PORT --pipe < %s\n",
                line.to.c_str());
-  return 0;
+  return result;
 }
 
 // ---- the command line ----

@@ -133,6 +133,9 @@ std::string Process::Metrics() const {
   text.Gauge("engine_live_bytes", "Size of the data").Add(live_bytes);
   text.Counter("checkpoints_total", "Checkpoints of the storage engine")
       .Add(checkpoints);
+  text.Gauge("folder_first_start_milliseconds",
+             "Unix time of the first start with this copy of the folder")
+      .Add(std::uint64_t(folder_->FirstStartMs()));
   text.Gauge("uptime_seconds", "Since the start of the process")
       .Add(std::uint64_t((world_->loop().Monotonic() - started_) / kSecond));
   text.Gauge("connections", "Clients that are connected").Add(clients_->size());

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <optional>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -24,6 +25,8 @@ namespace wringer::deploy {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr char kWriteWhole[] = "write a whole backup: name only the new folder";
 
 // The contents of backup.toml.
 struct Manifest {
@@ -105,12 +108,21 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   if (!error) return SyncBackup(to);
   error.clear();
   fs::copy(from, to, fs::copy_options::recursive, error);
-  if (!error) {
-    WR_RETURN_IF_ERROR(SyncBackup(to));
-    fs::remove_all(from, error);
-  }
-  if (!error) return absl::OkStatus();
+  if (!error) return SyncBackup(to);
   return absl::UnavailableError(absl::StrCat(to, ": ", error.message()));
+}
+
+// Whether most nodes may have got their folder after the backup at `place`.
+// Only then can committed log entries of that backup have been replaced.
+bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
+  const std::pair<Slice, Slice> parts = absl::StrSplit(place, '@');
+  std::uint64_t unix_ms = 0;
+  if (!absl::SimpleAtoi(parts.second, &unix_ms)) return false;
+  const auto newer = absl::c_count_if(states, [&](const NodeState& state) {
+    return state.metrics.empty() ||
+           state.Metric("folder_first_start_milliseconds") > unix_ms;
+  });
+  return std::size_t(newer) > states.size() / 2;
 }
 
 }  // namespace
@@ -128,32 +140,35 @@ Outcome BackUp(const Order& order) {
     if (!earlier.ok() || earlier->place.empty()) {
       return order.Refuse(
           absl::StrCat(order.backups[1], " is no backup that can be continued"),
-          "write a whole backup: name only the new folder");
+          kWriteWhole);
     }
     after = {earlier->place};
   }
   std::size_t leader = 0;
+  std::vector<NodeState> states;
   const auto has_leader = [&] {
-    const std::vector<NodeState> states = order.deployment.LookAtAll();
+    states = order.deployment.LookAtAll();
     for (leader = 0; leader < states.size(); ++leader) {
       if (states[leader].leads()) return true;
     }
     return false;
   };
-  constexpr int kElectionSeconds = 5;
   if (!WaitUntil(kElectionSeconds, has_leader)) {
     return order.Refuse(
         "there is no leader that could write a backup",
         absl::StrCat("see ", order.CommandFor("status"),
                      "; clusters of the model \"quorum\" have none"));
   }
+  if (!after.empty() && MayBeRolledBack(states, after.front())) {
+    return order.Refuse(
+        "most nodes are down, or got their folder after that backup",
+        kWriteWhole);
+  }
   const DeployedNode& node = order.deployment.nodes[leader];
   absl::Status done = order.deployment.Do(node, "backup", after).status();
   if (absl::IsFailedPrecondition(done) &&
       absl::StrContains(done.message(), "that backup")) {
-    return order.Refuse(done.message(),
-                        "write a whole backup: name only the "
-                        "new folder");
+    return order.Refuse(done.message(), kWriteWhole);
   }
   if (!done.ok()) {
     return order.Fail(absl::UnavailableError(
@@ -163,6 +178,7 @@ Outcome BackUp(const Order& order) {
   if (!done.ok()) return order.Fail(done);
   const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
   if (!manifest.ok()) return order.Fail(manifest.status());
+  order.deployment.Do(node, "fetched").IgnoreError();  // only frees space
   order.say(absl::StrCat(
       "  ", Counted(manifest->keys, after.empty() ? "key" : "change"), ", ",
       manifest->bytes >> 10, " KiB, in ", folder, "\n"));
@@ -209,7 +225,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
 Outcome Restore(const Order& order) {
   const std::optional<std::vector<Commands>> files = ReadBackups(order);
   if (!files) return Outcome::kRefused;
-  const Deployment& deployment = order.deployment;
+  const Deployment deployment = OldAndNewNodes(order);
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const NodeState state = deployment.Look(i);
     const std::string& name = deployment.nodes[i].name;

@@ -26,7 +26,6 @@ namespace {
 
 constexpr int kStepSeconds = 60;
 constexpr int kCopySeconds = 3600;
-constexpr int kElectionSeconds = 10;
 // A node that is at most this many log entries behind has caught up.
 constexpr std::uint64_t kCaughtUp = 100;
 
@@ -80,7 +79,8 @@ class Changer {
   absl::Status StartJoining() {
     const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
     const NodeState state = deployment_.Look(place);
-    if (!state.formatted) {
+    if (!state.formatted ||
+        (state.uncertified && !deployment_.authority.empty())) {
       states_ = deployment_.LookAtAll();
       const auto like =
           std::find_if(states_.begin(), states_.end(),
@@ -89,9 +89,9 @@ class Changer {
         return absl::UnavailableError("no node of the cluster runs");
       }
       WR_RETURN_IF_ERROR(
-          CreateFolder(deployment_, place,
-                       &deployment_.nodes[std::size_t(like - states_.begin())],
-                       /*lost=*/true));
+          PrepareFolder(deployment_, *joining_, state,
+                        &deployment_.nodes[std::size_t(like - states_.begin())],
+                        /*lost=*/true));
     }
     if (state.pid != 0) return absl::OkStatus();
     order_.say(absl::StrCat("  ", joining_->name, " started   ",

@@ -176,6 +176,12 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
                              : Step::kRestart);
   }
   CheckLost(lost, spare, &plan.refusals);
+  if (plan.Has(Step::kCreate) && plan.Has(Step::kAway)) {
+    plan.refusals.push_back(
+        {"a new cluster is not created while a machine cannot be reached, "
+         "because that machine may have data",
+         "see `wringer deploy status FILE`"});
+  }
   return plan;
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "engine/daemon/node_file.h"
 #include "engine/deploy/deployment_spec.h"
 #include "engine/deploy/node_state.h"
@@ -54,6 +55,8 @@ struct Plan {
   // Reasons why the nodes cannot run as configured. If there are any, no step
   // is executed.
   std::vector<Refusal> refusals;
+
+  bool Has(Step step) const { return absl::c_linear_search(steps, step); }
 };
 
 // `states[i]` is the state of `nodes[i]`. `spare` is the number of nodes that

@@ -13,13 +13,14 @@ Outcome Down(const Order& order) {
       order.Complain(absl::StrCat(node.name, ": ", state.unreachable));
       code = Outcome::kUnhealthy;
     }
-    if (state.pid == 0) continue;
+    // systemd would start a node again that has crashed, so disable it too.
+    if (state.pid == 0 && !(node.systemd && state.formatted)) continue;
     const absl::Status stopped = Stop(order.deployment, node);
-    if (stopped.ok()) {
-      order.say(absl::StrCat("  ", node.name, " stopped\n"));
-    } else {
+    if (!stopped.ok()) {
       order.Complain(stopped.message());
       code = Outcome::kUnhealthy;
+    } else if (state.pid != 0) {
+      order.say(absl::StrCat("  ", node.name, " stopped\n"));
     }
   }
   return code;

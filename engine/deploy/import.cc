@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -54,11 +55,32 @@ void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
   }
 }
 
+// The new cluster keeps the current members if their number is right, because
+// the machines of replaced nodes may no longer exist.
+Roster NewRoster(const Order& order) {
+  const Roster current{.nodes = order.roster.Voters(),
+                       .next = order.roster.next};
+  return current.nodes.size() == order.first_nodes
+             ? current
+             : FirstRoster(order.first_nodes);
+}
+
 }  // namespace
+
+Deployment OldAndNewNodes(const Order& order) {
+  Deployment all = order.deployment;
+  for (const DeployedNode& node :
+       NodesOf(order.spec, order.settings, NewRoster(order))) {
+    if (!absl::c_linear_search(order.roster.nodes, node.number)) {
+      all.nodes.push_back(node);
+    }
+  }
+  return all;
+}
 
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
   Order fresh = order;
-  fresh.roster = FirstRoster(order.first_nodes);
+  fresh.roster = NewRoster(order);
   fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
   fresh.chosen.resize(fresh.deployment.nodes.size());
   std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
@@ -75,11 +97,15 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
     };
     if (up && !imported()) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
+      std::string left;
+      for (const Commands* at = &commands; at <= &files.back(); ++at) {
+        absl::StrAppend(&left, " ", at->file);
+      }
       order.Complain(
           done.message(),
-          absl::StrCat("the data is in ", commands.file,
-                       ". When the cluster serves: redis-cli -p PORT --pipe < ",
-                       commands.file));
+          absl::StrCat("the cluster does not have all the data yet. When it "
+                       "serves: cat",
+                       left, " | redis-cli -p PORT --pipe"));
       return Outcome::kUnhealthy;
     }
     const bool first = &commands == &files.front();

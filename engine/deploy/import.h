@@ -18,6 +18,9 @@ struct Commands {
   daemon::IndexOrders indexes{};  // all indexes that the cluster had
 };
 
+// The nodes of the deployment, and those that BeginWith would add to them.
+Deployment OldAndNewNodes(const Order& order);
+
 // Creates a cluster with the initial number of nodes, and imports `files` in
 // order. The cluster gets the indexes of the last file. REQUIRES: the folders
 // of the nodes do not exist.

@@ -332,6 +332,7 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
                                   .folder = "",
                                   .capture = true});
   state.formatted = true;
+  state.uncertified = ::access((folder + "/ca.pem").c_str(), F_OK) != 0;
   for (const Slice line : absl::StrSplit(shown.out, '\n')) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(line, absl::MaxSplits('=', 1));

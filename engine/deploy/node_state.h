@@ -26,6 +26,7 @@ struct NodeState {
   bool formatted = false;
   std::string name;          // the node that the folder belongs to
   bool served = false;       // true if the folder may hold data
+  bool uncertified = false;  // true if it has no ca.pem, which is written last
   daemon::NodeFile options;  // node.toml
   // The id of the node's process; 0 if it does not run.
   int pid = 0;

@@ -17,6 +17,9 @@
 
 namespace wringer::deploy {
 
+// How long commands wait for a leader.
+inline constexpr int kElectionSeconds = 10;
+
 enum class Outcome : std::uint8_t {
   kDone,
   kRefused,    // nothing was done
@@ -53,6 +56,9 @@ struct Order {
 
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Order& order, std::size_t nodes);
+
+// The file that `up` creates once nodes on other machines have served.
+std::string ServedMark(const Order& order);
 
 // Returns the steps that `up` must take, and any reasons to refuse.
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states);

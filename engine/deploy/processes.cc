@@ -64,20 +64,23 @@ std::vector<NodeState> Deployment::LookAtAll() const {
   return states;
 }
 
-absl::Status CreateFolder(const Deployment& deployment, std::size_t i,
-                          const DeployedNode* like, bool lost) {
-  const DeployedNode& node = deployment.nodes[i];
-  std::string input = "\n";
-  if (like != nullptr) {
-    WR_ASSIGN_OR_RETURN(input, deployment.Do(*like, "pattern"));
+absl::Status PrepareFolder(const Deployment& deployment,
+                           const DeployedNode& node, const NodeState& state,
+                           const DeployedNode* like, bool lost) {
+  if (!state.formatted) {
+    std::string input = "\n";
+    if (like != nullptr) {
+      WR_ASSIGN_OR_RETURN(input, deployment.Do(*like, "pattern"));
+    }
+    input += daemon::NodeFileText(node.options);
+    const absl::StatusOr<std::string> done = deployment.Do(
+        node, "format", {absl::StrCat(node.number), lost ? "lost" : "new"},
+        input);
+    WR_RETURN_IF_ERROR(Named(node, done.status()));
   }
-  input += daemon::NodeFileText(node.options);
-  WR_RETURN_IF_ERROR(Named(
-      node, deployment
-                .Do(node, "format",
-                    {absl::StrCat(node.number), lost ? "lost" : "new"}, input)
-                .status()));
-  if (deployment.authority.empty()) return absl::OkStatus();
+  if (deployment.authority.empty() || (state.formatted && !state.uncertified)) {
+    return absl::OkStatus();
+  }
   WR_ASSIGN_OR_RETURN(const std::string certificate,
                       NewCertificate(deployment.authority, node));
   return deployment.Do(node, "certify", {}, certificate).status();

@@ -27,11 +27,13 @@ struct Deployment {
   std::vector<NodeState> LookAtAll() const;
 };
 
-// Creates the folder of node `i`. The node joins the cluster of node `like`; if
-// `like` is null, it starts a new cluster. Set `lost` if the cluster already
-// has data that this node lacks.
-absl::Status CreateFolder(const Deployment& deployment, std::size_t i,
-                          const DeployedNode* like, bool lost);
+// Creates the folder of `node` and its certificates, as far as `state` lacks
+// them. The node joins the cluster of node `like`; if `like` is null, it starts
+// a new cluster. Set `lost` if the cluster already has data that this node
+// lacks.
+absl::Status PrepareFolder(const Deployment& deployment,
+                           const DeployedNode& node, const NodeState& state,
+                           const DeployedNode* like, bool lost);
 
 // Tells all nodes, whether they run or not, the addresses of the others.
 absl::Status TellNodes(const Deployment& deployment);

@@ -17,6 +17,7 @@
 #include <optional>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
@@ -109,6 +110,10 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
                                  : "",
         node->name, " has the latest log, up to entry ",
         group.upto.index.value(), ", with ", Counted(group.keys, "key"), "\n"));
+    if (group.incomplete) {
+      order.say(absl::StrCat("  warning: ", node->name,
+                             " has lost later entries of this log\n"));
+    }
     WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
     commands.keys += group.keys;
     const daemon::IndexOrders& indexes = latest.indexes.at(node->name);
@@ -119,6 +124,20 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   if (!out) return absl::UnavailableError("cannot write " + file);
   WR_RETURN_IF_ERROR(SyncFile(file));
   return commands;
+}
+
+// A witness has no data, and votes only for a log that is as new as its own. So
+// it can block the election if the only replica with that log is lost.
+bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
+  const auto runs = [](const NodeState& state) { return state.pid != 0; };
+  if (!order.settings.replication.raft.witness ||
+      !absl::c_all_of(states, runs)) {
+    return false;
+  }
+  return !WaitUntil(kElectionSeconds, [&] {
+    return absl::c_any_of(order.deployment.LookAtAll(),
+                          [](const NodeState& now) { return now.serves(); });
+  });
 }
 
 }  // namespace
@@ -145,7 +164,8 @@ Outcome Rescue(const Order& order) {
   if (std::none_of(states.begin(), states.end(), served)) {
     return order.Refuse("no node has data", "restore a folder from a backup");
   }
-  if (nodes.size() - left <= Spare(order, nodes.size())) {
+  if (nodes.size() - left <= Spare(order, nodes.size()) &&
+      (left == nodes.size() || !WitnessBlocks(order, states))) {
     return order.Refuse(absl::StrCat(left, " of ", nodes.size(),
                                      " nodes have their data: that is enough"),
                         absl::StrCat("use ", order.CommandFor("up")));
@@ -159,7 +179,7 @@ Outcome Rescue(const Order& order) {
       Merge(order, *latest, folder + "/rescued.resp");
   if (!commands.ok()) return order.Fail(commands.status());
   const absl::StatusOr<std::string> moved =
-      MoveAway(order.deployment, folder, "lost");
+      MoveAway(OldAndNewNodes(order), folder, "lost");
   if (!moved.ok()) {
     return order.Fail(absl::UnavailableError(absl::StrCat(
         moved.status().message(), "; the data is in ", commands->file)));

@@ -1,5 +1,6 @@
 // Runs tasks on other machines.
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,27 +27,35 @@ std::string Destination(const std::string& host) {
   return absl::StrContains(host, ':') ? absl::StrCat("ssh://", host) : host;
 }
 
+// The socket of a shared connection. Passwords and keys pass through it, and
+// ssh does not check its owner, so it must be in a private folder.
+std::string ControlPath() {
+  const std::string folder = absl::StrCat("/tmp/wringer-ssh-", ::getuid());
+  ::mkdir(folder.c_str(), 0700);
+  struct stat info{};
+  const bool is_private = ::lstat(folder.c_str(), &info) == 0 &&
+                          info.st_uid == ::getuid() &&
+                          info.st_mode == (S_IFDIR | 0700);
+  return is_private ? folder + "/%C" : "none";
+}
+
 // Without a terminal, ssh cannot ask for a password: the machine must accept a
-// key. One connection serves many tasks.
+// key. One connection serves many tasks. It ends after 15 s without an answer.
 std::vector<std::string> Ssh(const std::string& host,
                              const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) {
     absl::StrAppend(&line, line.empty() ? "" : " ", Quoted(word));
   }
-  return {"ssh",
-          "-o",
-          "BatchMode=yes",
-          "-o",
-          "ConnectTimeout=5",
-          "-o",
-          "ControlMaster=auto",
-          "-o",
-          "ControlPersist=30",
-          "-o",
-          absl::StrCat("ControlPath=/tmp/wringer-ssh-", ::getuid(), "-%C"),
-          Destination(host),
-          line};
+  std::vector<std::string> ssh = {"ssh"};
+  for (const std::string& option : std::vector<std::string>{
+           "BatchMode=yes", "ConnectTimeout=5", "ServerAliveInterval=5",
+           "ServerAliveCountMax=3", "ControlMaster=auto", "ControlPersist=30",
+           "ControlPath=" + ControlPath()}) {
+    ssh.insert(ssh.end(), {"-o", option});
+  }
+  ssh.insert(ssh.end(), {Destination(host), line});
+  return ssh;
 }
 
 absl::StatusOr<std::string> ResultOf(const std::string& host,

@@ -310,10 +310,16 @@ Result ImportFile(const Task& task) {
   return absl::StrCat(executed);
 }
 
+Result RemoveBackup(const Task& task) {
+  std::error_code error;
+  fs::remove_all(task.folder + "/backup", error);
+  return "";
+}
+
 Result BackUpNode(const Task& task) {
   const std::string folder = task.folder + "/backup";
   std::error_code error;
-  fs::remove_all(folder, error);  // left by an earlier backup
+  RemoveBackup(task).IgnoreError();  // left by an interrupted command
   const std::string answer =
       GiveOrder(task.folder, absl::StrCat("GROUP BACKUP ", task.Word(0)));
   if (answer != "+OK") return absl::FailedPreconditionError(answer);
@@ -338,7 +344,8 @@ Result ExportNode(const Task& task) {
   program.words = {task.binary, "export", "--data", task.folder, "--to", file};
   if (asks) program.words.push_back("--retire");
   const Ended ended = RunProgram(program);
-  if (ended.ok()) return ended.out;
+  // An incomplete export has a summary too, although its exit code is not 0.
+  if (ended.out.starts_with("keys = ")) return ended.out;
   return absl::UnavailableError("its data cannot be read");  // see stderr
 }
 
@@ -347,7 +354,7 @@ constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {
     {"pattern", Pattern},   {"certify", Certify},   {"write", Write},
     {"ports", Ports},       {"start", StartNode},   {"stop", StopNode},
     {"order", GiveOrders},  {"import", ImportFile}, {"backup", BackUpNode},
-    {"export", ExportNode}, {"move", MoveTo}};
+    {"export", ExportNode}, {"move", MoveTo},       {"fetched", RemoveBackup}};
 
 }  // namespace
 
@@ -365,10 +372,10 @@ absl::StatusOr<std::string> DoTask(const std::vector<std::string>& words,
 }
 
 std::string EncodeState(const NodeState& state) {
-  std::string text =
-      absl::StrCat("formatted ", int{state.formatted}, "\nname ", state.name,
-                   "\nserved ", int{state.served}, "\npid ", state.pid,
-                   "\nhangs ", int{state.hangs}, "\n");
+  std::string text = absl::StrCat(
+      "formatted ", int{state.formatted}, "\nname ", state.name, "\nserved ",
+      int{state.served}, "\npid ", state.pid, "\nhangs ", int{state.hangs},
+      "\nuncertified ", int{state.uncertified}, "\n");
   for (const auto& [name, value] : state.metrics) {
     absl::StrAppend(&text, "metric ", name, " ", value, "\n");
   }
@@ -386,6 +393,7 @@ NodeState DecodeState(Slice text) {
     if (key == "formatted") state.formatted = value == "1";
     if (key == "name") state.name = std::string(value);
     if (key == "served") state.served = value == "1";
+    if (key == "uncertified") state.uncertified = value == "1";
     if (key == "hangs") state.hangs = value == "1";
     if (key == "pid" && !absl::SimpleAtoi(value, &state.pid)) state.pid = 0;
     if (key == "metric") {

@@ -4,9 +4,8 @@
 //
 //   look FOLDER METRICS       returns the state of the node, for DecodeState
 //   why FOLDER [systemd]      returns the last line that the node has logged
-//   format FOLDER NODE LOST   creates the folder. Input: the result of
-//   `pattern`
-//                             and node.toml. LOST is "lost" or "new"
+//   format FOLDER NODE LOST   creates the folder. Input: node.toml after the
+//                             result of `pattern`. LOST is "lost" or "new"
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
 //   certify FOLDER            stores certificates. Input: their text
@@ -17,10 +16,10 @@
 //   order FOLDER ORDER        sends an admin command and returns the reply
 //   import FOLDER FILE        executes the commands in the file
 //   backup FOLDER             writes FOLDER/backup and waits for it
+//   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
-//   move FOLDER WHY           renames the folder; returns the new name, or ""
-//   if
-//                             the folder does not exist
+//   move FOLDER WHY           renames the folder if it exists; returns the new
+//                             name
 #ifndef WR_ENGINE_DEPLOY_TASKS_H_
 #define WR_ENGINE_DEPLOY_TASKS_H_
 

@@ -1,6 +1,7 @@
 #include "engine/deploy/text_file.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -34,11 +35,17 @@ absl::Status SyncFile(const std::string& path) {
 absl::Status ReplaceFile(const std::string& path, Slice text) {
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const std::string draft = path + ".tmp";
+  // Root may write here into the folder of a service. So do not follow a link,
+  // and give the file to the owner of the folder.
+  ::unlink(draft.c_str());
   const int file =
-      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   const int place = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  struct stat owner{};
   const bool done =
-      file >= 0 && place >= 0 &&
+      file >= 0 && place >= 0 && ::fstat(place, &owner) == 0 &&
+      (::geteuid() != 0 || owner.st_uid == 0 ||
+       ::fchown(file, owner.st_uid, owner.st_gid) == 0) &&
       ::write(file, text.data(), text.size()) == ssize_t(text.size()) &&
       ::fsync(file) == 0 && std::rename(draft.c_str(), path.c_str()) == 0 &&
       ::fsync(place) == 0;

@@ -5,7 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/base/status_macros.h"
 #include "engine/deploy/order.h"
+#include "engine/deploy/text_file.h"
 
 namespace wringer::deploy {
 namespace {
@@ -23,16 +25,16 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
     if (states[i].formatted && like == nullptr) like = &nodes[i];
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (states[i].formatted || plan.steps[i] == Step::kChange ||
-        plan.steps[i] == Step::kAway) {
+    if (plan.steps[i] == Step::kChange || plan.steps[i] == Step::kAway) {
       continue;
     }
-    const absl::Status created = CreateFolder(order.deployment, i, like,
-                                              plan.steps[i] == Step::kRestore);
-    if (!created.ok()) return created;
+    WR_RETURN_IF_ERROR(PrepareFolder(order.deployment, nodes[i], states[i],
+                                     like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
   }
-  return absl::OkStatus();
+  // A node that has lost its folder may now be on another machine.
+  return plan.Has(Step::kRestore) ? TellNodes(order.deployment)
+                                  : absl::OkStatus();
 }
 
 // Waits until nodes that had lost data can vote again; only then is it safe for
@@ -89,6 +91,10 @@ Outcome AwaitService(const Order& order,
       absl::FormatDuration(absl::FromChrono(
           std::chrono::round<std::chrono::milliseconds>(took))),
       "\n"));
+  if (!deployment.nodes.front().host.empty()) {
+    const absl::Status marked = ReplaceFile(ServedMark(order), "yes\n");
+    if (!marked.ok()) return order.Fail(marked);
+  }
   AwaitRecovery(order, started);
   return Outcome::kDone;
 }

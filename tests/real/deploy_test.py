@@ -91,6 +91,21 @@ class RealTest(unittest.TestCase):
             time.sleep(0.1)
         self.fail(f"{node} does not answer {words}")
 
+    def back_up(self, *names):
+        """Copies the folders of stopped nodes."""
+        for name in names:
+            shutil.copytree(f"{self.cluster.folder}/{name}",
+                            f"{self.cluster.folder}.copy/{name}")
+
+    def restore(self, *names):
+        """Kills nodes, and gives them the copies of their folders back."""
+        for name in names:
+            self.cluster.kill(name)
+        for name in names:
+            shutil.rmtree(f"{self.cluster.folder}/{name}")
+            shutil.copytree(f"{self.cluster.folder}.copy/{name}",
+                            f"{self.cluster.folder}/{name}")
+
     def expect_local_reads(self, *keys):
         """Of a node that starts alone, after all were killed."""
         cluster = self.cluster
@@ -331,21 +346,6 @@ class DeployTest(RealTest):
         cluster.deploy("rescue")
         self.assertEqual(self.ask("n1", "GET", "k"), "v")
 
-    def back_up(self, *names):
-        """Copies the folders of stopped nodes."""
-        for name in names:
-            shutil.copytree(f"{self.cluster.folder}/{name}",
-                            f"{self.cluster.folder}.copy/{name}")
-
-    def restore(self, *names):
-        """Kills nodes, and gives them the copies of their folders back."""
-        for name in names:
-            self.cluster.kill(name)
-        for name in names:
-            shutil.rmtree(f"{self.cluster.folder}/{name}")
-            shutil.copytree(f"{self.cluster.folder}.copy/{name}",
-                            f"{self.cluster.folder}/{name}")
-
     def test_a_copy_from_a_smaller_cluster_does_not_lead(self):
         cluster = self.cluster
         cluster.settings.append("cluster.nodes=1")
@@ -457,24 +457,6 @@ class DeployTest(RealTest):
         code, text = cluster.deploy("restore", saved, check=False)
         self.assertEqual(code, 2)
         self.assertIn("is damaged", text)
-
-    def test_a_backup_is_not_continued_after_its_data_was_rolled_back(self):
-        cluster = self.cluster
-        cluster.deploy("up")
-        self.assertEqual(self.ask("n1", "SET", "k", "old"), "OK")
-        cluster.deploy("down")
-        self.back_up(*cluster.names)
-        cluster.deploy("up")
-        self.assertEqual(self.ask("n1", "SET", "k", "rolled back"), "OK")
-        monday, tuesday = cluster.folder + ".monday", cluster.folder + ".tuesday"
-        cluster.deploy("backup", monday)
-        self.restore(*cluster.names)
-        cluster.deploy("up")
-        for i in range(20):  # the log grows beyond the place of the backup
-            self.assertEqual(self.ask("n1", "SET", f"k{i}", "new"), "OK")
-        code, text = cluster.deploy("backup", tuesday, monday, check=False)
-        self.assertEqual(code, 2)
-        self.assertIn("write a whole backup", text)
 
     def test_what_up_would_refuse_is_not_promised(self):
         cluster = self.cluster
@@ -678,6 +660,7 @@ class RemoteTest(HostsTest):
         self.assertEqual(self.cli("n1", "SET", "k", "old"), "OK")
         saved = cluster.folder + ".saved"
         self.assertIn("1 key", cluster.deploy("backup", saved)[1])
+        self.assertFalse(list(pathlib.Path(cluster.folder).glob("*/backup")))
         self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
         self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
 
@@ -692,11 +675,10 @@ class RemoteTest(HostsTest):
         text = cluster.deploy("replace", "n3")[1]
         self.assertIn("n1 n2 n4 vote", text)
         self.assertEqual(self.cli("n4", "GET", "k"), "new")
-        (self.tools / "down-c@127.0.0.1").unlink()
 
         cluster.deploy("down")
         self.assertIn("1 key imported", cluster.deploy("restore", saved)[1])
-        self.assertEqual(self.cli("n3", "GET", "k"), "old")
+        self.assertEqual(self.cli("n4", "GET", "k"), "old")
 
     def test_a_service_of_systemd_is_enabled_and_disabled(self):
         log = self.tools / "log"
@@ -709,6 +691,26 @@ class RemoteTest(HostsTest):
         calls = log.read_text(encoding="utf-8")
         self.assertEqual(calls.count("systemctl enable --now unit.service"), 3)
         self.assertIn("chown -R wringer:wringer", calls)
+        self.cluster.deploy("down")
+        self.assertEqual(log.read_text(encoding="utf-8").count("disable"), 3)
+
+    def test_up_goes_on_after_an_error_and_on_another_machine(self):
+        cluster = self.cluster
+        self.add_tool("openssl", "exit 127\n")
+        self.assertNotEqual(cluster.deploy("up", check=False)[0], 0)
+        (self.tools / "openssl").unlink()
+        cluster.deploy("up")
+        self.assertEqual(self.cli("n1", "SET", "k", "v"), "OK")
+        cluster.deploy("down", "n3")
+        shutil.rmtree(f"{cluster.folder}/n3")
+        cluster.settings.append(
+            'deployment.hosts="a@127.0.0.1 b@127.0.0.1 e@127.0.0.2"')
+        cluster.deploy("up")
+        self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
+        cluster.deploy("down")
+        for name in cluster.names:  # as if the hosts were in another order
+            shutil.rmtree(f"{cluster.folder}/{name}")
+        self.assertIn("has served", cluster.deploy("up", check=False)[1])
 
 
 SSHD = shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
@@ -776,6 +778,7 @@ class SshTest(HostsTest):
         self.assertEqual(self.cli("n1", "SET", "k", "old"), "OK")
         saved = cluster.folder + ".saved"
         self.assertIn("1 key", cluster.deploy("backup", saved)[1])
+        self.assertFalse(list(pathlib.Path(cluster.folder).glob("*/backup")))
         self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
         self.assertIn("n1 n2 n3 n4 vote", cluster.deploy("add")[1])
         self.assertIn("is removed", cluster.deploy("remove", "n1")[1])

@@ -36,6 +36,20 @@ TEST(TextFile, IsReplacedAsAWholeAndOnlyItsOwnerReadsIt) {
   EXPECT_FALSE(ReadFile(path + ".tmp").ok());
 }
 
+TEST(TextFile, BelongsToTheOwnerOfItsFolderAndFollowsNoLink) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/node.toml";
+  // Only root can give a folder away.
+  const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
+  ASSERT_EQ(::chown(folder.path().c_str(), owner, ::getegid()), 0);
+  ASSERT_EQ(::symlink("other", (path + ".tmp").c_str()), 0);
+  ASSERT_TRUE(ReplaceFile(path, "text").ok());
+  struct stat file{};
+  ASSERT_EQ(::stat(path.c_str(), &file), 0);
+  EXPECT_EQ(file.st_uid, owner);
+  EXPECT_FALSE(ReadFile(folder.path() + "/other").ok());
+}
+
 TEST(TextFile, SaysWhichFileCannotBeWritten) {
   const absl::Status refused = ReplaceFile("/proc/no/such", "x");
   EXPECT_NE(refused.message().find("cannot write /proc/no/such"),

@@ -98,6 +98,12 @@ TEST_F(DeployPlan, AClusterWithoutMajorityIsNotStartedEmpty) {
   EXPECT_TRUE(absl::StrContains(plan.refusals[0].what, "n1, n2"));
 }
 
+TEST_F(DeployPlan, NoNewClusterIsCreatedBesideAMachineThatIsAway) {
+  states.assign(3, {});
+  states[2].unreachable = "ssh cannot reach it";
+  EXPECT_EQ(MakePlan(nodes, states, 1).refusals.size(), 1u);
+}
+
 TEST_F(DeployPlan, WhatCannotChangeIsRefusedAndTheRestNeedsARestart) {
   states[0].options.replication.raft.heartbeat = 70 * kMillisecond;
   EXPECT_EQ(MakePlan(nodes, states, 1).steps[0], Step::kRestart);
