@@ -14,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/quantities.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/data_writer.h"
 #include "engine/posix/errors.h"
@@ -95,8 +96,9 @@ absl::Status WriteFiles(
   int fd = -1;
   WR_RETURN_IF_ERROR(OnDisk(world, [&] { return Begin(folder, data, &fd); }));
   // The node refuses writes below 256 MiB, so the backup stops before that.
-  const std::uint64_t keep =
-      std::min<std::uint64_t>(320 << 20, FreeBytes(fd) / 2);
+  const std::uint64_t free = FreeBytes(fd);
+  const std::uint64_t floor = free > 256 * kMiB ? 256 * kMiB : 0;
+  const std::uint64_t keep = std::min(320 * kMiB, (free + floor) / 2);
   absl::StatusOr<std::vector<GroupView>> groups = views();
   absl::Status done = groups.status();
   WrittenData written;

@@ -556,6 +556,10 @@ bool Process::Recovers() const {
 
 std::string Process::WhyNoLeader(const replication::Status& status) const {
   if (!status.forgot) return "no leader";
+  if (members_.size() == 1) {
+    return "no leader; the log of this node is damaged or lost. Use another "
+           "copy of its folder, or save what is left with `wringerd export`";
+  }
   return folder_->copied()
              ? "no leader; this node was restored from a copy, which may be "
                "old, so it needs the other nodes: start all of them. "

@@ -19,6 +19,7 @@ wringer_library(
     deployment.cc
     down.cc
     import.cc
+    marks.cc
     node_state.cc
     order.cc
     processes.cc

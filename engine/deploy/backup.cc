@@ -64,22 +64,27 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
                    ", but this program reads only format 1"));
 }
 
-absl::Status CheckData(const std::string& file, const Manifest& manifest) {
+// Returns a manifest with only the size and the checksum of the file.
+Manifest Measure(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
   std::array<char, 64 << 10> buffer{};
-  std::uint64_t bytes = 0;
-  std::uint32_t crc = 0;
+  Manifest found;
   while (in.read(buffer.data(), buffer.size()), in.gcount() > 0) {
     const Slice part(buffer.data(), std::size_t(in.gcount()));
-    bytes += part.size();
-    crc = Crc32c(part, crc);
+    found.bytes += part.size();
+    found.crc32c = Crc32c(part, std::uint32_t(found.crc32c));
   }
-  if (bytes == manifest.bytes && crc == manifest.crc32c) {
+  return found;
+}
+
+absl::Status CheckData(const std::string& file, const Manifest& manifest) {
+  const Manifest found = Measure(file);
+  if (found.bytes == manifest.bytes && found.crc32c == manifest.crc32c) {
     return absl::OkStatus();
   }
-  return absl::DataLossError(absl::StrCat(file, " is damaged: it has ", bytes,
-                                          " bytes, and ", manifest.bytes,
-                                          " were written"));
+  return absl::DataLossError(absl::StrCat(file, " is damaged: it has ",
+                                          found.bytes, " bytes, and ",
+                                          manifest.bytes, " were written"));
 }
 
 // Syncs the files and the folder of a backup to disk.
@@ -126,6 +131,17 @@ bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
 }
 
 }  // namespace
+
+absl::Status WriteManifest(const std::string& folder,
+                           const Commands& commands) {
+  const Manifest found = Measure(commands.file);
+  WR_RETURN_IF_ERROR(ReplaceFile(
+      folder + "/backup.toml",
+      absl::StrCat("format = 1\nkeys = ", commands.keys,
+                   "\nbytes = ", found.bytes, "\ncrc32c = ", found.crc32c, "\n",
+                   daemon::IndexLines(commands.indexes))));
+  return SyncBackup(folder);
+}
 
 Outcome BackUp(const Order& order) {
   const std::string& folder = order.backups.front();
@@ -175,10 +191,14 @@ Outcome BackUp(const Order& order) {
         absl::StrCat(node.name, " wrote no backup: ", done.message())));
   }
   done = Take(node, folder);
-  if (!done.ok()) return order.Fail(done);
-  const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
-  if (!manifest.ok()) return order.Fail(manifest.status());
   order.deployment.Do(node, "fetched").IgnoreError();  // only frees space
+  const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
+  done.Update(manifest.status());
+  if (done.ok()) done = CheckData(folder + "/data.resp", *manifest);
+  if (!done.ok()) {
+    fs::remove_all(folder, error);  // this command has created it
+    return order.Fail(done);
+  }
   order.say(absl::StrCat(
       "  ", Counted(manifest->keys, after.empty() ? "key" : "change"), ", ",
       manifest->bytes >> 10, " KiB, in ", folder, "\n"));
@@ -238,13 +258,7 @@ Outcome Restore(const Order& order) {
         absl::StrCat(name, " runs, and its data would be replaced"),
         absl::StrCat("stop the cluster first: ", order.CommandFor("down")));
   }
-  const absl::StatusOr<std::string> moved =
-      MoveAway(deployment, order.spec.folder, "before-restore");
-  if (!moved.ok()) return order.Fail(moved.status());
-  if (!moved->empty()) {
-    order.say(absl::StrCat("  the former data are now in ", *moved, "\n"));
-  }
-  return BeginWith(order, *files);
+  return BeginWith(order, *files, "before-restore");
 }
 
 }  // namespace wringer::deploy

@@ -142,9 +142,15 @@ class Changer {
       std::uint64_t index = 0;  // the change is at or before this log index
     };
     std::map<std::string, Place> places;  // by group
+    bool repeated = false;
     const bool changed = AwaitLeaders(
         kStepSeconds,
         [&](Slice group, const NodeState& leader, const DeployedNode& node) {
+          // An interrupted command may have removed and stopped that node.
+          if (all && leader.RoleOf(leaving_->name, group).empty()) {
+            repeated = true;
+            return true;
+          }
           Place& place = places[std::string(group)];
           if (!HasVoters(leader, group, all)) {
             place.index = 0;
@@ -166,7 +172,7 @@ class Changer {
       return Stuck("is not settled yet",
                    joining_ != nullptr ? *joining_ : *leaving_);
     }
-    order_.say(absl::StrCat("  ", voters, " vote\n"));
+    if (!repeated) order_.say(absl::StrCat("  ", voters, " vote\n"));
     return absl::OkStatus();
   }
 

@@ -1,5 +1,6 @@
 // wringer deploy down: stops nodes. Their data stays.
 #include "absl/strings/str_cat.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {
@@ -9,6 +10,7 @@ Outcome Down(const Order& order) {
   for (const std::size_t i : order.chosen) {
     const DeployedNode& node = order.deployment.nodes[i];
     const NodeState state = order.deployment.Look(i);
+    NoteServed(order, state);
     if (!state.unreachable.empty()) {
       order.Complain(absl::StrCat(node.name, ": ", state.unreachable));
       code = Outcome::kUnhealthy;

@@ -1,5 +1,6 @@
 #include "engine/deploy/import.h"
 
+#include <filesystem>
 #include <numeric>
 
 #include "absl/algorithm/container.h"
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/tasks.h"
 
 namespace wringer::deploy {
@@ -55,14 +57,15 @@ void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
   }
 }
 
-// The new cluster keeps the current members if their number is right, because
+// The new cluster takes the current members as far as they are enough, because
 // the machines of replaced nodes may no longer exist.
 Roster NewRoster(const Order& order) {
-  const Roster current{.nodes = order.roster.Voters(),
-                       .next = order.roster.next};
-  return current.nodes.size() == order.first_nodes
-             ? current
-             : FirstRoster(order.first_nodes);
+  Roster roster{.nodes = order.roster.Voters(), .next = order.roster.next};
+  if (roster.nodes.size() < order.first_nodes) {
+    return FirstRoster(order.first_nodes);
+  }
+  roster.nodes.resize(order.first_nodes);
+  return roster;
 }
 
 }  // namespace
@@ -78,13 +81,30 @@ Deployment OldAndNewNodes(const Order& order) {
   return all;
 }
 
-Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
+Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+                  Slice why) {
+  std::string command = "restore " + order.file;
+  for (const Commands& commands : files) {
+    const std::filesystem::path file = std::filesystem::absolute(commands.file);
+    absl::StrAppend(&command, " ", file.parent_path().string());
+  }
+  const absl::Status noted = NoteUnfinished(order, command);
+  if (!noted.ok()) return order.Fail(noted);
+  const absl::StatusOr<std::string> moved =
+      MoveAway(OldAndNewNodes(order), order.spec.folder, why);
+  if (!moved.ok()) return order.Fail(moved.status());
   Order fresh = order;
   fresh.roster = NewRoster(order);
+  // At once, so that a repeated command uses the same machines.
+  const absl::Status saved = SaveRoster(order.spec.folder, fresh.roster);
+  if (!saved.ok()) return order.Fail(saved);
+  if (!moved->empty()) {
+    order.say(absl::StrCat("  the former data are now in ", *moved, "\n"));
+  }
   fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
   fresh.chosen.resize(fresh.deployment.nodes.size());
   std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
-  const bool up = Up(fresh) == Outcome::kDone;
+  const bool up = StartNodes(fresh) == Outcome::kDone;
   if (up) CreateIndexes(fresh, files.back().indexes);
   for (const Commands& commands : files) {
     absl::Status done =
@@ -97,21 +117,15 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files) {
     };
     if (up && !imported()) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
-      std::string left;
-      for (const Commands* at = &commands; at <= &files.back(); ++at) {
-        absl::StrAppend(&left, " ", at->file);
-      }
-      order.Complain(
-          done.message(),
-          absl::StrCat("the cluster does not have all the data yet. When it "
-                       "serves: cat",
-                       left, " | redis-cli -p PORT --pipe"));
+      order.Complain(done.message());
+      ComplainAboutUnfinished(order);
       return Outcome::kUnhealthy;
     }
     const bool first = &commands == &files.front();
     order.say(absl::StrCat(
         "  ", Counted(commands.keys, first ? "key" : "change"), " imported\n"));
   }
+  NoteUnfinished(order, "").IgnoreError();
   return Outcome::kDone;
 }
 

@@ -21,10 +21,15 @@ struct Commands {
 // The nodes of the deployment, and those that BeginWith would add to them.
 Deployment OldAndNewNodes(const Order& order);
 
+// Makes `folder` a backup by writing the backup.toml for its data.resp.
+absl::Status WriteManifest(const std::string& folder, const Commands& commands);
+
+// Renames the folder of the deployment to FOLDER.`why`-N on all machines.
 // Creates a cluster with the initial number of nodes, and imports `files` in
-// order. The cluster gets the indexes of the last file. REQUIRES: the folders
-// of the nodes do not exist.
-Outcome BeginWith(const Order& order, const std::vector<Commands>& files);
+// order; each is the data of a backup. The cluster gets the indexes of the last
+// file. REQUIRES: no node runs.
+Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+                  Slice why);
 
 }  // namespace wringer::deploy
 

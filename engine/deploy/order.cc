@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/deploy/text_file.h"
+#include "engine/deploy/marks.h"
 
 namespace wringer::deploy {
 
@@ -46,20 +46,11 @@ bool ComplainAboutChange(const Order& order) {
   return true;
 }
 
-std::string ServedMark(const Order& order) {
-  return order.spec.folder + "/served";
-}
-
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states) {
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;
   Plan plan = MakePlan(nodes, states, Spare(order, nodes.size()));
-  if (plan.Has(Step::kCreate) && ReadFile(ServedMark(order)).ok()) {
-    plan.refusals.push_back(
-        {"this cluster has served, but no node is found with data",
-         absl::StrCat("check deployment.hosts and their order. To begin an "
-                      "empty cluster, remove ",
-                      ServedMark(order))});
-  }
+  const std::optional<Refusal> served = CheckNeverServed(order);
+  if (served && plan.Has(Step::kCreate)) plan.refusals.push_back(*served);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (states[i].pid != 0 || plan.steps[i] == Step::kChange ||
         plan.steps[i] == Step::kAway) {

@@ -57,9 +57,6 @@ struct Order {
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Order& order, std::size_t nodes);
 
-// The file that `up` creates once nodes on other machines have served.
-std::string ServedMark(const Order& order);
-
 // Returns the steps that `up` must take, and any reasons to refuse.
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
 
@@ -67,6 +64,8 @@ Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
 std::string HowToEnd(const Order& order, const DeployedNode& node, int pid);
 
 Outcome Up(const Order& order);
+// Like Up, but also while `rescue` or `restore` is unfinished.
+Outcome StartNodes(const Order& order);
 Outcome Restart(const Order& order);
 Outcome Down(const Order& order);
 Outcome Rescue(const Order& order);

@@ -91,6 +91,7 @@ absl::Status TellNodes(const Deployment& deployment) {
     const DeployedNode& node = deployment.nodes[i];
     NodeState state = deployment.Look(i);
     if (!state.formatted) continue;
+    if (state.options.members.empty()) state.options = node.options;  // damaged
     // Leave the other options alone: only a restart applies them.
     state.options.members = node.options.members;
     state.options.announce = node.options.announce;
@@ -143,22 +144,23 @@ std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node) {
 
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why) {
-  std::set<std::string> hosts = {""};
+  // This machine comes last, because its folder says which nodes exist.
+  std::set<std::string, std::greater<>> hosts = {""};
   for (const DeployedNode& node : deployment.nodes) hosts.insert(node.host);
-  std::string first;
+  std::string last;
   for (const std::string& host : hosts) {
     WR_ASSIGN_OR_RETURN(const std::string moved,
                         DoTaskOn(host, {"move", folder, std::string(why)}, "",
                                  deployment.binary));
-    if (first.empty()) first = moved;
+    if (!moved.empty()) last = moved;
   }
   std::error_code error;  // ignored: at worst a new authority is created
-  const std::string authority = first + "/authority";
+  const std::string authority = last + "/authority";
   if (!deployment.authority.empty() && fs::exists(authority, error)) {
     fs::create_directories(folder, error);
     fs::copy(authority, deployment.authority, error);
   }
-  return first;
+  return last;
 }
 
 }  // namespace wringer::deploy

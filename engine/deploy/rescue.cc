@@ -3,10 +3,9 @@
 //
 //   1. Each node that has data writes it to a file (`wringerd export`). The
 //      node cannot run again afterwards.
-//   2. These files are merged into one. The data of each group comes from the
-//      node that has the latest log of that group.
-//   3. The folder of the deployment is renamed. Nothing is deleted.
-//   4. `up` creates a new cluster, and the file is imported.
+//   2. These files are merged into the backup FOLDER.rescued. The data of each
+//      group comes from the node that has the latest log of that group.
+//   3. That backup is restored. The old folders are renamed, not deleted.
 //
 // Acknowledged writes are lost if only the lost disks had them. So the command
 // refuses to run while a majority of the nodes still has its data.
@@ -23,6 +22,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/daemon/export_summary.h"
 #include "engine/deploy/import.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/order.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/tasks.h"
@@ -59,6 +59,9 @@ absl::StatusOr<Latest> ExportAll(const Order& order,
     if (!states[i].served) continue;
     const DeployedNode& node = deployment.nodes[i];
     WR_RETURN_IF_ERROR(Stop(deployment, node));
+    const bool witness = order.settings.replication.raft.witness &&
+                         states.size() >= 3 && i + 1 == states.size();
+    if (witness) continue;
     const absl::StatusOr<std::string> summary = deployment.Do(node, "export");
     const auto groups =
         summary.ok() ? daemon::ReadGroupLines(*summary) : std::nullopt;
@@ -68,8 +71,10 @@ absl::StatusOr<Latest> ExportAll(const Order& order,
           " runs an older wringerd: install this version there, and repeat"));
     }
     if (!groups) {
-      order.say(absl::StrCat("  warning: ", node.name, " cannot be read\n"));
-      continue;
+      return absl::UnavailableError(absl::StrCat(
+          node.name, ": ", summary.status().message(),
+          ". It may have the newest data, so repeat this command. To go on "
+          "without it, rename its folder"));
     }
     for (const auto& [id, group] : *groups) latest.Add(node, id, group);
     latest.indexes[node.name] = daemon::ReadIndexLines(*summary);
@@ -98,7 +103,10 @@ absl::Status CopyGroup(const DeployedNode& node,
 }
 
 absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
-                               const std::string& file) {
+                               const std::string& folder) {
+  std::error_code error;  // ignored: ReplaceFile reports a missing folder
+  std::filesystem::create_directories(folder, error);
+  const std::string file = folder + "/data.resp";
   Commands commands{.file = file};
   WR_RETURN_IF_ERROR(ReplaceFile(file, ""));  // only the owner may read it
   std::ofstream out(file, std::ios::binary);
@@ -122,7 +130,7 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   out << daemon::CommittedWrites(latest.groups);
   out.close();
   if (!out) return absl::UnavailableError("cannot write " + file);
-  WR_RETURN_IF_ERROR(SyncFile(file));
+  WR_RETURN_IF_ERROR(WriteManifest(folder, commands));
   return commands;
 }
 
@@ -146,15 +154,17 @@ Outcome Rescue(const Order& order) {
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;
   if (order.settings.model() != "raft") {
     return order.Refuse("only clusters of the model \"raft\" can be rescued",
-                        "restore the lost folders from a backup");
+                        "bring the lost folders back from copies");
   }
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
-  for (const NodeState& state : states) {
+  const bool repeated = Unfinished(order).starts_with("rescue");
+  if (!repeated && ComplainAboutUnfinished(order)) return Outcome::kRefused;
+  for (const NodeState& state : OldAndNewNodes(order).LookAtAll()) {
     if (state.unreachable.empty()) continue;
     return order.Refuse(state.unreachable,
                         "name another machine in deployment.hosts if this one "
                         "is lost");
   }
+  const std::vector<NodeState> states = order.deployment.LookAtAll();
   const auto served = [](const NodeState& state) { return state.served; };
   // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
@@ -164,34 +174,25 @@ Outcome Rescue(const Order& order) {
   if (std::none_of(states.begin(), states.end(), served)) {
     return order.Refuse("no node has data", "restore a folder from a backup");
   }
-  if (nodes.size() - left <= Spare(order, nodes.size()) &&
+  if (!repeated && nodes.size() - left <= Spare(order, nodes.size()) &&
       (left == nodes.size() || !WitnessBlocks(order, states))) {
     return order.Refuse(absl::StrCat(left, " of ", nodes.size(),
                                      " nodes have their data: that is enough"),
                         absl::StrCat("use ", order.CommandFor("up")));
   }
+  const absl::Status noted = NoteUnfinished(order, "rescue " + order.file);
+  if (!noted.ok()) return order.Fail(noted);
   const absl::StatusOr<Latest> latest = ExportAll(order, states);
   if (!latest.ok()) return order.Fail(latest.status());
-  const std::string& folder = order.spec.folder;
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  absl::StatusOr<Commands> commands =
-      Merge(order, *latest, folder + "/rescued.resp");
+  const absl::StatusOr<Commands> commands =
+      Merge(order, *latest, order.spec.folder + ".rescued");
   if (!commands.ok()) return order.Fail(commands.status());
-  const absl::StatusOr<std::string> moved =
-      MoveAway(OldAndNewNodes(order), folder, "lost");
-  if (!moved.ok()) {
-    return order.Fail(absl::UnavailableError(absl::StrCat(
-        moved.status().message(), "; the data is in ", commands->file)));
-  }
-  order.say(absl::StrCat("  the old cluster is now in ", *moved, "\n"));
   if (latest->groups.size() > 1) {
     order.say(
         "  warning: if only the lost disks had a part of a transaction over "
         "several groups, that transaction is incomplete\n");
   }
-  commands->file = *moved + "/rescued.resp";
-  return BeginWith(order, {*commands});
+  return BeginWith(order, {*commands}, "lost");
 }
 
 }  // namespace wringer::deploy

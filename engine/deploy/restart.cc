@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {
@@ -105,6 +106,7 @@ Outcome Restart(const Order& order) {
   const Deployment& deployment = order.deployment;
   if (ComplainAboutChange(order)) return Outcome::kRefused;
   const std::vector<NodeState> states = deployment.LookAtAll();
+  for (const NodeState& state : states) NoteServed(order, state);
   const std::size_t spare = Spare(order, states.size());
   if (ComplainAbout(order, MakePlan(deployment.nodes, states, spare)))
     return Outcome::kRefused;

@@ -3,16 +3,32 @@
 #include <algorithm>
 #include <chrono>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/status_macros.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/order.h"
-#include "engine/deploy/text_file.h"
 
 namespace wringer::deploy {
 namespace {
 
 constexpr int kServeSeconds = 30;
+
+// True if a running node has an old address of another node, and all running
+// nodes keep their own. A new address of a running node needs a restart.
+bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
+                           const std::vector<NodeState>& states) {
+  bool moved = false;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (states[i].pid == 0) continue;
+    const std::string& members = states[i].options.members;
+    const std::string own = nodes[i].name + "=" + PeerAddressOf(nodes[i]) + " ";
+    if (!absl::StrContains(members + " ", own)) return false;
+    moved |= members != nodes[i].options.members;
+  }
+  return moved;
+}
 
 // Creates all folders before any node starts: nodes that were created together
 // trust each other's empty logs, and a node that is created later counts as one
@@ -22,6 +38,7 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;
   const DeployedNode* like = nullptr;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
+    NoteServed(order, states[i]);
     if (states[i].formatted && like == nullptr) like = &nodes[i];
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -32,9 +49,8 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
                                      like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
   }
-  // A node that has lost its folder may now be on another machine.
-  return plan.Has(Step::kRestore) ? TellNodes(order.deployment)
-                                  : absl::OkStatus();
+  return OnlyStoppedNodesMoved(nodes, states) ? TellNodes(order.deployment)
+                                              : absl::OkStatus();
 }
 
 // Waits until nodes that had lost data can vote again; only then is it safe for
@@ -64,6 +80,7 @@ Outcome AwaitService(const Order& order,
   const bool done = WaitUntil(kServeSeconds, [&] {
     for (const std::size_t i : started) {
       const NodeState state = deployment.Look(i);
+      NoteServed(order, state);
       leader = state.leader();
       // Under systemd, a node writes its pid a moment after it has started.
       const auto age = std::chrono::steady_clock::now() - begin;
@@ -91,10 +108,6 @@ Outcome AwaitService(const Order& order,
       absl::FormatDuration(absl::FromChrono(
           std::chrono::round<std::chrono::milliseconds>(took))),
       "\n"));
-  if (!deployment.nodes.front().host.empty()) {
-    const absl::Status marked = ReplaceFile(ServedMark(order), "yes\n");
-    if (!marked.ok()) return order.Fail(marked);
-  }
   AwaitRecovery(order, started);
   return Outcome::kDone;
 }
@@ -102,6 +115,10 @@ Outcome AwaitService(const Order& order,
 }  // namespace
 
 Outcome Up(const Order& order) {
+  return ComplainAboutUnfinished(order) ? Outcome::kRefused : StartNodes(order);
+}
+
+Outcome StartNodes(const Order& order) {
   const Deployment& deployment = order.deployment;
   const std::vector<NodeState> states = deployment.LookAtAll();
   const Plan plan = PlanOf(order, states);

@@ -191,13 +191,24 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
     if (std::erase_if(front, beaten_by(unbeaten)) == 0) break;
   }
   // Cells that beat each other in a cycle stay, but not those below the cycle.
-  for (std::vector<std::size_t> left; left != front;) {
-    left = front;
-    std::erase_if(front, [&](std::size_t cell) {
-      const std::vector<std::size_t> alone = {cell};
-      return beaten_by(left)(cell) && absl::c_none_of(left, beaten_by(alone));
+  const std::vector<std::size_t> left = front;
+  const auto with_all_above = [&](std::size_t cell) {
+    std::vector<std::size_t> above = {cell};
+    for (std::size_t i = 0; i < above.size(); ++i) {
+      for (const std::size_t other : left) {
+        if (!absl::c_linear_search(above, other) &&
+            beaten_by({other})(above[i])) {
+          above.push_back(other);
+        }
+      }
+    }
+    return above;
+  };
+  std::erase_if(front, [&](std::size_t cell) {
+    return absl::c_any_of(with_all_above(cell), [&](std::size_t other) {
+      return !absl::c_linear_search(with_all_above(other), cell);
     });
-  }
+  });
   return front;
 }
 

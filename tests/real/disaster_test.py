@@ -5,6 +5,7 @@
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import time
 import unittest
@@ -62,6 +63,35 @@ class ClusterTest(RealTest):
         self.assertNotEqual(cluster.deploy("up", check=False)[0], 0)
         self.assertIn("1 key imported", cluster.deploy("rescue")[1])
         self.assertEqual(self.ask("n1", "GET", "a"), "old")
+
+    def test_an_interrupted_rescue_loses_nothing_and_goes_on(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
+        cluster.await_copies()
+        cluster.deploy("down")
+        for name in ("n1", "n2"):
+            shutil.rmtree(f"{cluster.folder}/{name}")
+        obstacle = pathlib.Path(cluster.folder, "n3/saved.resp/folder")
+        obstacle.mkdir(parents=True)
+        self.assertIn("repeat this", cluster.deploy("rescue", check=False)[1])
+        shutil.rmtree(obstacle.parent)
+        with socket.create_server(("127.0.0.1", cluster.port_of("n1"))):
+            self.assertIn("cannot start", cluster.deploy("rescue", check=False)[1])
+        backup = cluster.folder + ".rescued"
+        self.assertIn(backup, cluster.deploy("up", check=False)[1])
+        cluster.deploy("restore", backup)
+        self.assertEqual(self.ask("n1", "GET", "k"), "v")
+        cluster.deploy("up")
+
+    def test_one_command_at_a_time_changes_a_cluster(self):
+        cluster = self.cluster
+        # `up` waits three seconds for this port.
+        with socket.create_server(("127.0.0.1", cluster.port_of("n1"))):
+            both = [subprocess.Popen(cluster.command("up"), text=True,
+                                     stderr=subprocess.PIPE) for _ in range(2)]
+            said = "".join(one.communicate(timeout=100)[1] for one in both)
+        self.assertEqual(said.count("another `deploy` command"), 1, said)
 
 
 class SingleNodeTest(RealTest):

@@ -153,8 +153,10 @@ TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
   EXPECT_EQ(Front(WithLatencies({{100, 108, 116},
                                  {116, 100, 108},
                                  {108, 116, 100},
-                                 {900, 900, 900},
-                                 {990, 990, 990}})),
+                                 {900, 972, 1044},
+                                 {1044, 900, 972},
+                                 {972, 1044, 900},
+                                 {2000, 2000, 2000}})),
             (std::vector<std::size_t>{0, 1, 2}));
 }
 

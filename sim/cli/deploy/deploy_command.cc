@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/deploy/marks.h"
 #include "engine/deploy/tasks.h"
 #include "engine/settings/binder.h"
 #include "sim/cli/commands.h"
@@ -157,6 +158,8 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .say = Out,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
+  // Names of other folders are made by appending to this one.
+  while (order.spec.folder.ends_with('/')) order.spec.folder.pop_back();
   if (!order.spec.hosts.empty() && order.spec.certificates.empty()) {
     order.deployment.authority = order.spec.folder + "/authority";
   }
@@ -220,6 +223,11 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
         absl::StrCat(options.scenario, " does not say where its nodes run"),
         "add a table, for example: [deployment] folder = "
         "\"/var/lib/wringer/orders\"");
+  }
+  const bool reads = verb->name == "plan" || verb->name == "status";
+  if (!reads && !deploy::LockDeployment(scenario->deployment->folder)) {
+    return Complain("another `deploy` command works on this cluster",
+                    "wait until it has ended");
   }
   const absl::StatusOr<deploy::Roster> roster =
       deploy::LoadRoster(scenario->deployment->folder, scenario->cluster.nodes);
