@@ -306,7 +306,11 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
                        const ClientReply& reply) {
   Pending& request = it->second;
   const Outcome outcome = reply.outcome;
-  request.last_refusal = outcome;
+  // After a full disk the client asks the followers, whose refusal says less.
+  if (outcome != Outcome::kNotLeader ||
+      request.last_refusal != Outcome::kNoSpace) {
+    request.last_refusal = outcome;
+  }
   // A write without a boot number is never executed. A write with an earlier
   // boot number may have been executed before the node restarted.
   const bool never =

@@ -212,6 +212,17 @@ TEST_F(ClientTest, IfTheOnlyNodeHasNoSpaceAWriteFailsAtOnce) {
   EXPECT_EQ(done_[0].reason, Outcome::kNoSpace);
 }
 
+TEST_F(ClientTest, AFollowerDoesNotHideThatTheLeaderHasNoSpace) {
+  options_.max_attempts = 2;
+  Start();
+  Submit(7);
+  Answer(Take(), Outcome::kNoSpace);
+  Wait(options_.backoff_max);
+  Answer(Take(), Outcome::kNotLeader);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].reason, Outcome::kNoSpace);
+}
+
 TEST_F(ClientTest, OneOpenAttemptMakesTheOutcomeUnknown) {
   options_.max_attempts = 2;
   Start();
