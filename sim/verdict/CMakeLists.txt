@@ -8,4 +8,4 @@ wringer_library(
   DEPS engine_base reports_check reports_history reports_report reports_stats
        reports_transactions
        sim_design sim_explore sim_run sim_scenario
-  PRIVATE_DEPS absl::flat_hash_set absl::strings)
+  PRIVATE_DEPS sim_workload absl::flat_hash_set absl::strings)

@@ -37,10 +37,14 @@ constexpr std::int64_t kHarmlessDrift = 1'000;  // ppm
 struct Quiet {
   Interval time;
   // When the first of the earlier faults began, and the last one ended; unset
-  // if there were none.
+  // if there were none, or if the cluster has served since then.
   std::optional<Interval> faults;
   // The design's repair time has not passed when `time` begins.
   bool early = false;
+  // `faults` ends with a burst of load, which counts as a fault here.
+  bool after_burst = false;
+  // `time` is only the end of a quiet time, in which the cluster first served.
+  bool served_at_first = false;
 };
 
 // Such damage is permanent, because no other node has a copy.
@@ -49,10 +53,24 @@ bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
          InfoOf(kind).breaks == FaultClass::kDamage;
 }
 
-// When faults disturbed the cluster, sorted by their beginning.
+// The bursts of load after which there is enough time to judge the cluster. The
+// others count as normal load, so that they do not turn the check off.
+std::vector<Interval> Bursts(const Scenario& scenario, Nanos end,
+                             Nanos repair) {
+  const auto all = PlannedLoadOf(scenario.workload, end).bursts;
+  std::vector<Interval> bursts;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const Nanos next = i + 1 < all.size() ? all[i + 1].from_ns : end;
+    if (next - all[i].to_ns >= repair + kLongEnough) bursts.push_back(all[i]);
+  }
+  return bursts;
+}
+
+// When faults and `bursts` disturbed the cluster, sorted by their beginning.
 std::vector<Interval> Disturbances(const Scenario& scenario,
-                                   const RunResult& result) {
-  std::vector<Interval> times;
+                                   const RunResult& result,
+                                   const std::vector<Interval>& bursts) {
+  std::vector<Interval> times = bursts;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     const FaultSpec& fault = entry.fault;
@@ -71,15 +89,15 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
   return times;
 }
 
-// Returns the quiet times that are long enough to judge: first those that begin
-// after the repair time, from the last to the first; then the early one.
-std::vector<Quiet> QuietTimes(const Scenario& scenario,
-                              const RunResult& result) {
+// Returns the quiet times that begin after the repair time, from the last to
+// the first, and then the early one if the last one is too short to judge.
+std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
+                              Nanos repair) {
   const Nanos end = result.load_ended;
-  const Nanos repair = DesignOf(scenario).RepairTime(scenario);
+  const std::vector<Interval> bursts = Bursts(scenario, end, repair);
   std::vector<Quiet> times;
   std::optional<Interval> past;
-  for (const Interval& fault : Disturbances(scenario, result)) {
+  for (const Interval& fault : Disturbances(scenario, result, bursts)) {
     const Interval before = past.value_or(Interval{fault.from_ns, 0});
     times.push_back(
         {{before.to_ns + repair, std::min(fault.from_ns, end)}, past});
@@ -91,15 +109,37 @@ std::vector<Quiet> QuietTimes(const Scenario& scenario,
   if (times.front().time.length() < kLongEnough) {
     times.push_back({{past->to_ns, end}, past, /*early=*/true});
   }
-  std::erase_if(times, [](const Quiet& quiet) {
-    return quiet.time.length() < kLongEnough;
-  });
+  for (Quiet& quiet : times) {
+    quiet.after_burst = absl::c_any_of(bursts, [&](const Interval& burst) {
+      return quiet.faults && quiet.faults->to_ns == burst.to_ns;
+    });
+  }
   return times;
 }
 
 bool HardlyAny(const Tally& tally) {
   if (tally.ok == 0) return tally.all >= kEnoughIfNone;
   return tally.all >= kEnoughIfSome && tally.ok * 10 <= tally.all;
+}
+
+// Returns the last part of `time`, at least `length` long, in which a stream
+// was not served. Earlier answers hide such a part in the tally of all of
+// `time`.
+std::optional<Interval> UnservedEnd(const Streams& streams,
+                                    const Interval& time, Nanos length) {
+  if (time.length() < length) return std::nullopt;
+  const Interval last{time.to_ns - length, time.to_ns};
+  for (const ServedStream& stream : streams.all()) {
+    const reports::Service& service = stream.service;
+    const Nanos from = OutageUntil(service, time.to_ns).value_or(last).from_ns;
+    const Interval end{std::clamp(from + 1, time.from_ns, last.from_ns),
+                       time.to_ns};
+    // Clients that begin to call just before the end have not waited long.
+    const bool asked =
+        service.Open({last.from_ns, last.to_ns - length / 2}).all > 0;
+    if (asked && HardlyAny(service.Open(end))) return end;
+  }
+  return std::nullopt;
 }
 
 // "none of 3,402 writes"
@@ -135,9 +175,13 @@ class Serving {
     const bool excused =
         !result_.halts.empty() || (!result_.stuck_because.empty() &&
                                    !OnlyLacksRepair(scenario_, result_));
+    // A load that is a little too high fills the queues only after some time.
+    // The answers until then have tested the cluster.
+    const bool filled_up = quiet_.served_at_first && overload &&
+                           why.kind != Reason::Kind::kNoAnswer;
     // The design may need more time, or a later fault may have been the repair,
     // such as an operator's command.
-    if (quiet_.early || ServedLater() || OperatorActsLater()) {
+    if (filled_up || quiet_.early || ServedLater() || OperatorActsLater()) {
       if (!excused) AddLine(LineSign::kWarning, Text(why), kNotJudged, verdict);
       return;
     }
@@ -172,14 +216,21 @@ class Serving {
     const bool last = quiet_.time.to_ns == result_.load_ended;
     const std::string until =
         last ? "" : absl::StrCat(" until ", ShortDuration(quiet_.time.to_ns));
-    if (!quiet_.faults) {
-      return absl::StrCat(counts_, " succeeded", until,
-                          ", and no fault explains it: ", why.text);
+    const Nanos from = quiet_.time.from_ns;
+    const std::string when =
+        from == 0
+            ? until
+            : absl::StrCat(" from ", ShortDuration(from), last ? " on" : until);
+    std::string cause = "and no fault explains it";
+    if (quiet_.faults && quiet_.faults->to_ns > from) {
+      cause = "but a fault was active in that time";
+    } else if (quiet_.faults) {
+      cause = absl::StrCat("though the ",
+                           quiet_.after_burst ? "burst of load" : "last fault",
+                           " ended at ", ShortDuration(quiet_.faults->to_ns));
     }
-    return absl::StrCat(
-        counts_, " succeeded from ", ShortDuration(quiet_.time.from_ns),
-        last ? " on" : until, ", though the last fault ended at ",
-        ShortDuration(quiet_.faults->to_ns), ": ", why.text);
+    return absl::StrCat(counts_, " succeeded", when, ", ", cause, ": ",
+                        why.text);
   }
 
   bool ServedLater() const {
@@ -217,10 +268,28 @@ class Serving {
 
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
-  for (const Quiet& quiet : QuietTimes(scenario, result)) {
+  const auto unserved = [&](const Quiet& quiet) {
     const Serving serving(scenario, result, streams, quiet);
-    if (!serving.served()) return serving.Judge(verdict);
+    if (!serving.served()) serving.Judge(verdict);
+    return !serving.served();
+  };
+  const Nanos repair = DesignOf(scenario).RepairTime(scenario);
+  const std::vector<Quiet> times = QuietTimes(scenario, result, repair);
+  for (const Quiet& quiet : times) {
+    // A load without faults is judged even if it is short.
+    if (times.front().faults && quiet.time.length() < kLongEnough) continue;
+    if (unserved(quiet)) return;
+    const auto end =
+        UnservedEnd(streams, quiet.time, std::max(kLongEnough, repair));
+    if (!end || quiet.early) continue;
+    if (unserved({.time = *end, .faults = {}, .served_at_first = true})) return;
   }
+  // An outage at the end that is too short to judge, or that a fault may
+  // explain, gets a warning.
+  const auto end = UnservedEnd(streams, {0, result.load_ended}, kLongEnough);
+  if (!end) return;
+  unserved(
+      {*end, times.front().faults, /*early=*/true, times.front().after_burst});
 }
 
 }  // namespace wringer::sim

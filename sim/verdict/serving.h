@@ -20,17 +20,19 @@ namespace wringer::sim {
 inline constexpr char kNotJudged[] = "NOT JUDGED";
 
 // Judges each part of the load that begins when all earlier faults have ended
-// and the design's repair time has passed, and ends with the next fault. If
-// almost no operation of a stream (streams.h) succeeded in such a part, adds
-// one of these violations:
+// and the design's repair time has passed, and ends with the next fault. A
+// burst of load counts as a fault. If almost no operation of a stream
+// (streams.h) succeeded in such a part, or at its end for as long as the repair
+// time, adds one of these violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
 // If nodes halted, or the faults exceeded what the design survives, it only
 // reports the outage. If the load was too high from the beginning, the run
-// proves nothing and is inconclusive. It only warns if the cluster served again
-// after a later fault, or if the load ended within the repair time.
+// proves nothing and is inconclusive. It only warns if an overload began later
+// without a fault, if the cluster served again after a later fault, or if the
+// load ended during a fault or within the repair time.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/workload/load_curve.h"
 
 namespace wringer::sim {
 
@@ -60,6 +61,32 @@ std::set<std::uint32_t> Streams::GroupsOf(
     groups.insert(table.begin(), table.end());
   }
   return groups;
+}
+
+PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {
+  const LoadCurve curve(&workload);
+  PlannedLoad planned;
+  for (Nanos at = 0; at < end; at = curve.NextChange(at)) {
+    const std::uint64_t factor = curve.At(at);
+    if (factor > 0 && factor <= 1'000'000) continue;
+    auto& times = factor == 0 ? planned.pauses : planned.bursts;
+    if (times.empty() || times.back().to_ns < at) times.push_back({at, at});
+    times.back().to_ns = std::min(end, curve.NextChange(at));
+  }
+  return planned;
+}
+
+std::optional<reports::Interval> OutageUntil(const reports::Service& service,
+                                             Nanos at) {
+  for (const reports::Interval& outage : service.outages()) {
+    // A client that was refused may pause before its next call.
+    const bool paused = outage.to_ns + service.patience() >= at &&
+                        service.Open({outage.to_ns, at}).ok == 0;
+    if (outage.from_ns < at && (outage.to_ns >= at || paused)) {
+      return reports::Interval{outage.from_ns, at};
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace wringer::sim

@@ -4,6 +4,7 @@
 #define WR_SIM_VERDICT_STREAMS_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,6 +36,18 @@ class Streams {
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;
 };
+
+// The times before `end` in which the workload plans more than its usual load,
+// and those in which it plans no load. Both lists are disjoint and sorted.
+struct PlannedLoad {
+  std::vector<reports::Interval> bursts;
+  std::vector<reports::Interval> pauses;
+};
+PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end);
+
+// The outage that lasts until `at`, cut off at that time.
+std::optional<reports::Interval> OutageUntil(const reports::Service& service,
+                                             Nanos at);
 
 }  // namespace wringer::sim
 

@@ -32,11 +32,10 @@ class LoadCurve {
   // at the normal load. Follows the curve only up to the horizon, because a
   // curve may change for ever and stay at 0. Returns the horizon then.
   Nanos Stretch(Nanos from, Nanos pause) const;
-
- private:
   // The first moment after `elapsed` at which the factor may change.
   Nanos NextChange(Nanos elapsed) const;
 
+ private:
   const WorkloadSpec& spec_;
   const Nanos horizon_;
 };

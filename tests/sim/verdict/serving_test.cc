@@ -65,6 +65,12 @@ class ServingTest : public testing::Test {
     }
     return "";
   }
+  static std::string WordOf(const Verdict& verdict) {
+    for (const reports::VerdictLine& line : verdict.lines) {
+      if (line.name == "serves") return line.word;
+    }
+    return "";
+  }
 
   Scenario scenario_;
   RunResult result_;
@@ -104,12 +110,13 @@ TEST_F(ServingTest, NodesThatHaltedExcuseTheCluster) {
   EXPECT_EQ(Judged().failing(), nullptr);
 }
 
-TEST_F(ServingTest, AFaultUntilTheEndExcusesTheCluster) {
+TEST_F(ServingTest, AFaultUntilTheEndLeavesAWarning) {
   AddFault(kFaultAt, kLoad);
   WriteUntil(kFaultAt);
   const Verdict verdict = Judged();
   EXPECT_EQ(verdict.failing(), nullptr);
-  EXPECT_EQ(LineOf(verdict), "");
+  EXPECT_NE(LineOf(verdict).find("but a fault was active"), std::string::npos)
+      << LineOf(verdict);
 }
 
 TEST_F(ServingTest, SoDoesASlowRequestThatOutlastsItsFault) {
@@ -173,6 +180,44 @@ TEST_F(ServingTest, RefusalsWithoutAFaultAreAFailure) {
   EXPECT_EQ(verdict.failing()->id, "liveness/unserved");
   EXPECT_NE(LineOf(verdict).find("raise disk.capacity"), std::string::npos)
       << LineOf(verdict);
+}
+
+TEST_F(ServingTest, EarlyAnswersDoNotHideADeadEnd) {
+  WriteUntil(30'000);
+  s_.history.AddNodeEvent({.ns = 30 * kSecond,
+                           .node = s_.history.InternName("n1"),
+                           .kind = reports::NodeEventKind::kFollower,
+                           .term = 1});
+  ASSERT_NE(Judged().failing(), nullptr);
+  EXPECT_EQ(Judged().failing()->id, "liveness/unserved");
+  AddFault(kFaultAt, kFaultAt + 1000);
+  EXPECT_NE(Judged().failing(), nullptr);
+}
+
+TEST_F(ServingTest, ADeadEndShorterThanTheRepairTimeGivesAWarning) {
+  WriteUntil(kLoad - 3000);
+  EXPECT_EQ(WordOf(Judged()), "NOT JUDGED");
+}
+
+TEST_F(ServingTest, AnOverloadThatOutlivesABurstIsAFailure) {
+  WriteUntil(kFaultAt);
+  result_.curves.nodes[1].waiting.assign(40, 5000);
+  LoadChange& change = scenario_.workload.changes.emplace_back();
+  change = {.at = Nanos(kFaultAt) * kMillisecond, .load = 8'000'000};
+  EXPECT_EQ(WordOf(Judged()), "NOT JUDGED");  // the load stays too high
+  change.duration = kSecond;
+  ASSERT_NE(Judged().failing(), nullptr);
+  EXPECT_EQ(Judged().failing()->id, "liveness/metastable");
+  EXPECT_NE(LineOf(Judged()).find("the burst of load ended at 11 s"),
+            std::string::npos);
+}
+
+TEST_F(ServingTest, FrequentBurstsDoNotTurnTheCheckOff) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  scenario_.workload.changes = {
+      {.load = 2'000'000, .duration = kSecond, .every = 2 * kSecond}};
+  EXPECT_EQ(WordOf(Judged()), "LIVENESS");
 }
 
 TEST_F(ServingTest, ASmallDriftExcusesNothing) {
