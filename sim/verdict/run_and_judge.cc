@@ -7,6 +7,8 @@
 #include "sim/explore/fingerprint.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/failure.h"
+#include "sim/verdict/serving.h"
+#include "sim/verdict/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -72,6 +74,7 @@ void Conclude(const Verdict& verdict, RunRecord* record) {
 std::string WhyUndecided(const Verdict& verdict) {
   for (const reports::VerdictLine& line : verdict.lines) {
     if (line.sign != reports::LineSign::kWarning || line.word.empty()) continue;
+    if (line.word == kNotJudged) continue;
     return absl::StrCat(line.name, ": ", line.text);
   }
   for (const reports::CheckResult& check : verdict.checks) {
@@ -107,6 +110,7 @@ RunRecord RunAndJudge(const OneRun& run) {
     std::erase_if(verdict.violations, [](const reports::Violation& v) {
       return v.id == "expectation/marks";
     });
+    Sign(*result, &verdict);  // another violation may be the first one now
     // The campaign finds out whether any of its runs tested something.
     if (verdict.undecided() && !verdict.inconclusive) {
       record.untested = WhyUndecided(verdict);

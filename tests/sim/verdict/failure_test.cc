@@ -2,7 +2,9 @@
 
 #include <string>
 
+#include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::sim {
 namespace {
@@ -20,6 +22,17 @@ Verdict VerdictOf(const std::string& id, bool stuck = false) {
   check.Add(finding);
   verdict.checks.push_back(check);
   return verdict;
+}
+
+TEST(Failure, AMarkThatASweepIgnoresDoesNotChangeTheFingerprint) {
+  Scenario scenario;
+  scenario.run.length = 300 * kMillisecond;
+  scenario.expect.throughput.min = 1'000'000;
+  const OneRun run{scenario, /*seed=*/1, "", /*marks_over_all=*/true};
+  const RunRecord plain = RunAndJudge(run);
+  ASSERT_EQ(plain.violation, "expectation/throughput");
+  scenario.expect.marks = {Mark::kQueryRoutedAgain};
+  EXPECT_EQ(RunAndJudge(run).fingerprint, plain.fingerprint);
 }
 
 JobResult DeathWith(const std::string& output) {
