@@ -181,7 +181,9 @@ void CurveRecorder::Record(Nanos now) {
     point.lag = std::max(point.lag, node.lag);
     point.backlog = std::max(point.backlog, node.backlog);
     point.waiting = std::max(point.waiting, node.waiting);
-    point.disk_used = std::max(point.disk_used, node.node->disk().used_bytes());
+    const SimDisk& disk = node.node->disk();
+    point.disk_used = std::max(
+        point.disk_used, disk.options().capacity_bytes - disk.free_bytes());
     point.log = std::max(point.log, LogBytesOf(*node.node));
     const NodeWork work = WorkOf(*node.node);
     point.work += Added(std::exchange(node.work, work), work);

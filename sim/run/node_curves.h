@@ -53,7 +53,7 @@ struct NodeCurve {
   // Messages that had arrived and waited for the node's CPU. The maximum in
   // each bucket.
   std::vector<std::uint64_t> waiting;
-  // Size of the node's files in bytes. The maximum in each bucket.
+  // Bytes of the disk that files or a fault take. The maximum in each bucket.
   std::vector<std::uint64_t> disk_used;
   // The part of disk_used that the replicated logs take.
   std::vector<std::uint64_t> log;

@@ -48,6 +48,47 @@ void AddUnmeasured(std::string name, bool outside_faults, Verdict* verdict) {
       verdict);
 }
 
+// The parts of the load that no fault touches, ascending like `faults`.
+std::vector<reports::Interval> TimesWithout(
+    const std::vector<reports::Interval>& faults, Nanos load_ended) {
+  std::vector<reports::Interval> times;
+  Nanos from = 0;
+  for (const reports::Interval& fault : faults) {
+    const Nanos to = std::min(fault.from_ns, load_ended);
+    if (from < to) times.push_back({from, to});
+    from = std::max(from, fault.to_ns);
+  }
+  if (from < load_ended) times.push_back({from, load_ended});
+  return times;
+}
+
+// Returns " outside faults (2 s of 8 s judged)"; empty if nothing is left out.
+std::string JudgedText(bool outside_faults, const RunResult& result) {
+  if (!outside_faults) return "";
+  Nanos judged = 0;
+  for (const reports::Interval& time :
+       TimesWithout(reports::FaultTimes(result.history), result.load_ended)) {
+    judged += time.length();
+  }
+  if (judged == result.load_ended) return "";
+  return absl::StrCat(" outside faults (", reports::ShortDuration(judged),
+                      " of ", reports::ShortDuration(result.load_ended),
+                      " judged)");
+}
+
+// Sorts the intervals and joins those that overlap.
+std::vector<reports::Interval> Joined(std::vector<reports::Interval> times) {
+  std::ranges::sort(times, {}, &reports::Interval::from_ns);
+  std::vector<reports::Interval> joined;
+  for (const reports::Interval& next : times) {
+    if (joined.empty() || joined.back().to_ns < next.from_ns) {
+      joined.push_back(next);
+    }
+    joined.back().to_ns = std::max(joined.back().to_ns, next.to_ns);
+  }
+  return joined;
+}
+
 struct Worst {
   reports::Service::Window window;
   const reports::ServedStream* stream = nullptr;
@@ -97,8 +138,8 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   std::string text =
       absl::StrCat(Percent(available), " of ", streams.NameOf(*worst.stream),
                    " in the worst ", reports::ShortDuration(spec.window));
-  if (spec.outside_faults) absl::StrAppend(&text, " outside faults");
-  absl::StrAppend(&text, "   (floor ", Percent(floor), ")");
+  absl::StrAppend(&text, JudgedText(spec.outside_faults, result), "   (floor ",
+                  Percent(floor), ")");
   const bool held = available >= floor;
   if (!held) {
     const Nanos from = worst.window.from_ns;
@@ -111,11 +152,12 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   AddLine("availability", std::move(text), held, verdict);
 }
 
-void JudgeLatency(const LatencySpec& spec, const reports::History& history,
-                  const reports::LoadSpan& load, Verdict* verdict) {
+void JudgeLatency(const LatencySpec& spec, const RunResult& result,
+                  Verdict* verdict) {
   if (!spec.p50 && !spec.p99 && !spec.max) return;
   const reports::Histogram latency =
-      reports::MeasureLatency(history, spec.outside_faults, load);
+      reports::MeasureLatency(result.history, spec.outside_faults,
+                              {.from = 0, .to = result.load_ended});
   if (latency.count() == 0) {
     return AddUnmeasured("latency", spec.outside_faults, verdict);
   }
@@ -132,17 +174,23 @@ void JudgeLatency(const LatencySpec& spec, const reports::History& history,
   judge("p50", latency.Quantile(500'000), spec.p50);
   judge("p99", latency.Quantile(990'000), spec.p99);
   judge("max", latency.max(), spec.max);
-  absl::StrAppend(&text, " allowed");
+  absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
   AddLine("latency", std::move(text), held, verdict);
 }
 
-void JudgeThroughput(const ThroughputSpec& spec, const RunResult& result,
+void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      const std::vector<reports::Interval>& faults,
                      Verdict* verdict) {
+  const ThroughputSpec& spec = scenario.expect.throughput;
   if (!spec.min) return;
+  std::vector<reports::Interval> without =
+      PlannedLoadOf(scenario.workload, result.load_ended).pauses;
+  if (spec.outside_faults) {
+    without.insert(without.end(), faults.begin(), faults.end());
+  }
   const auto worst = reports::WorstThroughput(
       result.history, spec.window, {.from = 0, .to = result.load_ended},
-      spec.outside_faults ? faults : std::vector<reports::Interval>{});
+      Joined(std::move(without)));
   if (!worst) {
     return AddUnmeasured("throughput", spec.outside_faults, verdict);
   }
@@ -150,7 +198,8 @@ void JudgeThroughput(const ThroughputSpec& spec, const RunResult& result,
   AddLine(
       "throughput",
       absl::StrCat(reports::CountText(worst->per_second), "/s in the worst ",
-                   reports::ShortDuration(spec.window), "   (floor ",
+                   reports::ShortDuration(spec.window),
+                   JudgedText(spec.outside_faults, result), "   (floor ",
                    reports::CountText(*spec.min), "/s)",
                    held ? ""
                         : absl::StrCat("; worst at ",
@@ -164,20 +213,6 @@ struct Behind {
   reports::Interval time;
   std::uint64_t greatest = 0;  // the greatest lag in that time
 };
-
-// The parts of the load that no fault touches, ascending like `faults`.
-std::vector<reports::Interval> TimesWithout(
-    const std::vector<reports::Interval>& faults, Nanos load_ended) {
-  std::vector<reports::Interval> times;
-  Nanos from = 0;
-  for (const reports::Interval& fault : faults) {
-    const Nanos to = std::min(fault.from_ns, load_ended);
-    if (from < to) times.push_back({from, to});
-    from = std::max(from, fault.to_ns);
-  }
-  if (from < load_ended) times.push_back({from, load_ended});
-  return times;
-}
 
 Behind LongestBehind(const RunResult& result,
                      const std::vector<reports::Interval>& judged) {
@@ -219,18 +254,21 @@ void JudgeLag(const Scenario& scenario, const RunResult& result,
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
   const Behind behind = LongestBehind(result, judged);
   if (behind.time.length() == 0) {
-    return AddLine("lag", absl::StrCat("never more than ", limit), true,
-                   verdict);
+    return AddLine("lag",
+                   absl::StrCat("never more than ", limit,
+                                JudgedText(spec.outside_faults, result)),
+                   true, verdict);
   }
   const std::string length = behind.time.length() == 1
                                  ? "a moment"
                                  : reports::ShortDuration(behind.time.length());
   AddLine("lag",
-          absl::StrCat(
-              NodeName(behind.node), " was more than ", limit, " for ", length,
-              " from ", reports::ShortDuration(behind.time.from_ns),
-              " on, up to ", reports::CountText(behind.greatest), "   (limit ",
-              reports::ShortDuration(spec.catch_up), ")"),
+          absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
+                       length, " from ",
+                       reports::ShortDuration(behind.time.from_ns),
+                       " on, up to ", reports::CountText(behind.greatest),
+                       JudgedText(spec.outside_faults, result), "   (limit ",
+                       reports::ShortDuration(spec.catch_up), ")"),
           behind.time.length() <= spec.catch_up, verdict);
 }
 
@@ -253,8 +291,8 @@ void JudgeDisks(const Scenario& scenario, const RunResult& result,
   AddLine("space",
           absl::StrCat(Percent(share), " of the disk of ",
                        fullest == kNoNode ? "each node" : NodeName(fullest),
-                       "   (floor ", Percent(static_cast<std::uint32_t>(floor)),
-                       ")"),
+                       " stayed free   (floor ",
+                       Percent(static_cast<std::uint32_t>(floor)), ")"),
           share >= floor, verdict);
 }
 
@@ -262,14 +300,13 @@ void JudgeDisks(const Scenario& scenario, const RunResult& result,
 
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
                        const Streams& streams, Verdict* verdict) {
-  const reports::LoadSpan load{.from = 0, .to = result.load_ended};
   JudgeAvailability(scenario, result, streams, verdict);
   const std::vector<reports::Interval> faults =
       reports::FaultTimes(result.history);
-  JudgeThroughput(scenario.expect.throughput, result, faults, verdict);
+  JudgeThroughput(scenario, result, faults, verdict);
   JudgeLag(scenario, result, faults, verdict);
   JudgeDisks(scenario, result, verdict);
-  JudgeLatency(scenario.expect.latency, result.history, load, verdict);
+  JudgeLatency(scenario.expect.latency, result, verdict);
 }
 
 }  // namespace wringer::sim

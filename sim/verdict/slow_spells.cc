@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
@@ -17,8 +18,14 @@ using reports::Interval;
 using reports::ServedStream;
 
 constexpr std::size_t kSpellsMost = 8;
+// Finding the cause of a delay reads the whole history, so the number is
+// limited.
+constexpr std::size_t kExplainedMost = 100;
+// Delays with a longer gap between them are separate spells.
+constexpr Nanos kGapMost = kSecond;
 // A part of the load is slow if its 99th percentile is at least kTimesUsual
-// times that of the median part, and at least kNoticed.
+// times that of a fast part, and at least kNoticed. The median part would be
+// slow itself if a fault lasts for most of the run.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;
@@ -27,6 +34,9 @@ struct Found {
   Interval time;
   std::string what;
   const ServedStream* stream = nullptr;
+  Nanos wait = 0;  // the length that `what` names
+  Reason reason{};
+  std::size_t delays = 1;  // how many were merged into this one
 };
 
 bool Overlaps(const Interval& a, const Interval& b) {
@@ -46,9 +56,26 @@ void AddOutages(const Streams& streams, std::vector<Found>* found) {
                         absl::StrCat("none of the ", streams.NameOf(stream),
                                      " was answered for ",
                                      reports::ShortDuration(outage.length())),
-                        &stream});
+                        &stream, outage.length()});
     }
   }
+}
+
+// The first stream of the group that gave the slowest answer during `time`.
+const ServedStream* SlowestIn(const RunResult& result, const Streams& streams,
+                              const Interval& time) {
+  Nanos longest = 0;
+  std::uint32_t group = 0;
+  for (const reports::Operation& op : result.history.ops()) {
+    if (op.return_ns < time.from_ns || op.return_ns >= time.to_ns) continue;
+    if (op.return_ns - op.call_ns <= longest) continue;
+    longest = op.return_ns - op.call_ns;
+    group = streams.GroupOf(op.key, op.call_ns);
+  }
+  for (const ServedStream& stream : streams.all()) {
+    if (stream.group == group) return &stream;
+  }
+  return &streams.all().front();
 }
 
 void AddSlowParts(const RunResult& result, const Streams& streams,
@@ -65,7 +92,7 @@ void AddSlowParts(const RunResult& result, const Streams& streams,
   if (sorted.empty()) return;
   std::sort(sorted.begin(), sorted.end());
   const std::int64_t limit =
-      std::max(kNoticed, kTimesUsual * sorted[sorted.size() / 2]);
+      std::max(kNoticed, kTimesUsual * sorted[sorted.size() / 10]);
   const std::size_t outages = found->size();
   for (std::size_t i = 0; i < buckets.list.size(); ++i) {
     const std::int64_t p99 = buckets.list[i].p99_ns;
@@ -79,35 +106,78 @@ void AddSlowParts(const RunResult& result, const Streams& streams,
     found->push_back({time,
                       absl::StrCat("the slowest hundredth took ",
                                    reports::ShortDuration(p99), " or more"),
-                      &streams.all().front()});
+                      SlowestIn(result, streams, time), p99});
   }
+}
+
+// Keeps the `most` longest, sorted by time, and returns the others.
+std::vector<Found> KeepLongest(std::size_t most, std::vector<Found>* found) {
+  absl::c_stable_sort(*found, [](const Found& a, const Found& b) {
+    return a.time.length() > b.time.length();
+  });
+  most = std::min(most, found->size());
+  std::vector<Found> others(found->begin() + std::ptrdiff_t(most),
+                            found->end());
+  found->resize(most);
+  absl::c_stable_sort(*found, [](const Found& a, const Found& b) {
+    return a.time.from_ns < b.time.from_ns;
+  });
+  return others;
+}
+
+// Adds `next` to an earlier spell with the same cause, or as a new spell.
+void Merge(Found next, std::vector<Found>* spells) {
+  // Measured values follow the colon.
+  const auto cause = [](const Found& one) {
+    return one.reason.text.substr(0, one.reason.text.find(':'));
+  };
+  const auto same = absl::c_find_if(*spells, [&](const Found& spell) {
+    return next.time.from_ns - spell.time.to_ns <= kGapMost &&
+           cause(spell) == cause(next);
+  });
+  if (same == spells->end()) return spells->push_back(std::move(next));
+  const Interval both{same->time.from_ns,
+                      std::max(same->time.to_ns, next.time.to_ns)};
+  const std::size_t delays = same->delays + 1;
+  if (next.wait > same->wait) *same = std::move(next);
+  same->time = both;
+  same->delays = delays;
 }
 
 }  // namespace
 
 std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
                                   const RunResult& result,
-                                  const Streams& streams) {
+                                  const Streams& streams,
+                                  std::size_t* left_out) {
   std::vector<Found> found;
-  if (streams.all().empty()) return {};
   AddOutages(streams, &found);
-  AddSlowParts(result, streams, &found);
-  std::stable_sort(found.begin(), found.end(),
-                   [](const Found& a, const Found& b) {
-                     return a.time.length() > b.time.length();
-                   });
-  if (found.size() > kSpellsMost) found.resize(kSpellsMost);
-  std::stable_sort(found.begin(), found.end(),
-                   [](const Found& a, const Found& b) {
-                     return a.time.from_ns < b.time.from_ns;
-                   });
+  if (!streams.all().empty()) AddSlowParts(result, streams, &found);
+  std::vector<Found> others = KeepLongest(kExplainedMost, &found);
+  std::vector<Found> merged;
+  for (Found& one : found) {
+    one.reason = WhyUnserved(scenario, result, streams, *one.stream, one.time);
+    Merge(std::move(one), &merged);
+  }
+  for (Found& spell : merged) {
+    spell.delays += std::erase_if(others, [&](const Found& other) {
+      return Overlaps(other.time, spell.time);
+    });
+  }
+  const std::size_t shorter = KeepLongest(kSpellsMost, &merged).size();
+  if (left_out != nullptr) *left_out = shorter + others.size();
   std::vector<SlowSpell> spells;
-  for (const Found& one : found) {
-    Reason reason =
-        WhyUnserved(scenario, result, streams, *one.stream, one.time);
-    spells.push_back({one.time, one.what, std::move(reason.text),
-                      reason.kind != Reason::Kind::kNoAnswer &&
-                          reason.kind != Reason::Kind::kBusyDisk});
+  for (Found& one : merged) {
+    if (one.delays > 1) {
+      absl::StrAppend(&one.what, " (the worst of ", one.delays,
+                      " delays until ", reports::ShortDuration(one.time.to_ns),
+                      ")");
+    }
+    const Reason& why = one.reason;
+    spells.push_back(
+        {one.time, one.what, why.text,
+         why.names_fault || (why.kind != Reason::Kind::kNoAnswer &&
+                             why.kind != Reason::Kind::kBusyDisk)});
   }
   return spells;
 }

@@ -4,6 +4,7 @@
 #ifndef WR_SIM_VERDICT_SLOW_SPELLS_H_
 #define WR_SIM_VERDICT_SLOW_SPELLS_H_
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -23,10 +24,12 @@ struct SlowSpell {
 };
 
 // The longest spells, at most eight, sorted by time. Empty if the clients were
-// served evenly.
+// served evenly. Delays that follow each other and have the same cause are one
+// spell. Sets `*left_out`, unless it is null, to the number of other spells.
 std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
                                   const RunResult& result,
-                                  const Streams& streams);
+                                  const Streams& streams,
+                                  std::size_t* left_out = nullptr);
 
 }  // namespace wringer::sim
 

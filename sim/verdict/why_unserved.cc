@@ -1,7 +1,9 @@
 #include "sim/verdict/why_unserved.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
@@ -163,6 +166,81 @@ Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
   return splits;
 }
 
+// Returns when a fault stopped delaying clients, or `open` if it did not stop.
+// Returns its beginning if it delays no client, or if AwayOf or SplitsOf
+// reports it.
+Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
+                  Nanos open) {
+  constexpr FaultKind kDelaying[] = {
+      FaultKind::kLink,       FaultKind::kSlowCpu, FaultKind::kSlowDisk,
+      FaultKind::kDiskFull,   FaultKind::kIoError, FaultKind::kIoHang,
+      FaultKind::kClockFreeze};
+  const FaultSpec& fault = entry.fault;
+  if (absl::c_linear_search(kDelaying, fault.kind)) {
+    return entry.ended_at < 0 ? open
+                              : entry.ended_at + entry.effect.lasted_longer;
+  }
+  if (fault.kind != FaultKind::kMoveShard) return entry.fired_at;
+  for (const DatedTable& one : result.shards) {
+    const GroupId owner = one.table.FindUserKey(fault.key).group;
+    if (one.since >= entry.fired_at && owner.value() == fault.group) {
+      return one.since;
+    }
+  }
+  return entry.fired_at;
+}
+
+// The faults that delayed the members for more than half of an interval: "the
+// disk of n2 was slow". If some of them hit the leader, lists only these.
+std::string FaultsText(const RunResult& result,
+                       const std::vector<NodeId>& members,
+                       const std::string& leader, const Interval& time) {
+  std::set<std::string> all;
+  std::set<std::string> of_leader;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.verdict() != FaultVerdict::kEffective) continue;
+    Covered covered(time);
+    covered.Add(entry.fired_at, DelaysUntil(result, entry, time.to_ns));
+    if (!covered.more_than_half()) continue;
+    std::vector<std::string> hit;
+    for (const NodeId node : entry.nodes) {
+      if (absl::c_linear_search(members, node)) hit.push_back(NodeName(node));
+    }
+    if (hit.empty() && !entry.nodes.empty()) continue;
+    const FaultPhrases& words = InfoOf(entry.fault.kind).words;
+    const std::string text =
+        absl::Substitute(*words.past != '\0' ? words.past : words.now,
+                         absl::StrJoin(hit, ", "), entry.target);
+    all.insert(text);
+    if (absl::c_linear_search(hit, leader)) of_leader.insert(text);
+  }
+  return absl::StrJoin(of_leader.empty() ? all : of_leader, "; ");
+}
+
+// A client that has sent a request to a node that goes down waits for its whole
+// timeout. Returns an empty text unless this explains the length of `time`.
+std::string TimeoutsText(const RunResult& result,
+                         const std::vector<NodeId>& members, Nanos timeout,
+                         const Interval& time) {
+  std::set<std::string> down;
+  Nanos explained = 0;
+  for (const reports::NodeEvent& event : result.history.node_events()) {
+    if (event.kind != NodeEventKind::kDown) continue;
+    if (event.ns < time.from_ns || event.ns >= time.to_ns) continue;
+    for (const NodeId node : members) {
+      if (result.history.name(event.node) != Slice(NodeName(node))) continue;
+      down.insert(NodeName(node));
+      explained += timeout;
+    }
+  }
+  if (std::abs(time.length() - explained) > timeout / 2 || down.empty()) {
+    return "";
+  }
+  return absl::StrCat(absl::StrJoin(down, ", "),
+                      " went down, and clients waited for their timeout of ",
+                      reports::ShortDuration(timeout));
+}
+
 // The leaders of a group during an interval.
 struct Leaders {
   bool mostly_led = false;  // for more than half of the interval
@@ -210,6 +288,21 @@ struct Queue {
   std::uint64_t mean = 0;
   std::uint64_t greatest = 0;
 };
+
+// The curves of the nodes that were members of the group at any time; all
+// curves for group 0.
+NodeCurves CurvesOf(const RunResult& result, std::uint32_t group) {
+  std::set<NodeId> members;
+  for (const DatedMembers& now : result.members) {
+    if (now.group.value() != group) continue;
+    members.insert(now.members.begin(), now.members.end());
+  }
+  NodeCurves curves = result.curves;
+  std::erase_if(curves.nodes, [&](const NodeCurve& curve) {
+    return group != 0 && !members.empty() && !members.contains(curve.node);
+  });
+  return curves;
+}
 
 // Returns the node with the greatest mean queue length during `time`.
 Queue LongestOf(const NodeCurves& curves,
@@ -337,14 +430,16 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 // A leader refuses writes if less than this is free (Replica::LacksSpace).
 constexpr std::uint64_t kReserve = 16 << 20;
 
-std::string NoSpaceText(const RunResult& result, const Interval& time) {
+Reason NoSpaceReason(const RunResult& result, const Interval& time) {
   for (const LedgerEntry& entry : result.ledger.entries()) {
     const bool active = entry.fired && entry.fired_at < time.to_ns &&
                         (entry.ended_at < 0 || entry.ended_at > time.from_ns);
     if (entry.fault.kind != FaultKind::kDiskFull || !active) continue;
-    return absl::StrCat("a fault filled the disk of ", entry.target);
+    return {Reason::Kind::kNoSpace,
+            absl::StrCat("a fault filled the disk of ", entry.target),
+            /*names_fault=*/true};
   }
-  return "the disks were full: raise disk.capacity";
+  return {Reason::Kind::kNoSpace, "the disks were full: raise disk.capacity"};
 }
 
 // Returns an empty text unless nodes that were needed were down, paused or cut
@@ -366,10 +461,12 @@ std::string MissingText(const Scenario& scenario, bool reads,
   return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
 }
 
+constexpr char kNoAnswerText[] = "no answer came in time";
+
 // The reason if no node was missing or overloaded. `error` is the usual one.
-Reason WeakReason(const RunResult& result, const std::string& error,
+Reason WeakReason(const NodeCurves& curves, const std::string& error,
                   const Away& away, const Interval& time) {
-  const Queue disk = LongestOf(result.curves, &NodeCurve::disk_queue, time);
+  const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
   // "not leader" can also mean a slow leader: after a timeout, the client asks
   // the other nodes.
@@ -383,13 +480,13 @@ Reason WeakReason(const RunResult& result, const std::string& error,
     return {Reason::Kind::kNoAnswer,
             absl::StrCat(away.text, ", and clients waited for it")};
   }
-  std::string snapshot = SnapshotText(result.curves, time);
+  std::string snapshot = SnapshotText(curves, time);
   if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
   if (disk_busy) {
     return {Reason::Kind::kBusyDisk,
             absl::StrCat("the disk of ", disk.node, " was busy")};
   }
-  return {Reason::Kind::kNoAnswer, "no answer came in time"};
+  return {Reason::Kind::kNoAnswer, kNoAnswerText};
 }
 
 }  // namespace
@@ -408,8 +505,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
             "the disks are smaller than the 16MiB that a leader keeps free: "
             "raise disk.capacity"};
   }
-  if (error == "no space")
-    return {Reason::Kind::kNoSpace, NoSpaceText(result, time)};
+  if (error == "no space") return NoSpaceReason(result, time);
   if (error == "session unknown") {
     return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
   }
@@ -423,7 +519,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   if (!missing.empty()) return {Reason::Kind::kNodesAway, missing};
   // Nodes that are overloaded answer heartbeats and votes too late, so they may
   // have no leader either.
-  const Queue messages = LongestOf(result.curves, &NodeCurve::waiting, time);
+  const NodeCurves curves = CurvesOf(result, stream.group);
+  const Queue messages = LongestOf(curves, &NodeCurve::waiting, time);
   if (messages.mean > kLongQueue) {
     return {Reason::Kind::kOverload, OverloadText(messages, failures)};
   }
@@ -435,19 +532,27 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
         group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
   }
   for (const auto text : {StallText, DiskText}) {
-    std::string busy = text(result.curves, time);
+    std::string busy = text(curves, time);
     if (!busy.empty()) return {Reason::Kind::kBusyDisk, std::move(busy)};
   }
-  std::string backlog = BacklogText(result.curves, time);
+  std::string backlog = BacklogText(curves, time);
   if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
-  Reason reason = WeakReason(result, error, away, time);
+  Reason reason = WeakReason(curves, error, away, time);
+  const std::string weak =
+      reason.kind == Reason::Kind::kBusyDisk ? reason.text : kNoAnswerText;
   if (leaders.next.size() > 1) {
     reason.text =
         absl::StrCat("the leader changed ", leaders.next.size(), " times");
   } else if (!splits.any.empty()) {
     reason = {Reason::Kind::kNodesAway, splits.any};
   }
-  return reason;
+  std::string cause = FaultsText(result, members, leaders.first, time);
+  if (cause.empty()) {
+    cause = TimeoutsText(result, members, scenario.workload.timeout, time);
+  }
+  if (cause.empty()) return reason;
+  if (reason.text != weak) absl::StrAppend(&cause, "; ", reason.text);
+  return {reason.kind, std::move(cause), /*names_fault=*/true};
 }
 
 }  // namespace wringer::sim

@@ -27,6 +27,8 @@ struct Reason {
   Kind kind = Kind::kNoAnswer;
   // A phrase to insert into a sentence: "no node leads group 2".
   std::string text;
+  // `text` names a fault, although `kind` only describes the symptom.
+  bool names_fault = false;
 };
 
 // Whether a leader got more writes in this time than it could commit.

@@ -50,6 +50,9 @@ constexpr RuleWords kRules[] = {
      "acknowledged a write with fewer copies than it claimed"},
     {"commit", "a new leader has every committed entry",
      "A leader could be elected without a committed write.", nullptr},
+    {"damage", "data is damaged only by a fault of the disk",
+     "A node found damaged data, although no fault had damaged its disk.",
+     "found damaged data, although no fault had damaged its disk"},
     {"departure", "a member of a group keeps its replica",
      "A member of a group deleted its replica.",
      "deleted its replica of a group that still counted on it"},
@@ -76,6 +79,9 @@ constexpr RuleWords kRules[] = {
      nullptr},
     {"log-matching", "logs that agree on an entry agree on all before it",
      "Two logs disagree before an entry that they share.", nullptr},
+    {"majority", "an entry is committed only when a majority holds it",
+     "A leader committed an entry that no majority held.",
+     "committed an entry that no majority held"},
     {"once", "a request changes the data at most once",
      "A request changed the data twice.", "executed one request twice"},
     {"one-leader", "a term has one leader at most",
@@ -497,8 +503,9 @@ std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
     std::vector<std::string> starts;
   };
   std::vector<std::pair<std::string, Group>> groups;
-  for (const sim::SlowSpell& spell :
-       SlowSpells(run.scenario, run.result, sim::Streams(run.result))) {
+  std::size_t left_out = 0;
+  for (const sim::SlowSpell& spell : SlowSpells(
+           run.scenario, run.result, sim::Streams(run.result), &left_out)) {
     const std::string work = spell.known ? "" : WorkIn(report, spell.time);
     const std::string why = work.empty() ? spell.why : work;
     auto group = absl::c_find_if(
@@ -529,6 +536,10 @@ std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
     }
     one.from_ns = std::max<Nanos>(0, time.from_ns - around);
     one.to_ns = time.to_ns + around;
+  }
+  if (left_out > 0) {
+    absl::StrAppend(&out.back().detail,
+                    " Shorter delays that are not listed: ", left_out, ".");
   }
   return out;
 }

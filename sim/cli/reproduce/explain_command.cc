@@ -343,7 +343,8 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const sim::Verdict verdict = Judge(scenario, *result);
   const sim::Failure failure = FailureOf(verdict);
   for (const sim::SlowSpell& spell :
-       SlowSpells(scenario, *result, sim::Streams(*result))) {
+       SlowSpells(scenario, *result, sim::Streams(*result),
+                  &explanation.slow_left_out)) {
     explanation.slow.push_back({spell.time.from_ns, "", spell.what, spell.why});
   }
   if (!failure.happened()) {

@@ -35,10 +35,13 @@ std::string Lines(const std::vector<std::string>& lines) {
   return out;
 }
 
-std::string SlowText(const std::vector<ExplainedStep>& slow) {
+std::string SlowText(const Explanation& e) {
   std::string out;
-  for (const ExplainedStep& spell : slow) {
+  for (const ExplainedStep& spell : e.slow) {
     absl::StrAppend(&out, TimeOf(spell.at), spell.what, ": ", spell.more, "\n");
+  }
+  if (e.slow_left_out > 0) {
+    absl::StrAppend(&out, "  and ", e.slow_left_out, " more\n");
   }
   return out;
 }
@@ -186,7 +189,7 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
         e.undecided, "\n");
   }
   if (e.violation.empty()) {
-    const std::string slow = Part(style, "Why it was slow", SlowText(e.slow));
+    const std::string slow = Part(style, "Why it was slow", SlowText(e));
     if (e.excused.empty()) {
       return absl::StrCat(
           "\nNothing is broken in this run.\n",
@@ -201,7 +204,7 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
       e.story, Part(style, "What was seen", RulesText(e.rules)),
       Part(style, "Faults until then, and what they did", FaultsText(e)),
-      Part(style, "When clients waited, and why", SlowText(e.slow)),
+      Part(style, "When clients waited, and why", SlowText(e)),
       Part(style, "Candidates that were not elected",
            ElectionsText(e.elections)),
       Part(style, "Events on the nodes shortly before", EventsText(e.events)),
@@ -222,6 +225,7 @@ std::string ExplanationJson(const Explanation& e) {
   json.Field("inconclusive", Slice(e.undecided));
   json.Field("excused", e.excused);
   WriteSteps("slow", e.slow, "what", "why", &json);
+  json.Field("slow_left_out", std::uint64_t{e.slow_left_out});
   json.Field("because", e.because);
   WriteSteps("rules", e.rules, "rule", "text", &json);
   WriteFaults(e.faults, &json);

@@ -45,8 +45,9 @@ struct Explanation {
   std::string undecided;  // why the run proves nothing; "" if it passed
   std::string fingerprint;
   std::string summary;
-  std::vector<std::string> excused;    // violations that do not fail the run
-  std::vector<ExplainedStep> slow;     // when clients waited, and why
+  std::vector<std::string> excused;  // violations that do not fail the run
+  std::vector<ExplainedStep> slow;   // when clients waited, and why
+  std::size_t slow_left_out = 0;
   std::string story;                   // the clients' operations, as text
   std::vector<std::string> because;    // the numbered sentences of the story
   std::vector<ExplainedStep> rules;    // broken rules, found by the oracles

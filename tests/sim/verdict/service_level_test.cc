@@ -90,6 +90,26 @@ TEST_F(ServiceLevelTest, ThroughputHasAFloorInEveryWindow) {
   EXPECT_EQ(Failing(), "");
 }
 
+TEST_F(ServiceLevelTest, APlannedPauseOfTheLoadHasNoFloor) {
+  scenario_.expect.throughput.min = 90;
+  scenario_.workload.changes = {
+      {.at = 8 * kSecond, .load = 0, .duration = 2 * kSecond}};
+  EXPECT_EQ(Failing(), "");
+}
+
+TEST_F(ServiceLevelTest, ALineSaysHowMuchTimeFaultsLeftToJudge) {
+  scenario_.expect.throughput.min = 90;
+  scenario_.expect.lag.max = 1000;
+  scenario_.expect.latency.p99 = kSecond;
+  s_.history.AddFault({.id = "a", .start_ns = 5 * kSecond, .effective = true});
+  Seal();
+  int said = 0;
+  for (const reports::VerdictLine& line : Judge(scenario_, result_).lines) {
+    said += line.text.find("(5 s of 20 s judged)") != std::string::npos;
+  }
+  EXPECT_EQ(said, 3);
+}
+
 TEST_F(ServiceLevelTest, AReplicaMayBeBehindForAShortTime) {
   scenario_.expect.lag.max = 1000;
   EXPECT_EQ(Failing(), "");
@@ -189,6 +209,53 @@ TEST_F(ServiceLevelTest, ALargerDiskDoesNotHelpAgainstAFaultThatFillsIt) {
   EXPECT_EQ(Why(), "the disks were full: raise disk.capacity");
   AddFault(FaultKind::kDiskFull, NodeId(1), "n1");
   EXPECT_EQ(Why(), "a fault filled the disk of n1");
+}
+
+TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
+  Leads("n1", 0, 1);
+  AddFault(FaultKind::kSlowCpu, NodeId(9), "n9");
+  EXPECT_EQ(Why(), "no answer came in time");
+  AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
+  EXPECT_EQ(Why(), "the disk of n3 was slow");
+  AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
+  EXPECT_EQ(Why(), "n1 computed slowly");
+}
+
+TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
+  Leads("n1", 0, 1);
+  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  Leads("n1", 8100 * kMillisecond, 1, reports::NodeEventKind::kUp);
+  Leads("n2", 8200 * kMillisecond, 2);
+  scenario_.workload.timeout = 2 * kSecond;
+  EXPECT_EQ(Why(), "n1 went down, and clients waited for their timeout of 2 s");
+  scenario_.workload.timeout = 100 * kMillisecond;
+  EXPECT_EQ(Why(), "no answer came in time");
+}
+
+TEST_F(ServiceLevelTest, NeighboursAreOneSpellAndTheRestIsCounted) {
+  s_ = Sketch();
+  result_.load_ended = 40 * kSecond;
+  // Every 3 s, two outages of 200 ms follow each other.
+  for (std::uint64_t t = 0; t < 36'000; t += 10) {
+    const bool outage = t % 3000 == 1000 || t % 3000 == 1400;
+    s_.Put("x", t, t + (outage ? 200 : 2));
+    if (outage) t += 200;
+  }
+  Seal();
+  std::size_t left_out = 0;
+  const std::vector<SlowSpell> spells =
+      SlowSpells(scenario_, result_, Streams(result_), &left_out);
+  ASSERT_EQ(spells.size(), 8u);
+  EXPECT_EQ(spells[0].time.length(), 600 * kMillisecond);
+  EXPECT_EQ(left_out, 4u);
+}
+
+TEST_F(ServiceLevelTest, MostOfARunMayBeSlow) {
+  s_ = Sketch();
+  for (std::uint64_t t = 0; t < 19'900; t += 10) {
+    s_.Put("x", t, t + (t < 5000 ? 2 : 30));
+  }
+  EXPECT_NE(Why(), "");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
