@@ -94,14 +94,16 @@ std::string ReasonAgainst(const Comparison& comparison,
     reasons.push_back(absl::StrCat("defects in ", defects, " of ",
                                    cell.runs.size(), " runs"));
   }
-  const auto dead = absl::c_find_if(
-      cell.runs, [](const ComparedRun& run) { return !run.dead.empty(); });
-  if (dead != cell.runs.end()) {
-    const auto runs = absl::c_count_if(
-        cell.runs, [](const ComparedRun& run) { return !run.dead.empty(); });
-    reasons.push_back(absl::StrCat("did not serve again in ", runs, " of ",
-                                   cell.runs.size(), " runs (", dead->dead,
-                                   ")"));
+  for (const auto& [text, what] :
+       {std::pair(&ComparedRun::dead, "did not serve again"),
+        std::pair(&ComparedRun::unmet, "did not meet [expect]")}) {
+    std::vector<Slice> texts;
+    for (const ComparedRun& run : cell.runs) {
+      if (!(run.*text).empty()) texts.emplace_back(run.*text);
+    }
+    if (texts.empty()) continue;
+    reasons.push_back(absl::StrCat(what, " in ", texts.size(), " of ",
+                                   cell.runs.size(), " runs (", texts[0], ")"));
   }
   for (const Need& need : comparison.needs) {
     if (!Tested(cell, need)) {

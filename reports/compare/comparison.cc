@@ -161,7 +161,8 @@ bool Meets(const ComparedCell& cell, const Need& need) {
 bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
   return absl::c_all_of(cell.runs,
                         [](const ComparedRun& run) {
-                          return run.defect.empty() && run.dead.empty();
+                          return run.defect.empty() && run.dead.empty() &&
+                                 run.unmet.empty();
                         }) &&
          absl::c_all_of(comparison.needs, [&cell](const Need& need) {
            return Meets(cell, need);

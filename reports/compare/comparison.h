@@ -41,6 +41,9 @@ struct ComparedRun {
   // Why the cluster did not recover after the last fault; empty if it did. This
   // is not a bug if the faults exceeded the design's tolerance.
   std::string dead{};
+  // The first service level in [expect] that the run did not meet or could not
+  // measure; empty if there is none.
+  std::string unmet{};
   // True if the longest write outage lasted until a client's timeout. The
   // cluster may have recovered earlier.
   bool client_decides = false;
@@ -107,8 +110,8 @@ bool Meets(const ComparedRun& run, const Need& need);
 bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
-// True if the cell meets all needs, and no run had a defect or ended with a
-// dead cluster.
+// True if the cell meets all needs, and no run had a defect, ended with a dead
+// cluster or missed a service level.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
 // True if `b` loses acknowledged writes under all classes of faults under which
 // `a` does, and under at least one more.

@@ -168,6 +168,10 @@ class JsonDocument {
     for (const ComparedRun& run : cell.runs) {
       if (!run.dead.empty()) json_.Field(absl::StrCat(run.seed), run.dead);
     }
+    json_.End().Key("unmet").Object();
+    for (const ComparedRun& run : cell.runs) {
+      if (!run.unmet.empty()) json_.Field(absl::StrCat(run.seed), run.unmet);
+    }
     json_.End().End();
   }
 

@@ -17,8 +17,10 @@
 #include "sim/scenario/synced_store.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/losses.h"
+#include "sim/verdict/service_level.h"
 #include "sim/verdict/serving.h"
 #include "sim/verdict/streams.h"
+#include "sim/verdict/why_unserved.h"
 
 namespace wringer::cli {
 namespace {
@@ -31,9 +33,10 @@ using reports::kNoValue;
 using reports::Measure;
 
 // The number of values before the texts: seed, digest, three fault fields,
-// `client_decides`, the length of the first text, guarantees and measures.
+// `client_decides`, the lengths of the first two texts, guarantees and
+// measures.
 constexpr std::size_t kNumbers =
-    7 + reports::kGuaranteeCount + reports::kMeasureCount;
+    8 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -184,6 +187,25 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   return "";
 }
 
+// Describes a stream whose last outage is due to disks that the data has
+// filled, or returns "". Such an outage is no failover, so its length does not
+// matter.
+std::string FullAtTheEnd(const sim::Scenario& scenario,
+                         const sim::RunResult& result,
+                         const sim::Streams& streams) {
+  for (const reports::ServedStream& stream : streams.all()) {
+    const auto outage = sim::OutageUntil(stream.service, result.load_ended);
+    if (!outage) continue;
+    const sim::Reason why =
+        WhyUnserved(scenario, result, streams, stream, *outage);
+    if (why.kind != sim::Reason::Kind::kNoSpace || why.names_fault) continue;
+    return absl::StrCat("no ", streams.NameOf(stream), " succeeded from ",
+                        reports::ShortDuration(outage->from_ns),
+                        " on: ", why.text);
+  }
+  return "";
+}
+
 // Returns why the cluster did not recover, even if its design does not
 // guarantee recovery. Returns "" if the cluster recovered.
 std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
@@ -199,8 +221,21 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   JudgeServing(judged, result, streams, &verdict);
   const bool dead =
       !verdict.lines.empty() && verdict.lines.front().word != sim::kNotJudged;
-  return dead ? verdict.lines.front().text
-              : UnservedAtTheEnd(scenario, result, streams);
+  if (dead) return verdict.lines.front().text;
+  const std::string full = FullAtTheEnd(scenario, result, streams);
+  return full.empty() ? UnservedAtTheEnd(scenario, result, streams) : full;
+}
+
+// Returns ComparedRun::unmet.
+std::string UnmetOf(const sim::Scenario& scenario, const sim::RunResult& result,
+                    const sim::Streams& streams) {
+  sim::Verdict verdict;
+  JudgeServiceLevel(scenario, result, streams, &verdict);
+  for (const reports::VerdictLine& line : verdict.lines) {
+    if (line.sign == reports::LineSign::kHolds) continue;
+    return absl::StrCat(line.name, ": ", line.text);
+  }
+  return "";
 }
 
 // True if a client's timeout may have set the length of the outage: the outage
@@ -258,6 +293,7 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   JudgeGuarantees(scenario, *result, &run);
   const sim::Streams streams(*result);
   run.dead = DeadOf(scenario, *result, streams);
+  run.unmet = UnmetOf(scenario, *result, streams);
   MeasureStreams(streams, *result, scenario.workload.timeout, &run);
   reports::MeasureHistory(
       result->history, /*from_ns=*/0, result->load_ended,
@@ -274,16 +310,16 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text =
-      absl::StrCat(run.seed, " ", run.digest, " ", run.faults_planned, " ",
-                   run.faults_effective, " ", run.faults_hash, " ",
-                   run.client_decides ? 1 : 0, " ", run.dead.size());
+  std::string text = absl::StrCat(
+      run.seed, " ", run.digest, " ", run.faults_planned, " ",
+      run.faults_effective, " ", run.faults_hash, " ",
+      run.client_decides ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size());
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
   for (const std::int64_t value : run.values)
     absl::StrAppend(&text, " ", value);
-  return absl::StrCat(text, " ", run.dead, run.defect);
+  return absl::StrCat(text, " ", run.dead, run.unmet, run.defect);
 }
 
 absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
@@ -295,10 +331,11 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   ComparedRun run;
   std::uint64_t client_decides = 0;
   std::uint64_t dead_bytes = 0;
+  std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
-                                 &dead_bytes};
+                                 &dead_bytes,         &unmet_bytes};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -315,10 +352,13 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
     if (!absl::SimpleAtoi(words[at++], &value)) return damaged;
   }
   const std::string& texts = words[at];
-  if (dead_bytes > texts.size() || client_decides > 1) return damaged;
+  if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
+      client_decides > 1)
+    return damaged;
   run.client_decides = client_decides == 1;
   run.dead = texts.substr(0, dead_bytes);
-  run.defect = texts.substr(dead_bytes);
+  run.unmet = texts.substr(dead_bytes, unmet_bytes);
+  run.defect = texts.substr(dead_bytes + unmet_bytes);
   return run;
 }
 

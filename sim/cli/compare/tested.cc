@@ -12,6 +12,7 @@
 #include "sim/design/expectation.h"
 #include "sim/design/risk.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/random_kinds.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/schema/schema.h"
 
@@ -76,19 +77,39 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
-// The fault classes that the timeline does not contain. Skips kConfig, because
-// an operator's commands are not accidental faults.
-std::string NotTried(const Kinds& kinds) {
+// The fault classes that the scenario does not contain. Only the kinds that the
+// text of a class names count: a slow disk does not try "a wrong clock". Skips
+// kConfig, because an operator's commands are not accidental faults.
+std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
+  using enum sim::FaultKind;
+  if (faults.random) {
+    for (const auto& [kind, options] : sim::RandomKindsOf(&*faults.random)) {
+      if (options->weight > 0) ++kinds[kind];
+    }
+  }
   std::vector<std::string> missing;
-  for (std::size_t i = 1; i < sim::kFaultClassCount; ++i) {
-    const auto fault_class = sim::FaultClass(i);
-    if (fault_class == sim::FaultClass::kConfig) continue;
-    const bool tried = absl::c_any_of(kinds, [&](const auto& one) {
-      return sim::InfoOf(one.first).breaks == fault_class;
-    });
-    if (!tried) missing.push_back(sim::TextOf(fault_class));
+  for (const std::vector<sim::FaultKind>& named :
+       {std::vector{kCrash},
+        {kPowerLoss},
+        {kPartition},
+        {kClockStep, kClockDrift, kClockFreeze},
+        {kWipe}}) {
+    const bool tried = absl::c_any_of(
+        named, [&](sim::FaultKind kind) { return kinds.contains(kind); });
+    if (!tried) missing.push_back(sim::TextOf(sim::InfoOf(named[0]).breaks));
   }
   return absl::StrJoin(missing, ", ");
+}
+
+// True if `expect` asks for more than the service levels.
+bool ExpectsMore(const sim::ExpectSpec& expect) {
+  sim::ExpectSpec levels;
+  levels.availability = expect.availability;
+  levels.latency = expect.latency;
+  levels.throughput = expect.throughput;
+  levels.lag = expect.lag;
+  levels.disk_free = expect.disk_free;
+  return expect != levels;
 }
 
 }  // namespace
@@ -130,9 +151,14 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
                                  ". Median round trips: ", RoundTrips(*regions),
                                  " (Azure, April 2024)."));
   }
-  const std::string missing = random ? "" : NotTried(kinds);
+  const std::string missing = NotTried(kinds, cells[0].scenario.faults);
   if (!missing.empty()) {
     lines.push_back(absl::StrCat("Not tried: ", missing, "."));
+  }
+  if (ExpectsMore(cells[0].scenario.expect)) {
+    lines.push_back(
+        "Of [expect], only availability, throughput, latency, lag and "
+        "disk_free apply. Use --need for guarantees.");
   }
   return lines;
 }

@@ -56,6 +56,22 @@ TEST(Tested, NamesTheFaultsThatWereNotTried) {
   EXPECT_EQ(power.find("a power loss", not_tried), std::string::npos) << power;
 }
 
+TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
+  const std::string text = TestedIn(
+      {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"slow-cpu\", "
+       "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"});
+  EXPECT_TRUE(absl::StrContains(text,
+                                "Not tried: a power loss, a network partition, "
+                                "a wrong clock, the loss of a disk."))
+      << text;
+}
+
+TEST(Tested, SaysThatOnlyServiceLevelsOfExpectApply) {
+  EXPECT_TRUE(
+      absl::StrContains(TestedIn({"expect.lost_acks = 0"}), "[expect]"));
+  EXPECT_FALSE(absl::StrContains(TestedIn({"expect.lag.max = 9"}), "[expect]"));
+}
+
 TEST(Tested, SaysWhichValuesDiffer) {
   const std::string text =
       TestedIn({"[workload]\nclients = 4\n", "[workload]\nclients = 8\n"});
@@ -89,6 +105,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       reports::ComparedRun run = SomeRun();
       run.dead = dead;
       run.defect = defect;
+      run.unmet = defect + dead;
       run.client_decides = !dead.empty();
       const auto back = DecodeComparedRun(EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
@@ -96,6 +113,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       EXPECT_EQ(back->digest, run.digest);
       EXPECT_EQ(back->dead, dead);
       EXPECT_EQ(back->defect, defect);
+      EXPECT_EQ(back->unmet, run.unmet);
       EXPECT_EQ(back->client_decides, run.client_decides);
       EXPECT_EQ(back->values, run.values);
       EXPECT_EQ(back->guarantees, run.guarantees);

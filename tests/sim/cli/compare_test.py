@@ -38,6 +38,16 @@ class Command(house.InScratch):
         self.assertIn("raft", runs[0])
         self.assertEqual(runs[0], runs[1])
 
+    def test_a_design_that_misses_a_service_level_is_refused(self):
+        _, data = compare(self.tiny, "--axis", "wal.delay=100us,50ms", "--seeds", "1",
+                          "--set", "expect.latency.p99=20ms")
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
+
+    def test_a_design_whose_disks_fill_just_before_the_end_is_refused(self):
+        _, data = compare("tests/testdata/cases/disks-fill-up.toml", "--seeds", "1",
+                          "--axis", "storage.engine=lsm", "--set", "run.length=6s")
+        self.assertIn("the disks were full", "".join(data["cells"][0]["dead"].values()))
+
     def test_a_cell_is_what_its_command_runs(self):
         _, data = compare(self.tiny, *self.AXIS)
         cell = data["cells"][1]
