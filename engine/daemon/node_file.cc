@@ -25,78 +25,71 @@ using settings::Value;
 
 const Table& ListenTable() {
   using S = Listening;
-  static const Table kTable{
-      .about = "Addresses of this node.",
-      .fields = {Value<TextCodec, &S::clients>("clients", "for Redis clients"),
-                 Value<TextCodec, &S::metrics>(
-                     "metrics",
-                     "HTTP, for /metrics and /health; \"\" turns it off")},
-      .defaults = settings::DefaultOf<S>};
+  static const Table kTable = settings::Section<S>(
+      "Addresses of this node.",
+      {Value<TextCodec, &S::clients>("clients", "for Redis clients"),
+       Value<TextCodec, &S::metrics>(
+           "metrics", "HTTP, for /metrics and /health; \"\" turns it off")});
   return kTable;
 }
 
 const Table& TlsTable() {
   using S = TlsFiles;
-  static const Table kTable{
-      .about = "Encrypted connections of clients and between nodes.",
-      .fields =
-          {Value<TextCodec, &S::certificate>("certificate",
-                                             "PEM file with the certificate of "
-                                             "this node; \"\" turns TLS off"),
-           Value<TextCodec, &S::key>("key", "PEM file with its private key"),
-           Value<TextCodec, &S::authority>(
-               "authority",
-               "PEM file with the certificate that has signed those of all "
-               "nodes; needed between nodes")},
-      .defaults = settings::DefaultOf<S>};
+  static const Table kTable = settings::Section<S>(
+      "Encrypted connections of clients and between nodes.",
+      {Value<TextCodec, &S::certificate>("certificate",
+                                         "PEM file with the certificate of "
+                                         "this node; \"\" turns TLS off"),
+       Value<TextCodec, &S::key>("key", "PEM file with its private key"),
+       Value<TextCodec, &S::authority>(
+           "authority",
+           "PEM file with the certificate that has signed those of all "
+           "nodes; needed between nodes")});
   return kTable;
 }
 
 const Table& NodeTable() {
   using S = NodeFile;
-  static const Table kTable{
-      .about = "A real node.",
-      .fields =
-          {Value<TextCodec, &S::log>("log",
-                                     "info, or components to log in detail, "
-                                     "such as replication,disk"),
-           Value<TextCodec, &S::members>(
-               "members",
-               "all nodes with their addresses for each other, such as "
-               "n1=127.0.0.1:7379 n2=127.0.0.1:7380; \"\" for a single node"),
-           Value<TextCodec, &S::split_at>(
-               "split_at",
-               "divides the keys among several groups, each with its own log: "
-               "\"m t\" makes three; equal on all nodes, and never changed"),
-           Value<TextCodec, &S::announce>(
-               "announce",
-               "the addresses of all nodes for clients, which CLUSTER SLOTS "
-               "shows, such as n1=127.0.0.1:6379 n2=127.0.0.1:6380"),
-           Value<FlagCodec, &S::redirect>(
-               "redirect",
-               "sends clients to the leader by -MOVED, as Redis Cluster does; "
-               "only for clients in cluster mode"),
-           Value<TextCodec, &S::password>(
-               "password",
-               "for Redis clients; required if other machines can reach "
-               "listen.clients"),
-           Value<TextCodec, &S::users>(
-               "users",
-               "more users, each as name:read:password or name:write:password; "
-               "write(orders:,stock:) allows only keys with these prefixes"),
-           Value<Count32, &S::format>("format",
-                                      "the newest format of the log that this "
-                                      "node may use; 0: all that "
-                                      "it knows. Write the present one before "
-                                      "an upgrade, to be able to "
-                                      "return to the former version"),
-           SubTable<&S::listen>("listen", ListenTable),
-           SubTable<&S::tls>("tls", TlsTable),
-           SubTable<&S::storage>("storage", settings::StorageTable),
-           SubTable<&S::wal>("wal", settings::WalTable),
-           SubTable<&S::replication>("replication",
-                                     settings::ReplicationTable)},
-      .defaults = settings::DefaultOf<S>};
+  static const Table kTable = settings::Section<S>(
+      "A real node.",
+      {Value<TextCodec, &S::log>("log",
+                                 "info, or components to log in detail, "
+                                 "such as replication,disk"),
+       Value<TextCodec, &S::members>(
+           "members",
+           "all nodes with their addresses for each other, such as "
+           "n1=127.0.0.1:7379 n2=127.0.0.1:7380; \"\" for a single node"),
+       Value<TextCodec, &S::split_at>(
+           "split_at",
+           "divides the keys among several groups, each with its own log: "
+           "\"m t\" makes three; equal on all nodes, and never changed"),
+       Value<TextCodec, &S::announce>(
+           "announce",
+           "the addresses of all nodes for clients, which CLUSTER SLOTS "
+           "shows, such as n1=127.0.0.1:6379 n2=127.0.0.1:6380"),
+       Value<FlagCodec, &S::redirect>(
+           "redirect",
+           "sends clients to the leader by -MOVED, as Redis Cluster does; "
+           "only for clients in cluster mode"),
+       Value<TextCodec, &S::password>(
+           "password",
+           "for Redis clients; required if other machines can reach "
+           "listen.clients"),
+       Value<TextCodec, &S::users>(
+           "users",
+           "more users, each as name:read:password or name:write:password; "
+           "write(orders:,stock:) allows only keys with these prefixes"),
+       Value<Count32, &S::format>("format",
+                                  "the newest format of the log that this "
+                                  "node may use; 0: all that "
+                                  "it knows. Write the present one before "
+                                  "an upgrade, to be able to "
+                                  "return to the former version"),
+       SubTable<&S::listen>("listen", ListenTable),
+       SubTable<&S::tls>("tls", TlsTable),
+       SubTable<&S::storage>("storage", settings::StorageTable),
+       SubTable<&S::wal>("wal", settings::WalTable),
+       SubTable<&S::replication>("replication", settings::ReplicationTable)});
   return kTable;
 }
 

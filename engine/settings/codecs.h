@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -328,6 +329,8 @@ Field ValueIn(Slice key, Slice about, Slice example = "") {
   f.textual = Codec::kTextual;
   f.about = about;
   f.example = example;
+  // A share is at most 100%, unless the field sets other bounds.
+  if (Codec::kType == ShareCodec::kType) f.bounds.high = kAlways;
   f.read = [](const DocValue& value, const Field& field, void* object,
               DiagnosticLog* log) {
     Codec::Read(value, field, &Follow<kPath...>(*static_cast<Object*>(object)),
@@ -411,6 +414,23 @@ template <typename T>
 const void* DefaultOf() {
   static const T kValue{};
   return &kValue;
+}
+
+// A table for the struct `S` that dumps write under a [header] of its own.
+template <typename S>
+Table Section(Slice about, std::vector<Field> fields) {
+  return {
+      .about = about, .fields = std::move(fields), .defaults = DefaultOf<S>};
+}
+
+// A table for the struct `S` that dumps write as { key = value, ... }.
+template <typename S>
+Table InlineTable(Slice about, std::vector<Field> fields,
+                  decltype(Table::finish) finish = nullptr) {
+  Table table = Section<S>(about, std::move(fields));
+  table.style = TableStyle::kInline;
+  table.finish = finish;
+  return table;
 }
 
 }  // namespace wringer::settings

@@ -68,32 +68,22 @@ void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
 
 const Table& TriggerTable() {
   using S = FaultTrigger;
-  static const Table kTable{
-      .about =
-          "What makes a fault fire, instead of a time. Takes one of the first "
-          "five keys.",
-      .style = TableStyle::kInline,
-      .fields =
-          {
-              Whole<OnMarkCodec>("mark",
-                                 "a mark (a rare path in the code) is reached",
-                                 "\"wal.torn_tail\""),
-              Whole<OnEventCodec>("event", "an event happens", "\"disk-sync\""),
-              Whole<OnRoleCodec>("role", "a node becomes leader or follower",
-                                 "\"leader\""),
-              Whole<OnFaultCodec>("fault", "the fault with this id fires",
-                                  "\"cut\""),
-              Whole<OnEndCodec>("ended", "the fault with this id ends",
-                                "\"cut\""),
-              Value<Maybe<TargetCodec>, &S::node>(
-                  "node", "only on this node; unset: on any node",
-                  "\"old-leader\""),
-              Value<Count64, &S::count>("count", "the n-th time").AtLeast(1),
-              Value<DurationCodec, &S::after>("after",
-                                              "how much later the fault fires"),
-          },
-      .defaults = DefaultOf<S>,
-      .finish = FinishTrigger};
+  static const Table kTable = InlineTable<S>(
+      "What makes a fault fire, instead of a time. Takes one of the first "
+      "five keys.",
+      {Whole<OnMarkCodec>("mark", "a mark (a rare path in the code) is reached",
+                          "\"wal.torn_tail\""),
+       Whole<OnEventCodec>("event", "an event happens", "\"disk-sync\""),
+       Whole<OnRoleCodec>("role", "a node becomes leader or follower",
+                          "\"leader\""),
+       Whole<OnFaultCodec>("fault", "the fault with this id fires", "\"cut\""),
+       Whole<OnEndCodec>("ended", "the fault with this id ends", "\"cut\""),
+       Value<Maybe<TargetCodec>, &S::node>(
+           "node", "only on this node; unset: on any node", "\"old-leader\""),
+       Value<Count64, &S::count>("count", "the n-th time").AtLeast(1),
+       Value<DurationCodec, &S::after>("after",
+                                       "how much later the fault fires")},
+      FinishTrigger);
   return kTable;
 }
 
@@ -177,16 +167,13 @@ const std::vector<Field>& NetworkFields() {
                                              "\"10ms..50ms\"")
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::loss>("loss", "messages lost", "\"20%\"")
-          .Between(0, kAlways)
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::duplicate>(
           "duplicate", "messages that arrive twice", "\"5%\"")
-          .Between(0, kAlways)
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::reorder>(
           "reorder", "messages that take a detour (network.order = \"any\")",
           "\"5%\"")
-          .Between(0, kAlways)
           .For(kLinks),
       Value<NewBandwidthCodec, &S::link, &L::bandwidth>(
           "bandwidth", "limits the bandwidth of the link", "\"1Mbit/s\"")
@@ -205,7 +192,6 @@ const std::vector<Field>& NodeFields() {
   static const std::vector<Field> kFields = {
       Value<ShareCodec, &S::keep>(
           "keep", "probability that an unsynced piece survives", "\"50%\"")
-          .Between(0, kAlways)
           .For(Of(K::kPowerLoss, K::kOsCrash)),
       Value<Count64, &S::state>(
           "state",
@@ -332,15 +318,11 @@ const Table& FaultTable() {
 
 const Table& FaultsTable() {
   using S = FaultsSpec;
-  static const Table kTable{
-      .about = "The faults of the run.",
-      .fields =
-          {
-              Rows<&S::timeline>("timeline", FaultTable,
-                                 "explicit faults, one per line"),
-              SubTable<&S::random>("random", RandomFaultsTable),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable =
+      Section<S>("The faults of the run.",
+                 {Rows<&S::timeline>("timeline", FaultTable,
+                                     "explicit faults, one per line"),
+                  SubTable<&S::random>("random", RandomFaultsTable)});
   return kTable;
 }
 

@@ -25,10 +25,7 @@ std::vector<Field> KindFields(std::vector<Field> more) {
 // One kind of random fault: weight, duration, and its own parameters.
 template <typename S>
 Table KindTable(Slice about, std::vector<Field> more) {
-  return {.about = about,
-          .style = TableStyle::kInline,
-          .fields = KindFields<S>(std::move(more)),
-          .defaults = DefaultOf<S>};
+  return InlineTable<S>(about, KindFields<S>(std::move(more)));
 }
 
 const Table& PlainTable() {
@@ -42,8 +39,7 @@ const Table& PowerLossTable() {
   static const Table kTable =
       KindTable<S>("Faults that lose the page cache.",
                    {Value<ShareCodec, &S::keep>(
-                        "keep", "probability that an unsynced piece survives")
-                        .Between(0, kAlways)});
+                       "keep", "probability that an unsynced piece survives")});
   return kTable;
 }
 
@@ -60,13 +56,11 @@ const Table& LinkFaultTable() {
   static const Table kTable = KindTable<S>(
       "Bad links.",
       {Value<DelayCodec, &S::delay>("delay", "added to the latency"),
-       Value<ShareCodec, &S::loss>("loss", "messages lost").Between(0, kAlways),
+       Value<ShareCodec, &S::loss>("loss", "messages lost"),
        Value<ShareCodec, &S::duplicate>("duplicate",
-                                        "messages that arrive twice")
-           .Between(0, kAlways),
+                                        "messages that arrive twice"),
        Value<ShareCodec, &S::hold>(
-           "hold", "share of link faults that hold messages instead")
-           .Between(0, kAlways)});
+           "hold", "share of link faults that hold messages instead")});
   return kTable;
 }
 
@@ -126,13 +120,13 @@ const Table& BitRotTable() {
 
 const Table& LostWriteTable() {
   using S = RandomLostWrite;
-  static const Table kTable = KindTable<S>(
-      "Writes that a disk reports as synced, and loses.",
-      {Value<CountRangeCodec, &S::writes>("writes", "how many")
-           .Between(1, 1'000'000),
-       Value<ShareCodec, &S::misdirected>(
-           "misdirected", "share of faults whose bytes overwrite another page")
-           .Between(0, kAlways)});
+  static const Table kTable =
+      KindTable<S>("Writes that a disk reports as synced, and loses.",
+                   {Value<CountRangeCodec, &S::writes>("writes", "how many")
+                        .Between(1, 1'000'000),
+                    Value<ShareCodec, &S::misdirected>(
+                        "misdirected",
+                        "share of faults whose bytes overwrite another page")});
   return kTable;
 }
 
@@ -145,30 +139,23 @@ const Table& MisdirectedReadTable() {
        Value<ShareCodec, &S::sticky>(
            "sticky",
            "share of faults after which these places stay wrong until they are "
-           "rewritten")
-           .Between(0, kAlways)});
+           "rewritten")});
   return kTable;
 }
 
 const Table& AtMostTable() {
   using S = FaultLimits;
-  static const Table kTable{
-      .about = "What may be wrong at the same time.",
-      .style = TableStyle::kInline,
-      .fields =
-          {
-              Value<NodeLimitCodec, &S::down>(
-                  "down", "nodes crashed, without power, paused or wiped")
-                  .Between(0, 999),
-              Value<Count32, &S::partitions>("partitions", "at one time")
-                  .Between(0, 100),
-              Value<Count32, &S::wiped>("wiped", "in the whole run")
-                  .Between(0, 999),
-              Value<FlagCodec, &S::with_timeline>(
-                  "with_timeline",
-                  "random faults leave room for those of the timeline"),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable = InlineTable<S>(
+      "What may be wrong at the same time.",
+      {Value<NodeLimitCodec, &S::down>(
+           "down", "nodes crashed, without power, paused or wiped")
+           .Between(0, 999),
+       Value<Count32, &S::partitions>("partitions", "at one time")
+           .Between(0, 100),
+       Value<Count32, &S::wiped>("wiped", "in the whole run").Between(0, 999),
+       Value<FlagCodec, &S::with_timeline>(
+           "with_timeline",
+           "random faults leave room for those of the timeline")});
   return kTable;
 }
 
@@ -176,48 +163,42 @@ const Table& AtMostTable() {
 
 const Table& RandomFaultsTable() {
   using S = RandomFaultsSpec;
-  static const Table kTable{
-      .about =
-          "Random faults, drawn from the seed before the run starts. A kind "
-          "that is not named never happens.",
-      .fields =
-          {
-              Value<DurationCodec, &S::from>(
-                  "from", "no fault begins before this time", "\"5s\""),
-              Value<Maybe<DurationCodec>, &S::until>(
-                  "until", "no fault begins after this time; unset: run.length",
-                  "\"28s\""),
-              Value<DurationRangeCodec, &S::gap>("gap", "between two faults")
-                  .AtLeast(1),
-              SubTable<&S::at_most>("at_most", AtMostTable),
-              Value<ShareCodec, &S::config>(
-                  "config",
-                  "share of node faults that hit a member of a raft config "
-                  "service")
-                  .Between(0, kAlways),
-              SubTable<&S::crash>("crash", PlainTable),
-              SubTable<&S::power_loss>("power-loss", PowerLossTable),
-              SubTable<&S::pause>("pause", PlainTable),
-              SubTable<&S::wipe>("wipe", PlainTable),
-              SubTable<&S::partition>("partition", PartitionTable),
-              SubTable<&S::link>("link", LinkFaultTable),
-              SubTable<&S::clock_step>("clock-step", ClockStepTable),
-              SubTable<&S::clock_drift>("clock-drift", ClockDriftTable),
-              SubTable<&S::clock_freeze>("clock-freeze", PlainTable),
-              SubTable<&S::disk_full>("disk-full", PlainTable),
-              SubTable<&S::io_error>("io-error", IoErrorTable),
-              SubTable<&S::slow_disk>("slow-disk", SlowDiskTable),
-              SubTable<&S::bit_rot>("bit-rot", BitRotTable),
-              SubTable<&S::io_hang>("io-hang", IoHangTable),
-              SubTable<&S::lost_write>("lost-write", LostWriteTable),
-              SubTable<&S::os_crash>("os-crash", PowerLossTable),
-              SubTable<&S::bad_sector>("bad-sector", PlainTable),
-              SubTable<&S::ignored_sync>("ignored-sync", PlainTable),
-              SubTable<&S::old_disk>("old-disk", PlainTable),
-              SubTable<&S::misdirected_read>("misdirected-read",
-                                             MisdirectedReadTable),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable = Section<S>(
+      "Random faults, drawn from the seed before the run starts. A kind "
+      "that is not named never happens.",
+      {Value<DurationCodec, &S::from>(
+           "from", "no fault begins before this time", "\"5s\""),
+       Value<Maybe<DurationCodec>, &S::until>(
+           "until", "no fault begins after this time; unset: run.length",
+           "\"28s\""),
+       Value<DurationRangeCodec, &S::gap>("gap", "between two faults")
+           .AtLeast(1),
+       SubTable<&S::at_most>("at_most", AtMostTable),
+       Value<ShareCodec, &S::config>(
+           "config",
+           "share of node faults that hit a member of a raft config "
+           "service"),
+       SubTable<&S::crash>("crash", PlainTable),
+       SubTable<&S::power_loss>("power-loss", PowerLossTable),
+       SubTable<&S::pause>("pause", PlainTable),
+       SubTable<&S::wipe>("wipe", PlainTable),
+       SubTable<&S::partition>("partition", PartitionTable),
+       SubTable<&S::link>("link", LinkFaultTable),
+       SubTable<&S::clock_step>("clock-step", ClockStepTable),
+       SubTable<&S::clock_drift>("clock-drift", ClockDriftTable),
+       SubTable<&S::clock_freeze>("clock-freeze", PlainTable),
+       SubTable<&S::disk_full>("disk-full", PlainTable),
+       SubTable<&S::io_error>("io-error", IoErrorTable),
+       SubTable<&S::slow_disk>("slow-disk", SlowDiskTable),
+       SubTable<&S::bit_rot>("bit-rot", BitRotTable),
+       SubTable<&S::io_hang>("io-hang", IoHangTable),
+       SubTable<&S::lost_write>("lost-write", LostWriteTable),
+       SubTable<&S::os_crash>("os-crash", PowerLossTable),
+       SubTable<&S::bad_sector>("bad-sector", PlainTable),
+       SubTable<&S::ignored_sync>("ignored-sync", PlainTable),
+       SubTable<&S::old_disk>("old-disk", PlainTable),
+       SubTable<&S::misdirected_read>("misdirected-read",
+                                      MisdirectedReadTable)});
   return kTable;
 }
 

@@ -55,33 +55,23 @@ struct RegionsCodec {
 
 const Table& LinkTable() {
   using S = LinkSpec;
-  static const Table kTable{
-      .about = "Overrides of single links; later entries win.",
-      .style = TableStyle::kInline,
-      .fields =
-          {
-              Value<TargetListCodec, &S::between>(
-                  "between", "two targets: every pair across them, both ways",
-                  "[\"zone:east\", \"zone:west\"]"),
-              Value<TargetListCodec, &S::from>("from", "one way: the senders",
-                                               "\"n5\""),
-              Value<TargetListCodec, &S::to>("to", "one way: the receivers",
-                                             "\"n1\""),
-              Value<Maybe<DelayCodec>, &S::latency>("latency", "as above",
-                                                    "\"28ms..34ms\""),
-              Value<Maybe<ShareCodec>, &S::loss>("loss", "as above", "\"1%\"")
-                  .Between(0, kAlways),
-              Value<Maybe<ShareCodec>, &S::duplicate>("duplicate", "as above",
-                                                      "\"1%\"")
-                  .Between(0, kAlways),
-              Value<Maybe<ShareCodec>, &S::reorder>("reorder", "as above",
-                                                    "\"1%\"")
-                  .Between(0, kAlways),
-              Value<Maybe<BandwidthCodec>, &S::bandwidth>(
-                  "bandwidth", "as above", "\"10Mbit/s\""),
-          },
-      .defaults = DefaultOf<S>,
-      .finish = FinishLink};
+  static const Table kTable = InlineTable<S>(
+      "Overrides of single links; later entries win.",
+      {Value<TargetListCodec, &S::between>(
+           "between", "two targets: every pair across them, both ways",
+           "[\"zone:east\", \"zone:west\"]"),
+       Value<TargetListCodec, &S::from>("from", "one way: the senders",
+                                        "\"n5\""),
+       Value<TargetListCodec, &S::to>("to", "one way: the receivers", "\"n1\""),
+       Value<Maybe<DelayCodec>, &S::latency>("latency", "as above",
+                                             "\"28ms..34ms\""),
+       Value<Maybe<ShareCodec>, &S::loss>("loss", "as above", "\"1%\""),
+       Value<Maybe<ShareCodec>, &S::duplicate>("duplicate", "as above",
+                                               "\"1%\""),
+       Value<Maybe<ShareCodec>, &S::reorder>("reorder", "as above", "\"1%\""),
+       Value<Maybe<BandwidthCodec>, &S::bandwidth>("bandwidth", "as above",
+                                                   "\"10Mbit/s\"")},
+      FinishLink);
   return kTable;
 }
 
@@ -90,46 +80,36 @@ const Table& LinkTable() {
 const Table& NetworkTable() {
   using S = NetworkSpec;
   using Q = LinkQuality;
-  static const Table kTable{
-      .about =
-          "The message bus. `profile` sets every value below it; keys written "
-          "beside it win.",
-      .fields =
-          {
-              Whole<NetworkProfileCodec>("profile",
-                                         "where the values below start from"),
-              Whole<RegionsCodec>("regions",
-                                  "where nodes and clients are, in turn: three "
-                                  "regions, with published delays between them",
-                                  "\"three-continents\""),
-              Value<ChoiceCodec<MessageOrder>, &S::order>(
-                  "order",
-                  "whether messages on one link may overtake each other"),
-              Value<DelayCodec, &S::quality, &Q::latency>(
-                  "latency",
-                  "time on the wire: uniform, plus an exponential tail",
-                  "\"1ms..3ms + exp 500us\""),
-              Value<ShareCodec, &S::quality, &Q::loss>("loss", "messages lost")
-                  .Between(0, kAlways),
-              Value<ShareCodec, &S::quality, &Q::duplicate>(
-                  "duplicate", "messages that arrive twice")
-                  .Between(0, kAlways),
-              Value<ShareCodec, &S::quality, &Q::reorder>(
-                  "reorder", "messages that take a detour (order = \"any\")")
-                  .Between(0, kAlways),
-              Value<DurationCodec, &S::quality, &Q::reorder_by>(
-                  "reorder_by", "longest detour"),
-              Value<BandwidthCodec, &S::quality, &Q::bandwidth>(
-                  "bandwidth", "of each directed link", "\"1Gbit/s\""),
-              Value<Maybe<BandwidthCodec>, &S::port>(
-                  "port",
-                  "what a node can send in a second, to all others together; "
-                  "unset: unlimited",
-                  "\"1Gbit/s\""),
-              Rows<&S::links>("links", LinkTable,
-                              "overrides of single links; later ones win"),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable = Section<S>(
+      "The message bus. `profile` sets every value below it; keys written "
+      "beside it win.",
+      {Whole<NetworkProfileCodec>("profile",
+                                  "where the values below start from"),
+       Whole<RegionsCodec>("regions",
+                           "where nodes and clients are, in turn: three "
+                           "regions, with published delays between them",
+                           "\"three-continents\""),
+       Value<ChoiceCodec<MessageOrder>, &S::order>(
+           "order", "whether messages on one link may overtake each other"),
+       Value<DelayCodec, &S::quality, &Q::latency>(
+           "latency", "time on the wire: uniform, plus an exponential tail",
+           "\"1ms..3ms + exp 500us\""),
+       Value<ShareCodec, &S::quality, &Q::loss>("loss", "messages lost"),
+       Value<ShareCodec, &S::quality, &Q::duplicate>(
+           "duplicate", "messages that arrive twice"),
+       Value<ShareCodec, &S::quality, &Q::reorder>(
+           "reorder", "messages that take a detour (order = \"any\")"),
+       Value<DurationCodec, &S::quality, &Q::reorder_by>("reorder_by",
+                                                         "longest detour"),
+       Value<BandwidthCodec, &S::quality, &Q::bandwidth>(
+           "bandwidth", "of each directed link", "\"1Gbit/s\""),
+       Value<Maybe<BandwidthCodec>, &S::port>(
+           "port",
+           "what a node can send in a second, to all others together; "
+           "unset: unlimited",
+           "\"1Gbit/s\""),
+       Rows<&S::links>("links", LinkTable,
+                       "overrides of single links; later ones win")});
   return kTable;
 }
 
@@ -162,8 +142,7 @@ const Table& DiskTable() {
               Value<ShareCodec, &S::torn_garbage>(
                   "torn_garbage",
                   "sectors being written at a power loss that become garbage",
-                  "\"10%\"")
-                  .Between(0, kAlways),
+                  "\"10%\""),
               Value<FlagCodec, &S::neighbour_damage>(
                   "neighbour_damage",
                   "a power loss during a write may also damage the bytes "
@@ -203,37 +182,29 @@ const Table& DiskTable() {
 const Table& ClocksTable() {
   using S = ClockSpec;
   constexpr std::int64_t kDay = std::int64_t{86'400} * kSecond;
-  static const Table kTable{
-      .about = "The nodes' clocks; drawn once per node.",
-      .fields =
-          {
-              Value<DurationRangeCodec, &S::offset>(
-                  "offset", "of the wall clock", "\"-5ms..5ms\"")
-                  .Between(-kDay, kDay),
-              Value<RateErrorRangeCodec, &S::drift>(
-                  "drift", "rate error of both clocks", "\"-80ppm..80ppm\"")
-                  .Between(-500'000, 500'000),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable =
+      Section<S>("The nodes' clocks; drawn once per node.",
+                 {Value<DurationRangeCodec, &S::offset>(
+                      "offset", "of the wall clock", "\"-5ms..5ms\"")
+                      .Between(-kDay, kDay),
+                  Value<RateErrorRangeCodec, &S::drift>(
+                      "drift", "rate error of both clocks", "\"-80ppm..80ppm\"")
+                      .Between(-500'000, 500'000)});
   return kTable;
 }
 
 const Table& CpuTable() {
   using S = CpuSpec;
-  static const Table kTable{
-      .about = "CPU time of a node's work. Every node has one core.",
-      .fields =
-          {
-              Value<DurationCodec, &S::message>("message",
-                                                "per message sent or handled")
-                  .Between(0, kSecond),
-              Value<DurationCodec, &S::apply>("apply", "per command executed")
-                  .Between(0, kSecond),
-              Value<DurationCodec, &S::kib>(
-                  "kib", "per KiB encoded, decoded or checksummed")
-                  .Between(0, kSecond),
-          },
-      .defaults = DefaultOf<S>};
+  static const Table kTable = Section<S>(
+      "CPU time of a node's work. Every node has one core.",
+      {Value<DurationCodec, &S::message>("message",
+                                         "per message sent or handled")
+           .Between(0, kSecond),
+       Value<DurationCodec, &S::apply>("apply", "per command executed")
+           .Between(0, kSecond),
+       Value<DurationCodec, &S::kib>("kib",
+                                     "per KiB encoded, decoded or checksummed")
+           .Between(0, kSecond)});
   return kTable;
 }
 
