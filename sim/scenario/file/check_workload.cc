@@ -8,17 +8,15 @@
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
 
 namespace wringer::sim {
 namespace {
 
 using Write = WriteLevelSpec::Kind;
 
-constexpr Slice kWriteNames[] = {"default", "mem",    "os",  "local",
-                                 "k",       "quorum", "all", "any"};
-
 Slice NameOfLevel(Write level) {
-  return kWriteNames[static_cast<std::size_t>(level)];
+  return kWriteLevels[static_cast<std::size_t>(level)];
 }
 
 // Only nodes that store the key count as copies for k(COUNT).

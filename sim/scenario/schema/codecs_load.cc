@@ -30,8 +30,6 @@ std::optional<Slice> Argument(Slice text, Slice word) {
 
 constexpr Slice kReadLevels[] = {"local", "session", "bounded", "leader",
                                  "lease", "quorum",  "strong"};
-constexpr Slice kWriteLevels[] = {"default", "mem",    "os",  "local",
-                                  "k",       "quorum", "all", "any"};
 
 template <std::size_t n>
 std::optional<std::size_t> IndexOf(const Slice (&words)[n], Slice word) {

@@ -68,12 +68,33 @@ WR_CODEC(WriteLevelCodec, WriteLevelSpec, "write level", true);
 WR_CODEC(CountRangeCodec, CountRange, "integer range", true);
 
 // --- Triggers: each also sets the kind of the trigger ---
-WR_CODEC(AtCodec, FaultTrigger, "duration", true);
 WR_CODEC(OnMarkCodec, FaultTrigger, "mark", true);
-WR_CODEC(OnEventCodec, FaultTrigger, "choice", true);
 WR_CODEC(OnRoleCodec, FaultTrigger, "choice", true);
-WR_CODEC(OnFaultCodec, FaultTrigger, "fault id", true);
-WR_CODEC(OnEndCodec, FaultTrigger, "fault id", true);
+// A trigger of the kind `kKind`, whose value is `kMember`.
+template <FaultTrigger::Kind kKind, typename Codec, auto kMember>
+struct TriggerCodec : Codec {
+  using Type = FaultTrigger;
+  static void Read(const DocValue& value, const Field& field, Type* out,
+                   DiagnosticLog* log) {
+    out->kind = kKind;
+    Codec::Read(value, field, &(out->*kMember), log);
+  }
+  static std::optional<std::string> Write(const Type& value) {
+    return value.kind == kKind ? Codec::Write(value.*kMember) : std::nullopt;
+  }
+};
+struct FaultIdCodec : TextCodec {
+  static constexpr Slice kType = "fault id";
+};
+using AtCodec =
+    TriggerCodec<FaultTrigger::Kind::kAt, DurationCodec, &FaultTrigger::at>;
+using OnEventCodec =
+    TriggerCodec<FaultTrigger::Kind::kEvent, ChoiceCodec<FaultEvent>,
+                 &FaultTrigger::event>;
+using OnFaultCodec = TriggerCodec<FaultTrigger::Kind::kFault, FaultIdCodec,
+                                  &FaultTrigger::fault>;
+using OnEndCodec =
+    TriggerCodec<FaultTrigger::Kind::kEnd, FaultIdCodec, &FaultTrigger::fault>;
 
 // --- The matrix ---
 using Settings = std::vector<std::pair<std::string, std::string>>;
@@ -82,6 +103,10 @@ WR_CODEC(AxesCodec, std::vector<MatrixSpec::Axis>, "table of value lists",
 WR_CODEC(BaselineCodec, Settings, "table of values", false);
 
 #undef WR_CODEC
+
+// In the order of WriteLevelSpec::Kind.
+inline constexpr Slice kWriteLevels[] = {"default", "mem",    "os",  "local",
+                                         "k",       "quorum", "all", "any"};
 
 // "1ms..3ms + exp 500us"
 Mistake ParseDelay(Slice text, Delay* delay);

@@ -1,7 +1,7 @@
 // Checks across the keys of one fault.
 #include "absl/strings/str_cat.h"
 #include "sim/scenario/schema/codecs_special.h"
-#include "sim/scenario/schema/schema_faults.h"
+#include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
 namespace {

@@ -24,11 +24,16 @@ const Table& ClocksTable();
 const Table& CpuTable();
 const Table& WorkloadTable();
 const Table& FaultsTable();
+const Table& RandomFaultsTable();
 const Table& ExpectTable();
 const Table& DeploymentTable();
 const Table& RegressionTable();
 const Table& CapsuleTable();
 const Table& MatrixTable();
+
+// Checks that the keys of one fault fit together. Also sets the shape of a
+// partition.
+void FinishFault(const DocValue& row, void* fault, DiagnosticLog* log);
 
 inline const Field* FindField(Slice path) {
   return settings::FindField(ScenarioTable(), path);

@@ -1,6 +1,5 @@
 // The keys of [faults]: the timeline and its triggers. Which keys a fault takes
 // depends on its kind.
-#include "sim/scenario/schema/schema_faults.h"
 
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"

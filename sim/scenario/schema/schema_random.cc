@@ -2,7 +2,6 @@
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
-#include "sim/scenario/schema/schema_faults.h"
 
 namespace wringer::sim {
 namespace {
