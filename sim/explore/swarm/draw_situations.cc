@@ -47,29 +47,6 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// One random stream per situation, numbered after those of draw_moments.cc.
-constexpr std::uint64_t kLateStream = 2000;
-constexpr std::uint64_t kClientStream = 2001;
-constexpr std::uint64_t kQuietStream = 2002;
-constexpr std::uint64_t kBridgeStream = 2003;
-constexpr std::uint64_t kRollingStream = 2004;
-constexpr std::uint64_t kSlowWorkStream = 2005;
-constexpr std::uint64_t kReturnStream = 2006;
-constexpr std::uint64_t kOutrunStream = 2007;
-constexpr std::uint64_t kAmnesiaStream = 2008;
-constexpr std::uint64_t kMoveStream = 2009;
-constexpr std::uint64_t kTablesStream = 2010;
-constexpr std::uint64_t kUpgradeStream = 2011;
-constexpr std::uint64_t kLeftOutStream = 2012;
-constexpr std::uint64_t kTightStream = 2013;
-constexpr std::uint64_t kSegmentsStream = 2014;
-constexpr std::uint64_t kRollbackStream = 2015;
-constexpr std::uint64_t kDeafMoveStream = 2016;
-constexpr std::uint64_t kCopiesStream = 2017;
-constexpr std::uint64_t kPartsStream = 2018;
-constexpr std::uint64_t kSlowCpuStream = 2019;
-constexpr std::uint64_t kSuspectStream = 2020;
-
 FaultSpec Fault(std::string name, FaultKind kind, Nanos length) {
   FaultSpec fault;
   fault.id = absl::StrCat(kMomentPrefix, name);
@@ -91,8 +68,7 @@ void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
   fault->trigger.after = after;
 }
 
-void DrawLateAnswers(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kLateStream);
+void DrawLateAnswers(Draw draw, Scenario* s) {
   const bool on = draw.Percent(25);
   if (!on || !DesignOf(*s).facts().leader_changes) return;
   FaultSpec late =
@@ -120,8 +96,7 @@ void DrawLateAnswers(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawClientPauses(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kClientStream);
+void DrawClientPauses(Draw draw, Scenario* s) {
   const bool on = draw.Percent(30);
   const std::uint32_t count = draw.Count(1, 3);
   for (std::uint32_t i = 1; on && i <= count; ++i) {
@@ -134,8 +109,7 @@ void DrawClientPauses(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawQuietPhase(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kQuietStream);
+void DrawQuietPhase(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   FaultSpec quiet =
       Fault("quiet", FaultKind::kPause, draw.Between(500, 2500) * kMillisecond);
@@ -144,8 +118,7 @@ void DrawQuietPhase(std::uint64_t seed, Scenario* s) {
   if (on) s->faults.timeline.push_back(std::move(quiet));
 }
 
-void DrawBridgeRestart(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kBridgeStream);
+void DrawBridgeRestart(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   const auto bridge = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec cut = Fault("bridge", FaultKind::kPartition,
@@ -153,10 +126,10 @@ void DrawBridgeRestart(std::uint64_t seed, Scenario* s) {
   cut.partition.shape = PartitionShape::kBridge;
   cut.partition.bridge = bridge;
   StrikesAt(draw.Moment(s->run.length * 3 / 4), &cut);
+  const Nanos down = draw.Between(5, 300) * kMillisecond;
   FaultSpec restart =
       Fault("bridge-restart",
-            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss,
-            draw.Between(5, 300) * kMillisecond);
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
   restart.nodes = {bridge};
   Follows(cut, FaultTrigger::Kind::kFault, draw.Between(20, 400) * kMillisecond,
           &restart);
@@ -165,25 +138,23 @@ void DrawBridgeRestart(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(restart));
 }
 
-void DrawUpgrade(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kUpgradeStream);
+void DrawUpgrade(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   if (!on || !DesignOf(*s).facts().has_log) return;
   s->cluster.upgrade = true;
   s->workload.newest = true;
 }
 
-void DrawRollingFailures(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kRollingStream);
+void DrawRollingFailures(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15) || s->cluster.upgrade;
   const std::uint32_t count = draw.Count(2, 2 * s->cluster.nodes);
   const std::uint32_t first = draw.Count(0, s->cluster.nodes - 1);
   FaultSpec last;
   for (std::uint32_t i = 0; on && i < count; ++i) {
-    FaultSpec falls =
-        Fault(absl::StrCat("rolling-", i + 1),
-              draw.Percent(60) ? FaultKind::kCrash : FaultKind::kPowerLoss,
-              draw.Between(20, 500) * kMillisecond);
+    const Nanos down = draw.Between(20, 500) * kMillisecond;
+    FaultSpec falls = Fault(
+        absl::StrCat("rolling-", i + 1),
+        draw.Percent(60) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
     falls.nodes = {Target::Node(NodeId(1 + (first + i) % s->cluster.nodes))};
     const Nanos after = draw.Between(0, 60) * kMillisecond;
     if (i == 0) {
@@ -196,8 +167,7 @@ void DrawRollingFailures(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawSlowWork(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kSlowWorkStream);
+void DrawSlowWork(Draw draw, Scenario* s) {
   const std::uint32_t count = draw.Count(1, 3);
   for (std::uint32_t i = 1; HasLargeState(s->workload) && i <= count; ++i) {
     const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
@@ -216,8 +186,7 @@ void DrawSlowWork(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawSlowCpu(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kSlowCpuStream);
+void DrawSlowCpu(Draw draw, Scenario* s) {
   const bool on = draw.Percent(10);
   FaultSpec hot =
       Fault("hot", FaultKind::kSlowCpu, draw.Between(200, 2000) * kMillisecond);
@@ -229,8 +198,7 @@ void DrawSlowCpu(std::uint64_t seed, Scenario* s) {
   if (on) s->faults.timeline.push_back(std::move(hot));
 }
 
-void DrawSuspect(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kSuspectStream);
+void DrawSuspect(Draw draw, Scenario* s) {
   const bool on = draw.Percent(50);
   const DetectorOptions& detector = s->replication.detector;
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
@@ -252,8 +220,7 @@ void DrawSuspect(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(restart));
 }
 
-void DrawReturn(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kReturnStream);
+void DrawReturn(Draw draw, Scenario* s) {
   const bool on = draw.Percent(20);
   if (!on || !DesignOf(*s).facts().leader_changes) return;
   FaultSpec cut = Fault("return", FaultKind::kPartition,
@@ -261,9 +228,10 @@ void DrawReturn(std::uint64_t seed, Scenario* s) {
   cut.partition.shape = PartitionShape::kIsolate;
   cut.partition.isolate = {Target::Of(Role::kLeader)};
   StrikesAt(draw.Moment(s->run.length * 2 / 3), &cut);
-  FaultSpec fails = Fault(
-      "return-fails", draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPause,
-      draw.Between(200, 1500) * kMillisecond);
+  const Nanos down = draw.Between(200, 1500) * kMillisecond;
+  FaultSpec fails =
+      Fault("return-fails",
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPause, down);
   fails.nodes = {Target::Of(Role::kLeader)};
   Follows(cut, FaultTrigger::Kind::kEnd, draw.Between(0, 10) * kMillisecond,
           &fails);
@@ -271,8 +239,7 @@ void DrawReturn(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(fails));
 }
 
-void DrawOutrun(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kOutrunStream);
+void DrawOutrun(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec cut =
@@ -293,8 +260,7 @@ void DrawOutrun(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(fails));
 }
 
-void DrawAmnesia(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kAmnesiaStream);
+void DrawAmnesia(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   FaultSpec late = Fault("amnesia", FaultKind::kLink,
                          draw.Between(200, 1500) * kMillisecond);
@@ -324,8 +290,7 @@ void StrikesInChange(Draw* draw, const Scenario& s, FaultSpec* fault) {
   fault->trigger.after = draw->Between(0, 5) * kMillisecond;
 }
 
-void DrawChanges(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kMoveStream);
+void DrawChanges(Draw draw, Scenario* s) {
   const std::uint32_t which = draw.Count(0, 99);
   const NodeId node(draw.Count(1, s->cluster.nodes));
   FaultSpec deaf =
@@ -355,8 +320,7 @@ void DrawChanges(std::uint64_t seed, Scenario* s) {
 
 // Replies are lost while a shard moves. So clients send retries to the new
 // owner, although the old owner has already executed these requests.
-void DrawDeafMoves(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kDeafMoveStream);
+void DrawDeafMoves(Draw draw, Scenario* s) {
   const bool on = s->cluster.groups > 1 && draw.Percent(60);
   const std::uint32_t rounds = draw.Count(1, 4);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
@@ -379,8 +343,7 @@ void DrawDeafMoves(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawLateCopies(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kCopiesStream);
+void DrawLateCopies(Draw draw, Scenario* s) {
   const bool on = draw.Percent(12);
   FaultSpec copies =
       Fault("copies", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
@@ -394,8 +357,7 @@ void DrawLateCopies(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(copies));
 }
 
-void DrawLateParts(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kPartsStream);
+void DrawLateParts(Draw draw, Scenario* s) {
   const bool on = draw.Percent(25);
   FaultSpec parts =
       Fault("parts", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
@@ -410,8 +372,7 @@ void DrawLateParts(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(parts));
 }
 
-void DrawTableErrors(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kTablesStream);
+void DrawTableErrors(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec error = Fault("tables", FaultKind::kIoError,
@@ -433,8 +394,7 @@ void DrawTableErrors(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(restart));
 }
 
-void DrawLeftOut(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kLeftOutStream);
+void DrawLeftOut(Draw draw, Scenario* s) {
   const bool on = draw.Percent(30);
   FaultSpec cut = Fault("left-out", FaultKind::kPartition,
                         draw.Between(1000, 3000) * kMillisecond);
@@ -453,8 +413,7 @@ void DrawLeftOut(std::uint64_t seed, Scenario* s) {
   s->faults.timeline.push_back(std::move(cut));
 }
 
-void DrawTightLeases(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kTightStream);
+void DrawTightLeases(Draw draw, Scenario* s) {
   const bool on = draw.Percent(12);
   constexpr Ppm kBounds[] = {1'000, 20'000, 100'000};
   const Ppm bound = draw.Of(kBounds);
@@ -490,8 +449,7 @@ void DrawTightLeases(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void DrawSmallSegments(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kSegmentsStream);
+void DrawSmallSegments(Draw draw, Scenario* s) {
   const bool on = draw.Percent(10);
   const std::uint64_t largest = draw.Doubling(1 * kKiB, 4 * kKiB);
   if (!on) return;
@@ -501,8 +459,7 @@ void DrawSmallSegments(std::uint64_t seed, Scenario* s) {
   s->workload.mix.put = 80;
 }
 
-void DrawRollbackJournal(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kMoments, kRollbackStream);
+void DrawRollbackJournal(Draw draw, Scenario* s) {
   const bool on = draw.Percent(4);
   constexpr JournalMode kModes[] = {
       JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist};
@@ -512,30 +469,33 @@ void DrawRollbackJournal(std::uint64_t seed, Scenario* s) {
   s->storage.sqlite.journal_mode = mode;
 }
 
+struct Situation {
+  void (*draw)(Draw, Scenario*);
+  // Its own random stream, numbered after those of draw_moments.cc.
+  std::uint64_t stream;
+};
+
+// The order matters, because a situation sees what earlier ones have changed.
+constexpr Situation kSituations[] = {
+    {DrawLateAnswers, 2000},    {DrawClientPauses, 2001},
+    {DrawQuietPhase, 2002},     {DrawBridgeRestart, 2003},
+    {DrawUpgrade, 2011},        {DrawRollingFailures, 2004},
+    {DrawSlowWork, 2005},       {DrawSlowCpu, 2019},
+    {DrawSuspect, 2020},        {DrawReturn, 2006},
+    {DrawOutrun, 2007},         {DrawAmnesia, 2008},
+    {DrawChanges, 2009},        {DrawDeafMoves, 2016},
+    {DrawLateCopies, 2017},     {DrawLateParts, 2018},
+    {DrawTableErrors, 2010},    {DrawLeftOut, 2012},
+    {DrawTightLeases, 2013},    {DrawSmallSegments, 2014},
+    {DrawRollbackJournal, 2015}};
+
 }  // namespace
 
 void DrawSituations(std::uint64_t seed, Scenario* scenario) {
-  DrawLateAnswers(seed, scenario);
-  DrawClientPauses(seed, scenario);
-  DrawQuietPhase(seed, scenario);
-  DrawBridgeRestart(seed, scenario);
-  DrawUpgrade(seed, scenario);
-  DrawRollingFailures(seed, scenario);
-  DrawSlowWork(seed, scenario);
-  DrawSlowCpu(seed, scenario);
-  DrawSuspect(seed, scenario);
-  DrawReturn(seed, scenario);
-  DrawOutrun(seed, scenario);
-  DrawAmnesia(seed, scenario);
-  DrawChanges(seed, scenario);
-  DrawDeafMoves(seed, scenario);
-  DrawLateCopies(seed, scenario);
-  DrawLateParts(seed, scenario);
-  DrawTableErrors(seed, scenario);
-  DrawLeftOut(seed, scenario);
-  DrawTightLeases(seed, scenario);
-  DrawSmallSegments(seed, scenario);
-  DrawRollbackJournal(seed, scenario);
+  for (const Situation& situation : kSituations) {
+    situation.draw(Draw(seed, SwarmGroup::kMoments, situation.stream),
+                   scenario);
+  }
 }
 
 }  // namespace wringer::sim::swarm
