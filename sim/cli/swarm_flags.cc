@@ -7,19 +7,12 @@
 #include "engine/settings/units.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
-#include "sim/design/expectation.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {
 namespace {
-
-// A design survives a kind of fault if it still guarantees that the replicas
-// converge after the fault. Without convergence, the design guarantees nothing.
-bool Survives(const sim::Scenario& scenario, sim::FaultKind kind) {
-  return (MayViolate(scenario, {kind}) & sim::kConv) == 0;
-}
 
 sim::ParseResult LoadBase(const std::string& path,
                           const sim::ParseOptions& options) {
@@ -71,7 +64,6 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
   sim::SwarmOptions options;
   options.beyond = flags.beyond;
   options.model = settings::FindName<sim::ReplicationModel>(flags.model);
-  options.survives = Survives;
   if (!settings.empty()) {
     options.adjust = [&settings](sim::Scenario* s) { Apply(settings, s); };
   }

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/design/design.h"
+#include "sim/design/expectation.h"
 #include "sim/explore/swarm/draws.h"
 #include "sim/scenario/random_kinds.h"
 #include "sim/scenario/synced_store.h"
@@ -253,9 +254,11 @@ void LeaveOutRefusals(Scenario* s) {
   }
 }
 
-void KeepWithinContract(const SwarmOptions& options, Scenario* s) {
-  const auto survives = [&](FaultKind kind) {
-    return !options.survives || options.survives(*s, kind);
+void KeepWithinContract(Scenario* s) {
+  // A design survives a kind of fault if it still guarantees that the replicas
+  // converge after the fault. Without convergence, it guarantees nothing.
+  const auto survives = [s](FaultKind kind) {
+    return (MayViolate(*s, {kind}) & kConv) == 0;
   };
   for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
     if (!survives(kind)) fault->weight = 0;
@@ -316,7 +319,7 @@ void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
   if (options.beyond && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};
   }
-  if (!options.beyond) KeepWithinContract(options, s);
+  if (!options.beyond) KeepWithinContract(s);
   const auto kinds = RandomKindsOf(&random);
   const bool any = std::any_of(kinds.begin(), kinds.end(), [](const auto& k) {
     return k.second->weight > 0;

@@ -9,19 +9,17 @@
 //   Scenario s = DrawSwarm(base, seed, options);   // plain data, seed set
 //
 // Every group of options has its own random stream, keyed by (seed, group),
-// and always draws all its values. So leaving out one group does not change
-// the draws of another. Reconcile then makes the groups fit together (for
-// example, no more owners than nodes); it draws nothing.
+// and always draws all its values. So a group that the base sets does not
+// change the draws of another. Reconcile then makes the groups fit together
+// (for example, no more owners than nodes); it draws nothing.
 //
 // Pure functions: equal arguments give an equal scenario.
 #ifndef WR_SIM_EXPLORE_SWARM_SWARM_H_
 #define WR_SIM_EXPLORE_SWARM_SWARM_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 
 #include "sim/scenario/scenario.h"
 
@@ -39,7 +37,7 @@ enum class SwarmGroup : std::uint8_t {
   kNetwork,
   kDisk,
   kClocks,
-  // Families of faults. Faults of a family that is left out do not happen.
+  // Families of faults.
   kProcessFaults,  // crash, power-loss, os-crash, pause
   kNetworkFaults,  // partition, link
   kClockFaults,    // clock-step, clock-drift, clock-freeze
@@ -49,21 +47,12 @@ enum class SwarmGroup : std::uint8_t {
   kCore,           // nodes that fail permanently after the load
   kMoments,        // faults triggered by events; power loss of all nodes
 };
-inline constexpr std::size_t kSwarmGroupCount =
-    std::size_t(SwarmGroup::kMoments) + 1;
 
 struct SwarmOptions {
   // Also draw faults that the design does not promise to survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
   std::optional<ReplicationModel> model;  // if set, always use this model
-  // Groups that are not drawn: their options stay as in the base, and their
-  // fault families stay off.
-  std::set<SwarmGroup> without;
-  // Returns false if the design guarantees nothing after faults of this kind.
-  // Such faults are left out unless `beyond` is set. If unset, all kinds are
-  // allowed.
-  std::function<bool(const Scenario&, FaultKind)> survives;
   // Overrides drawn values before they are made to fit together. Unset:
   // changes nothing.
   std::function<void(Scenario*)> adjust;

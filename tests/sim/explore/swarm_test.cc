@@ -8,40 +8,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "sim/design/expectation.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/random_kinds.h"
 
 namespace wringer::sim {
 namespace {
 
 constexpr std::uint64_t kDraws = 1'000;
 
-Scenario Drawn(std::uint64_t seed, std::set<SwarmGroup> without = {}) {
-  SwarmOptions options;
-  options.without = std::move(without);
-  return DrawSwarm(Scenario{}, seed, options);
-}
-
-// Sets the weights of a family's kinds to 0, as if the family was left out.
-void Silence(SwarmGroup family, FaultsSpec* faults) {
-  if (!faults->random) return;
-  RandomFaultsSpec& random = *faults->random;
-  switch (family) {
-    case SwarmGroup::kProcessFaults:
-      random.crash.weight = random.power_loss.weight = 0;
-      random.pause.weight = random.os_crash.weight = 0;
-      break;
-    case SwarmGroup::kNetworkFaults:
-      random.partition.weight = random.link.weight = 0;
-      break;
-    case SwarmGroup::kDiskFaults:
-      random.slow_disk.weight = random.io_error.weight = 0;
-      random.disk_full.weight = random.io_hang.weight = 0;
-      break;
-    default:
-      break;
-  }
-}
+Scenario Drawn(std::uint64_t seed) { return DrawSwarm(Scenario{}, seed); }
 
 TEST(Swarm, TheSameSeedDrawsTheSameScenario) {
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
@@ -79,56 +56,28 @@ TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
   }
 }
 
-TEST(Swarm, LeavingOutAFamilyOfFaultsChangesNoOtherDraw) {
-  for (const SwarmGroup family :
-       {SwarmGroup::kProcessFaults, SwarmGroup::kNetworkFaults,
-        SwarmGroup::kDiskFaults}) {
-    for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-      SwarmOptions options;
-      options.model = ReplicationModel::kRaft;
-      Scenario all = DrawSwarm(Scenario{}, seed, options);
-      options.without = {family};
-      Scenario rest = DrawSwarm(Scenario{}, seed, options);
-      Silence(family, &all.faults);
-      if (!rest.faults.random) all.faults.random.reset();
-      ASSERT_EQ(all, rest) << seed;
-    }
-  }
-}
-
-TEST(Swarm, LeavingOutAPartOfTheWorldChangesNoOtherDraw) {
+// Expects that a base whose `part` is `value` changes only that part.
+template <typename Part>
+void ExpectNoOtherChange(Part Scenario::* part, const Part& value) {
+  Scenario base;
+  base.*part = value;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     const Scenario all = Drawn(seed);
-    Scenario network = Drawn(seed, {SwarmGroup::kNetwork});
-    EXPECT_EQ(network.network, NetworkSpec{});
-    network.network = all.network;
-    ASSERT_EQ(network, all) << seed;
-    Scenario storage = Drawn(seed, {SwarmGroup::kStorage});
-    EXPECT_EQ(storage.storage, StorageSpec{});
-    storage.storage = all.storage;
-    ASSERT_EQ(storage, all) << seed;
-    Scenario disk = Drawn(seed, {SwarmGroup::kDisk});
-    EXPECT_EQ(disk.disk, DiskSpec{});
-    disk.disk = all.disk;
-    ASSERT_EQ(disk, all) << seed;
+    Scenario rest = DrawSwarm(base, seed);
+    ASSERT_NE(rest, all) << seed;
+    rest.*part = all.*part;
+    ASSERT_EQ(rest, all) << seed;
   }
 }
 
-TEST(Swarm, LeavingOutMomentsChangesNoOtherDraw) {
-  std::size_t moments = 0;
-  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    SwarmOptions options;
-    options.model = ReplicationModel::kRaft;
-    Scenario all = DrawSwarm(Scenario{}, seed, options);
-    options.without = {SwarmGroup::kMoments};
-    const Scenario rest = DrawSwarm(Scenario{}, seed, options);
-    moments += std::erase_if(all.faults.timeline, [](const FaultSpec& fault) {
-      return fault.id.starts_with("swarm-moment-") ||
-             fault.id == "swarm-blackout";
-    });
-    ASSERT_EQ(all, rest) << seed;
-  }
-  EXPECT_GT(moments, kDraws);
+TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
+  Scenario set;
+  set.network.quality.loss = 1;
+  ExpectNoOtherChange(&Scenario::network, set.network);
+  set.storage.scrub = 77 * kSecond;
+  ExpectNoOtherChange(&Scenario::storage, set.storage);
+  set.disk.torn_garbage = 1;
+  ExpectNoOtherChange(&Scenario::disk, set.disk);
 }
 
 // "table.key" with all its values in `kDraws` scenarios, for the tables that
@@ -314,22 +263,21 @@ TEST(Swarm, AShortRunHasItsFaultsWithinIt) {
   }
 }
 
+bool HasDeadlyKind(Scenario s) {
+  if (!s.faults.random) return false;
+  for (const auto& [kind, fault] : RandomKindsOf(&*s.faults.random)) {
+    if (fault->weight > 0 && (MayViolate(s, {kind}) & kConv) != 0) return true;
+  }
+  return false;
+}
+
 TEST(Swarm, AKindTheDesignDoesNotSurviveIsLeftOutUnlessBeyond) {
   SwarmOptions options;
-  options.survives = [](const Scenario&, FaultKind kind) {
-    return kind != FaultKind::kCrash;
-  };
+  options.beyond = true;
   bool beyond_has_one = false;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    options.beyond = false;
-    const Scenario inside = DrawSwarm(Scenario{}, seed, options);
-    if (inside.faults.random) {
-      EXPECT_EQ(inside.faults.random->crash.weight, 0u);
-    }
-    options.beyond = true;
-    const Scenario beyond = DrawSwarm(Scenario{}, seed, options);
-    beyond_has_one |=
-        beyond.faults.random && beyond.faults.random->crash.weight > 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    EXPECT_FALSE(HasDeadlyKind(Drawn(seed))) << seed;
+    beyond_has_one |= HasDeadlyKind(DrawSwarm(Scenario{}, seed, options));
   }
   EXPECT_TRUE(beyond_has_one);
 }
