@@ -44,7 +44,6 @@ void CausalPath::Add(NodeId node, std::string what, std::string cause) {
     return;
   }
   steps_.push_back({.at = world_->scenario_now(),
-                    .event = world_->events_run(),
                     .node = node,
                     .what = std::move(what),
                     .cause = std::move(cause)});

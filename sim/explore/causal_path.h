@@ -40,7 +40,6 @@ struct PathQuestion {
 
 struct PathStep {
   Nanos at = 0;
-  std::uint64_t event = 0;
   NodeId node;
   std::string what;   // "has entry 17"
   std::string cause;  // "from n2, sent at 7.108500000 s (m#812)"

@@ -81,7 +81,6 @@ absl::StatusOr<LogScan> ReadRecords(
       ++scan.torn;
       continue;
     }
-    ++scan.records;
     visit(*record);
   }
   if (file.bad()) return absl::UnavailableError(absl::StrCat("reading ", path));

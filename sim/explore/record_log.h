@@ -42,7 +42,6 @@ class RecordWriter {
 };
 
 struct LogScan {
-  std::uint64_t records = 0;
   std::uint64_t torn = 0;  // skipped lines: incomplete or in another format
   // The end of the last complete line. To read only what is appended later,
   // start here.

@@ -107,7 +107,6 @@ Scenario ScenarioForCheck(FaultKind kind) {
 
 FaultCheck CheckFault(FaultKind kind) {
   FaultCheck bite;
-  bite.kind = kind;
   const Scenario scenario = ScenarioForCheck(kind);
   RunOptions options;
   options.seed = kSeed;

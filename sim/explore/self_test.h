@@ -13,7 +13,6 @@
 namespace wringer::sim {
 
 struct FaultCheck {
-  FaultKind kind = FaultKind::kCrash;
   bool bit = false;    // the fault had an effect, according to the ledger
   std::string effect;  // "214 messages stopped", or why the check failed
   bool inert_noticed = false;  // when disabled, the ledger reports no effect

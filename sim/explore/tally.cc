@@ -21,7 +21,6 @@ void AddToOne(const RunRecord& record, FailureKind* kind) {
   kind->seed = record.seed;
   kind->digest = record.digest;
   kind->events = record.events;
-  kind->real_ns = record.real_ns;
   kind->summary = record.summary;
 }
 
@@ -56,7 +55,6 @@ bool Tally::Add(const RunRecord& record) {
   ++runs;
   events += record.events;
   operations += record.operations;
-  operations_ok += record.operations_ok;
   simulated_ns += record.simulated_ns;
   real_ns += record.real_ns;
   cpu_ns += record.cpu_ns;

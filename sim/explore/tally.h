@@ -29,7 +29,6 @@ struct FailureKind {
   std::uint64_t seed = 0;
   std::uint64_t digest = 0;
   std::uint64_t events = 0;
-  std::int64_t real_ns = 0;
   std::string summary;
   // One entry for each scenario that shows the failure. The `places` of these
   // entries are empty.
@@ -90,7 +89,6 @@ class Tally {
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
-  std::uint64_t operations_ok = 0;
   std::int64_t simulated_ns = 0;
   std::int64_t real_ns = 0;  // summed over workers
   std::int64_t cpu_ns = 0;

@@ -139,8 +139,6 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
 Sight SightOf(const RunResult& result, const Verdict& verdict,
               const Failure& wanted) {
   Sight sight;
-  sight.digest = result.digest;
-  sight.events = result.events;
   const Failure own = FailureOf(verdict);
   sight.same = own.id == wanted.id && own.fingerprint == wanted.fingerprint;
   // A cluster that no longer settles shows violations that do not come from the

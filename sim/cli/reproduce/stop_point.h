@@ -42,7 +42,6 @@ class StopPoint final : public sim::RunWitness {
   void PrintNodes() const;
   void ListFibers();
   const std::vector<sim::FiberInfo>& fibers() const { return fibers_; }
-  const std::vector<NodeId>& fiber_nodes() const { return fiber_nodes_; }
   void PrintFiber(std::size_t i) const;
 
  private:

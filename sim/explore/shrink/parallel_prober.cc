@@ -13,7 +13,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kFields = 7;
+constexpr std::size_t kFields = 5;
 
 template <typename T>
 T NumberOf(const std::string& text) {
@@ -71,8 +71,7 @@ class Queue {
 
 std::string EncodeSight(const Sight& sight) {
   return absl::StrCat(sight.same, "\t", sight.seen_at, "\t", sight.story_key,
-                      "\t", sight.digest, "\t", sight.events, "\t",
-                      absl::StrJoin(sight.story, ","), "\t.");
+                      "\t", absl::StrJoin(sight.story, ","), "\t.");
 }
 
 Sight DecodeSight(const std::string& line) {
@@ -82,9 +81,7 @@ Sight DecodeSight(const std::string& line) {
   sight.same = fields[0] == "1";
   sight.seen_at = NumberOf<std::int64_t>(fields[1]);
   sight.story_key = NumberOf<std::uint64_t>(fields[2]);
-  sight.digest = NumberOf<std::uint64_t>(fields[3]);
-  sight.events = NumberOf<std::uint64_t>(fields[4]);
-  for (const auto& id : absl::StrSplit(fields[5], ',', absl::SkipEmpty())) {
+  for (const auto& id : absl::StrSplit(fields[3], ',', absl::SkipEmpty())) {
     sight.story.push_back(NumberOf<std::uint64_t>(std::string(id)));
   }
   return sight;

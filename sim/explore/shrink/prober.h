@@ -24,8 +24,6 @@ struct Sight {
   std::vector<std::uint64_t> story;
   // The key of these operations, if they have one in common.
   std::uint64_t story_key = ~std::uint64_t{0};
-  std::uint64_t digest = 0;
-  std::uint64_t events = 0;
 };
 
 class Prober {

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "reports/history/describe.h"
@@ -15,36 +16,14 @@ namespace {
 
 constexpr int kRoundsMost = 4;
 
+// The elements of `before` whose `name` no element of `after` has.
 template <typename T>
-std::vector<T> Missing(const std::vector<T>& before,
-                       const std::vector<std::string>& after,
-                       std::string (*name)(const T&)) {
-  const std::set<std::string> left(after.begin(), after.end());
-  std::vector<T> gone;
-  for (const T& one : before) {
-    if (left.count(name(one)) == 0) gone.push_back(one);
-  }
-  return gone;
-}
-
-std::vector<std::string> IdsOf(const std::vector<FaultSpec>& faults) {
-  std::vector<std::string> ids;
-  for (const FaultSpec& fault : faults) ids.push_back(fault.id);
-  return ids;
-}
-
-std::vector<std::string> PathsOf(const std::vector<ChangedSetting>& settings) {
-  std::vector<std::string> paths;
-  for (const ChangedSetting& setting : settings) paths.push_back(setting.path);
-  return paths;
-}
-
-std::vector<std::string> NamesOfMutants(const std::vector<Mutant>& mutants) {
-  std::vector<std::string> names;
-  for (const Mutant mutant : mutants) {
-    names.emplace_back(Info(mutant).name.data(), Info(mutant).name.size());
-  }
-  return names;
+std::vector<T> Missing(std::vector<T> before, const std::vector<T>& after,
+                       std::string T::* name) {
+  std::set<std::string> left;
+  for (const T& one : after) left.insert(one.*name);
+  std::erase_if(before, [&](const T& one) { return left.contains(one.*name); });
+  return before;
 }
 
 Scenario WithMutants(const Scenario& scenario, const Subset& kept) {
@@ -424,7 +403,6 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   const auto first = prober_->Look(scenario);
   if (!first || !first->same) return result;
   result.reproduced = true;
-  result.sight = *first;
   Take({WithoutUnusedOptions(best_)});
   const std::vector<ChangedSetting> settings = ChangedSettings(best_);
   for (int round = 0; round < kRoundsMost && !prober_->stopped(); ++round) {
@@ -437,14 +415,13 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   result.after = SizeOf(best_);
   result.runs = prober_->runs();
   result.faults_dropped =
-      Missing<FaultSpec>(scenario.faults.timeline, IdsOf(best_.faults.timeline),
-                         [](const FaultSpec& fault) { return fault.id; });
-  result.settings_dropped = Missing<ChangedSetting>(
-      settings, PathsOf(ChangedSettings(best_)),
-      [](const ChangedSetting& setting) { return setting.path; });
-  result.mutants_dropped = Missing<std::string>(
-      NamesOfMutants(scenario.mutants), NamesOfMutants(best_.mutants),
-      [](const std::string& name) { return name; });
+      Missing(scenario.faults.timeline, best_.faults.timeline, &FaultSpec::id);
+  result.settings_dropped =
+      Missing(settings, ChangedSettings(best_), &ChangedSetting::path);
+  for (const Mutant mutant : scenario.mutants) {
+    if (absl::c_linear_search(best_.mutants, mutant)) continue;
+    result.mutants_dropped.emplace_back(Info(mutant).name);
+  }
   return result;
 }
 

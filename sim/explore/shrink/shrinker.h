@@ -65,7 +65,6 @@ struct ShrinkResult {
   std::size_t start = 0;
   bool complete = false;  // false: the time or the rounds ran out
   Scenario scenario;
-  Sight sight;  // result of running `scenario`
   ShrinkSize before;
   ShrinkSize after;
   std::uint64_t runs = 0;
