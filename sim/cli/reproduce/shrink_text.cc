@@ -61,6 +61,8 @@ std::string VictimText(const sim::FaultSpec& fault) {
   add(fault.nodes, "");
   for (const auto& side : fault.partition.sides) add(side, "| ");
   add(fault.partition.isolate, "isolates ");
+  add(fault.partition.except, "except ");
+  if (fault.partition.bridge) add({*fault.partition.bridge}, "bridged by ");
   add(fault.partition.from, "from ");
   add(fault.partition.to, "to ");
   add(fault.link.between, "between ");

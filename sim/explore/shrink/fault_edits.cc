@@ -70,7 +70,7 @@ void DropTarget(std::vector<Target>* targets, NodeId node) {
   });
 }
 
-// Calls `visit` for every list of targets of the fault.
+// Calls `visit` for every list of targets that the fault hits.
 template <typename Visit>
 void VisitTargets(FaultSpec* fault, const Visit& visit) {
   visit(&fault->nodes);
@@ -101,6 +101,9 @@ bool TakeFrom(FaultSpec* fault, NodeId gone) {
     emptied += had && targets->empty();
     for (Target& target : *targets) MoveUp(&target, gone);
   });
+  // A partition is still valid without exceptions.
+  DropTarget(&fault->partition.except, gone);
+  for (Target& target : fault->partition.except) MoveUp(&target, gone);
   std::optional<Target>& watched = fault->trigger.node;
   for (std::optional<Target>* one : {&watched, &fault->partition.bridge}) {
     if (!*one) continue;

@@ -48,6 +48,16 @@ class ShrinkText : public testing::Test {
   sim::Tolerance tolerance_;
 };
 
+TEST_F(ShrinkText, APartitionIsShownWithItsExceptionsAndItsBridge) {
+  sim::FaultSpec& cut = shrunk_.scenario.faults.timeline[0];
+  cut.kind = sim::FaultKind::kPartition;
+  cut.partition.except = {sim::Target::Of(sim::Role::kClients)};
+  cut.partition.bridge = sim::Target::Node(NodeId(2));
+  const std::string text = NeededText(Story());
+  EXPECT_NE(text.find("except clients"), std::string::npos) << text;
+  EXPECT_NE(text.find("bridged by n2"), std::string::npos) << text;
+}
+
 TEST_F(ShrinkText, TellsWhatIsNeededAndHowExactly) {
   const std::string text = NeededText(Story());
   EXPECT_NE(text.find("put k0 = v1"), std::string::npos) << text;

@@ -295,6 +295,20 @@ TEST(Edits, TakingANodeAwayMovesTheOthersUp) {
   EXPECT_EQ(next->faults.timeline[2].nodes[0], Target::Node(NodeId(3)));
 }
 
+TEST(Edits, TheExceptionsOfAPartitionAreRenumbered) {
+  FaultSpec cut;
+  cut.kind = FaultKind::kPartition;
+  cut.partition.shape = PartitionShape::kIsolate;
+  cut.partition.isolate = {Target::Node(NodeId(1))};
+  cut.partition.except = {Target::Node(NodeId(3)), Target::Node(NodeId(5))};
+  Scenario scenario = Large();
+  scenario.faults.timeline = {cut};
+  const auto next = WithoutNode(scenario, NodeId(3));
+  ASSERT_TRUE(next);
+  EXPECT_EQ(next->faults.timeline.at(0).partition.except,
+            std::vector{Target::Node(NodeId(4))});
+}
+
 TEST(Edits, TwoFaultsOfAKindBecomeOneOverBothStretches) {
   const std::vector<Scenario> merged = MergedFaults(Large());
   // Only the two power losses are of the same kind.
