@@ -1,7 +1,5 @@
 #include "sim/explore/campaign.h"
 
-#include <signal.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -9,9 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "sim/explore/fingerprint.h"
@@ -22,31 +18,6 @@ namespace {
 constexpr std::int64_t kCommitEvery = 1'000'000'000;
 constexpr int kKillsForLost = 2;
 constexpr int kNoDisk = 74;  // EX_IOERR: a worker could not write its record
-
-std::int64_t ProcessNanos() {
-  timespec now{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-  return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
-}
-
-bool KilledFromOutside(const JobResult& result) {
-  return result.fate == JobFate::kCrashed &&
-         (result.signal == SIGKILL || result.signal == SIGTERM);
-}
-
-// Returns the line of the worker's stderr that explains why it died.
-std::string CauseOfDeath(const JobResult& result) {
-  for (const Slice line : absl::StrSplit(result.output, '\n')) {
-    if (absl::StrContains(line, "check failed") ||
-        absl::StrContains(line, "ERROR: ") ||
-        absl::StrContains(line, "runtime error: ")) {
-      return std::string(line.data(), line.size());
-    }
-  }
-  return result.signal != 0
-             ? absl::StrCat("died of signal ", result.signal)
-             : absl::StrCat("exited by itself with ", result.exit_code);
-}
 
 }  // namespace
 
@@ -227,7 +198,7 @@ void Campaign::Enter(int worker) {
 std::string Campaign::Work(std::uint64_t job) {
   const PlannedRun run = *plan_.At(job);
   const std::int64_t real = HostNanos();
-  const std::int64_t cpu = ProcessNanos();
+  const std::int64_t cpu = ProcessCpuNanos();
   RunRecord record = judge_(plan_.scenarios()[run.scenario], run.seed);
   const RunRecord blank = Blank(run);
   record.scenario = blank.scenario;
@@ -235,7 +206,7 @@ std::string Campaign::Work(std::uint64_t job) {
   record.seed = blank.seed;
   record.build = blank.build;
   record.real_ns = HostNanos() - real;
-  record.cpu_ns = ProcessNanos() - cpu;
+  record.cpu_ns = ProcessCpuNanos() - cpu;
   record.worker = worker_;
   // Write the record before answering, so that every reported run is on disk.
   if (writer_ != nullptr && !writer_->Append(record).ok()) ::_exit(kNoDisk);
@@ -277,26 +248,14 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
   RunRecord record = Blank(*plan_.At(result.job));
   record.verdict = RunVerdict::kFailed;
   record.real_ns = result.real_ns;
-  switch (result.fate) {
-    case JobFate::kHung:
-      record.violation = "engine/hang";
-      record.summary = absl::StrCat("no answer after ",
-                                    result.real_ns / 1'000'000, " ms real");
-      break;
-    case JobFate::kOutOfMemory:
-      record.violation = "engine/memory";
-      record.summary = absl::StrCat("used more memory than its ",
-                                    options_.pool.worker_bytes >> 20, " MiB");
-      break;
-    case JobFate::kCrashed:
-    case JobFate::kAnswered:
-      record.violation = "engine/crash";
-      record.summary = CauseOfDeath(result);
-      record.rule = CrashRule(record.summary);
-      break;
-  }
-  record.fingerprint =
-      FingerprintOf({record.violation, record.rule, record.role, record.phase});
+  const Death death = DeathOf(result);
+  record.violation = death.signature.violation;
+  record.rule = death.signature.rule;
+  record.fingerprint = FingerprintOf(death.signature);
+  record.summary = result.fate != JobFate::kOutOfMemory
+                       ? death.summary
+                       : absl::StrCat("used more memory than its ",
+                                      options_.pool.worker_bytes >> 20, " MiB");
   return record;
 }
 

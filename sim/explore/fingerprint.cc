@@ -2,11 +2,30 @@
 
 #include <cctype>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
 
 namespace wringer::sim {
+namespace {
+
+// Returns the line of the worker's stderr that explains why it died.
+std::string CauseOfDeath(const JobResult& result) {
+  for (const Slice line : absl::StrSplit(result.output, '\n')) {
+    if (absl::StrContains(line, "check failed") ||
+        absl::StrContains(line, "ERROR: ") ||
+        absl::StrContains(line, "runtime error: ")) {
+      return std::string(line.data(), line.size());
+    }
+  }
+  return result.signal != 0
+             ? absl::StrCat("died of signal ", result.signal)
+             : absl::StrCat("exited by itself with ", result.exit_code);
+}
+
+}  // namespace
 
 std::string FingerprintOf(const FailureSignature& s) {
   const std::string text =
@@ -31,6 +50,23 @@ std::string CrashRule(Slice last_words) {
   const Slice file = place.substr(0, place.rfind(':'));
   const Slice words = last_words.substr(at + kFailed.size());
   return absl::StrCat(file, " ", words.substr(0, words.find(": ")));
+}
+
+Death DeathOf(const JobResult& result) {
+  Death death;
+  if (result.fate == JobFate::kHung) {
+    death.signature.violation = "engine/hang";
+    death.summary = absl::StrCat("no answer after ", result.real_ns / 1'000'000,
+                                 " ms real");
+  } else if (result.fate == JobFate::kOutOfMemory) {
+    death.signature.violation = "engine/memory";
+    death.summary = "used too much memory";
+  } else {
+    death.signature.violation = "engine/crash";
+    death.summary = CauseOfDeath(result);
+    death.signature.rule = CrashRule(death.summary);
+  }
+  return death;
 }
 
 }  // namespace wringer::sim

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "engine/base/slice.h"
+#include "sim/explore/worker_pool.h"
 
 namespace wringer::sim {
 
@@ -30,6 +31,13 @@ std::string FingerprintOf(const FailureSignature& signature);
 //   "engine/wal/writer.cc:88: check failed: a <= b: 7 > 5 at n2"
 //   -> "engine/wal/writer.cc a <= b"
 std::string CrashRule(Slice last_words);
+
+// The failure of a worker that crashed, hung or used too much memory.
+struct Death {
+  FailureSignature signature;
+  std::string summary;  // one line
+};
+Death DeathOf(const JobResult& result);
 
 }  // namespace wringer::sim
 

@@ -83,13 +83,17 @@ std::uint64_t ResidentBytes(pid_t pid) {
   return static_cast<std::uint64_t>(pages * ::sysconf(_SC_PAGESIZE));
 }
 
+// The time of a clock; 0 if it cannot be read.
+std::int64_t NanosOf(clockid_t clock) {
+  timespec now{};
+  if (::clock_gettime(clock, &now) != 0) return 0;
+  return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
+}
+
 // The processor time that a process has used; 0 if it has ended.
 std::int64_t CpuNanos(pid_t pid) {
   clockid_t clock{};
-  timespec used{};
-  if (::clock_getcpuclockid(pid, &clock) != 0) return 0;
-  if (::clock_gettime(clock, &used) != 0) return 0;
-  return std::int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
+  return ::clock_getcpuclockid(pid, &clock) == 0 ? NanosOf(clock) : 0;
 }
 
 // How long a process was ready to run but waited for a CPU; 0 if the kernel
@@ -112,10 +116,13 @@ bool Drain(int fd, std::string* out, std::size_t most) {
 
 }  // namespace
 
-std::int64_t HostNanos() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
+std::int64_t HostNanos() { return NanosOf(CLOCK_MONOTONIC); }
+
+std::int64_t ProcessCpuNanos() { return NanosOf(CLOCK_PROCESS_CPUTIME_ID); }
+
+bool KilledFromOutside(const JobResult& result) {
+  return result.fate == JobFate::kCrashed &&
+         (result.signal == SIGKILL || result.signal == SIGTERM);
 }
 
 WorkerPool::WorkerPool(const WorkerPoolOptions& options, Work work, Enter enter)

@@ -40,6 +40,9 @@ struct JobResult {
   std::int64_t real_ns = 0;
 };
 
+// True if another process killed the worker. This is not a failure of the job.
+bool KilledFromOutside(const JobResult& result);
+
 struct WorkerPoolOptions {
   int workers = 1;
   // The time limit of a job. A worker that is ready to run is measured by its
@@ -110,6 +113,8 @@ class WorkerPool {
 
 // The host's monotonic clock.
 std::int64_t HostNanos();
+// The CPU time that this process has used. A signal handler may call it.
+std::int64_t ProcessCpuNanos();
 
 }  // namespace wringer::sim
 

@@ -5,35 +5,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
-#include "engine/base/hash.h"
-#include "reports/report/figures.h"
 #include "sim/explore/fingerprint.h"
 
 namespace wringer::sim {
 namespace {
 
 using reports::Violation;
-
-// Removes the digits, because numbers differ between runs of the same bug.
-std::string WithoutNumbers(Slice text) {
-  std::string out;
-  for (const char c : text) {
-    if (c < '0' || c > '9') out.push_back(c);
-  }
-  return out;
-}
-
-std::string DeathLine(const std::string& output) {
-  for (const Slice line : absl::StrSplit(output, '\n')) {
-    if (absl::StrContains(line, "check failed") ||
-        absl::StrContains(line, "ERROR: ")) {
-      return std::string(line.data(), line.size());
-    }
-  }
-  return "";
-}
 
 // Returns "lost-ack" for "safety/lost-ack".
 Slice KindOf(const std::string& id) {
@@ -83,34 +60,9 @@ Failure FailureOf(const Verdict& verdict) {
 }
 
 Failure FailureOf(const JobResult& death) {
-  Failure failure;
-  switch (death.fate) {
-    case JobFate::kAnswered:
-      return failure;
-    case JobFate::kHung:
-      failure.id = "engine/hang";
-      failure.summary = absl::StrCat(
-          "no answer after ", reports::ShortDuration(death.real_ns), " real");
-      break;
-    case JobFate::kOutOfMemory:
-      failure.id = "engine/memory";
-      failure.summary = "used too much memory";
-      break;
-    case JobFate::kCrashed:
-      failure.id = "engine/crash";
-      failure.summary = DeathLine(death.output);
-      if (failure.summary.empty()) {
-        failure.summary = death.signal != 0
-                              ? absl::StrCat("died of signal ", death.signal)
-                              : "exited by itself";
-      }
-      break;
-  }
-  const std::string what =
-      failure.id == "engine/crash" ? WithoutNumbers(failure.summary) : "";
-  failure.fingerprint = absl::StrFormat(
-      "%06x", Hash64(absl::StrCat(failure.id, "|", what)) & 0xffffff);
-  return failure;
+  if (death.fate == JobFate::kAnswered) return {};
+  const auto [signature, summary] = DeathOf(death);
+  return {signature.violation, FingerprintOf(signature), summary};
 }
 
 const reports::Finding* FindingOf(const Verdict& verdict,

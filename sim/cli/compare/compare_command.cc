@@ -109,7 +109,7 @@ std::string PathWithSettings(const char* command, const std::string& path,
 }
 
 // Explains why a run has no measures. For the values of `violation`, see
-// RecordOfDeath in sim/explore/campaign.cc.
+// DeathOf in sim/explore/fingerprint.cc.
 std::string EndText(const std::string& violation) {
   if (violation == "engine/hang") {
     return "the run took longer than run.limits.wall";

@@ -5,7 +5,6 @@
 
 #include <signal.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <cstdint>
@@ -37,12 +36,6 @@ volatile std::int64_t cpu_at_look = 0;
 std::int64_t late_real_ns = 0;
 std::int64_t late_cpu_ns = 0;
 
-std::int64_t CpuNanos() {
-  timespec used{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
-  return std::int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
-}
-
 void SetTimer(long seconds) {
   itimerval timer{};
   timer.it_value.tv_sec = seconds;
@@ -61,7 +54,7 @@ void OnWallTimer(int) {
       "INCONCLUSIVE   run.limits.wall passed, and the run got hardly any CPU "
       "time: the machine was busy, or the process was stopped\n";
   ssize_t written = 0;
-  if (CpuNanos() - cpu_at_look >= kGrace) {
+  if (sim::ProcessCpuNanos() - cpu_at_look >= kGrace) {
     written = ::write(STDERR_FILENO, kEndless, sizeof(kEndless) - 1);
   } else if (late >= kPatience) {
     written = ::write(STDERR_FILENO, kStarved, sizeof(kStarved) - 1);
@@ -75,12 +68,12 @@ void OnWallTimer(int) {
 
 void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
   const std::int64_t limit = scenario.run.limits.wall;
-  const std::int64_t cpu_began = CpuNanos();
+  const std::int64_t cpu_began = sim::ProcessCpuNanos();
   wall_end = sim::HostNanos() + limit;
   cpu_at_look = cpu_began;
   run->out_of_time = [limit, cpu_began] {
     const std::int64_t now = sim::HostNanos();
-    const std::int64_t cpu = CpuNanos();
+    const std::int64_t cpu = sim::ProcessCpuNanos();
     cpu_at_look = cpu;
     if (now <= wall_end) return false;
     late_real_ns = limit + (now - wall_end);

@@ -20,6 +20,7 @@
 #include "sim/cli/score/score_screen.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explore/fingerprint.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/verdict/run_and_judge.h"
 
@@ -148,6 +149,13 @@ class Score {
 
   void Done(const sim::JobResult& result) {
     const Job& job = jobs_[result.job];
+    if (sim::KilledFromOutside(result)) {
+      screen_.Clear();
+      Err(absl::StrCat(
+          "warning: a worker was killed from outside, so its run of seed ",
+          SeedText(job.seed), " does not count\n"));
+      return;
+    }
     sim::RunRecord record = RecordOf(result);
     screen_.OnRun(job.seed);
     if (!job.mutant) {
@@ -178,10 +186,7 @@ class Score {
     }
     sim::RunRecord record;
     record.verdict = sim::RunVerdict::kFailed;
-    record.violation = result.fate == sim::JobFate::kHung ? "engine/hang"
-                       : result.fate == sim::JobFate::kOutOfMemory
-                           ? "engine/memory"
-                           : "engine/crash";
+    record.violation = sim::DeathOf(result).signature.violation;
     return record;
   }
 

@@ -2,10 +2,14 @@
 
 Usage: score_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import contextlib
 import json
+import os
+import pathlib
 import signal
 import subprocess
 import sys
+import time
 import unittest
 
 import house
@@ -114,6 +118,25 @@ class Score(unittest.TestCase):
         self.assertEqual(child.returncode, 130, text)
         self.assertIn("1 of 2 detected", text)
         self.assertIn("INTERRUPTED", text)
+
+    def test_a_worker_that_is_killed_detects_nothing(self):
+        with subprocess.Popen(
+                [house.WRINGER, "score", "--json", "--mutant", RARE, "--runs",
+                 "2", "-j", "1"], stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE, text=True, cwd=house.SOURCE,
+                env=house.environment()) as child:
+            workers = pathlib.Path(
+                f"/proc/{child.pid}/task/{child.pid}/children")
+            while child.poll() is None:
+                for pid in workers.read_text(encoding="ascii").split():
+                    with contextlib.suppress(ProcessLookupError):
+                        os.kill(int(pid), signal.SIGKILL)
+                time.sleep(0.002)
+            out, err = child.communicate()
+        doc = json.loads(out)
+        self.assertEqual(doc["false_alarms"], 0)
+        self.assertNotEqual(doc["mutants"][0]["stage"], "detected")
+        self.assertIn("killed from outside", err)
 
     def test_what_cannot_be_scored_is_refused(self):
         done, _ = score("--mutant", "wal_ack_before_sink")

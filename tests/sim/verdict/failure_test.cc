@@ -4,6 +4,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/explore/fingerprint.h"
 #include "sim/verdict/run_and_judge.h"
 
 namespace wringer::sim {
@@ -94,6 +95,16 @@ TEST(Failure, OfADeathIsItsAssertionWithoutNumbers) {
   EXPECT_EQ(one.fingerprint, two.fingerprint);
   EXPECT_NE(one.fingerprint, other.fingerprint);
   EXPECT_EQ(FailureOf(DeathWith("")).summary, "died of signal 6");
+}
+
+TEST(FailureOfADeath, HasTheFingerprintThatASweepGivesIt) {
+  for (const char* line : {"a.cc:8: check failed: a <= b: 7 > 5 at n2",
+                           "a.cc:8:3: runtime error: division by zero"}) {
+    const Failure failure = FailureOf(DeathWith(line));
+    EXPECT_EQ(failure.summary, line);
+    EXPECT_EQ(failure.fingerprint,
+              FingerprintOf({"engine/crash", CrashRule(line), "", ""}));
+  }
 }
 
 TEST(Sight, IsOfTheSameClassAndFingerprintOnly) {
