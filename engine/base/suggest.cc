@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
 namespace wringer {
@@ -64,6 +65,19 @@ std::optional<std::string> Nearest(Slice word,
     }
   }
   return best;
+}
+
+std::string DidYouMean(Slice word, const std::vector<Slice>& known,
+                       Slice otherwise) {
+  const auto near = Nearest(word, known);
+  return near ? absl::StrCat("did you mean \"", *near, "\"?")
+              : std::string(otherwise);
+}
+
+std::string WithSuggestion(Slice word, const std::vector<Slice>& known,
+                           Slice help) {
+  const std::string question = DidYouMean(word, known, "");
+  return absl::StrCat(question, question.empty() ? "" : " ", help);
 }
 
 std::string Listed(const std::vector<Slice>& words) {

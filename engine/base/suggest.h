@@ -20,6 +20,13 @@ std::size_t EditDistance(Slice a, Slice b);
 // Returns nothing for words of more than 64 bytes.
 std::optional<std::string> Nearest(Slice word, const std::vector<Slice>& known);
 
+// `did you mean "NEAREST"?`, or `otherwise` if no word of `known` is near.
+std::string DidYouMean(Slice word, const std::vector<Slice>& known,
+                       Slice otherwise);
+// `help`, after the question of DidYouMean if a word of `known` is near.
+std::string WithSuggestion(Slice word, const std::vector<Slice>& known,
+                           Slice help);
+
 // "a, b, c", in the order given.
 std::string Listed(const std::vector<Slice>& words);
 

@@ -74,13 +74,11 @@ class Parser {
   }
   void FailUnknown(const Token& token, const std::vector<Slice>& known,
                    Slice otherwise) {
-    const auto near = Nearest(token.text, known);
     Fail(token,
          token.kind == Token::Kind::kEnd
              ? std::string("a word is missing")
              : absl::StrCat("unknown word \"", token.text, "\""),
-         near ? absl::StrCat("did you mean \"", *near, "\"?")
-              : std::string(otherwise));
+         DidYouMean(token.text, known, otherwise));
   }
   void Expect(Slice sign, Slice where) {
     if (TakeIf(sign)) return;

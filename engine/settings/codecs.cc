@@ -168,10 +168,7 @@ std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue& value,
 
 void UnknownWord(const DocValue& at, Slice what,
                  const std::vector<Slice>& known, DiagnosticLog* log) {
-  std::string help;
-  if (auto near = Nearest(at.text, known)) {
-    help = absl::StrCat("did you mean \"", *near, "\"?");
-  }
+  std::string help = DidYouMean(at.text, known, "");
   if (known.size() <= kLongestListing) {
     absl::StrAppend(&help, help.empty() ? "" : " ", "known: ", Listed(known));
   } else if (help.empty()) {

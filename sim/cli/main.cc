@@ -391,9 +391,7 @@ std::string Suggestion(const CLI::App& app, const std::string& word) {
   }
   std::vector<Slice> known(names.begin(), names.end());
   const std::string bare = word.substr(0, word.find('='));
-  const auto near = Nearest(bare, known);
-  if (near) return absl::StrCat("did you mean \"", *near, "\"?");
-  return absl::StrCat("known: ", Listed(known));
+  return DidYouMean(bare, known, "known: " + Listed(known));
 }
 
 // CLI11's error messages are written for programmers. Ours name the wrong word

@@ -17,6 +17,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explore/materialise.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
@@ -64,9 +65,7 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
       continue;
     }
     // A seed determines all random faults, so write them out one by one.
-    scenario->faults.timeline = sim::PlanFaults(*scenario, *options.seed);
-    scenario->faults.random.reset();
-    Out(sim::DumpScenario(*scenario, *options.seed));
+    Out(sim::DumpScenario(sim::WithPlannedFaults(*scenario, *options.seed)));
   }
   return kHeld;
 }
@@ -84,11 +83,9 @@ int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   const auto base = LoadSwarmBase(
       common, options.paths.empty() ? "" : options.paths[0], options.settings);
   if (!base) return kUsage;
-  sim::Scenario scenario =
+  const sim::Scenario scenario =
       ScenarioOfSeed(options.swarm, *base, options.settings, *options.seed);
-  scenario.faults.timeline = sim::PlanFaults(scenario, *options.seed);
-  scenario.faults.random.reset();
-  Out(sim::DumpScenario(scenario, *options.seed));
+  Out(sim::DumpScenario(sim::WithPlannedFaults(scenario, *options.seed)));
   return kHeld;
 }
 
@@ -264,12 +261,11 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
     Out(sim::ScenarioReference());
     return kHeld;
   }
-  const auto near = Nearest(
-      options.verb, {"check", "dump", "list", "fmt", "schema", "reference"});
+  const std::vector<Slice> verbs = {"check", "dump",   "list",
+                                    "fmt",   "schema", "reference"};
   return Complain(
       absl::StrCat("unknown verb \"", options.verb, "\" of scenario"),
-      near ? absl::StrCat("did you mean \"", *near, "\"?")
-           : "known: check, dump, list, fmt, schema, reference");
+      DidYouMean(options.verb, verbs, "known: " + Listed(verbs)));
 }
 
 }  // namespace wringer::cli

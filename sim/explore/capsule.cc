@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "sim/explore/materialise.h"
 
 namespace wringer::sim {
 namespace {
@@ -34,10 +35,7 @@ std::vector<std::string> Checkpoints(const std::vector<DigestMark>& marks) {
 
 Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
                      const CapsuleVerdict& verdict, const std::string& build) {
-  Scenario capsule = scenario;
-  capsule.seed = result.seed;
-  capsule.faults.timeline = PlanFaults(scenario, result.seed);
-  capsule.faults.random.reset();
+  Scenario capsule = WithPlannedFaults(scenario, result.seed);
   capsule.matrix.reset();
   capsule.capsule = CapsuleSpec{
       .format = 1,

@@ -215,11 +215,9 @@ int CheckWords(const CheckOptionsCli& options) {
   const bool known = options.format.empty() ||
                      absl::c_linear_search(formats, Slice(options.format));
   if (!known) {
-    const auto near = Nearest(options.format, formats);
     return Complain(
         absl::StrCat("unknown history format \"", options.format, "\""),
-        near ? absl::StrCat("did you mean \"", *near, "\"?")
-             : absl::StrCat("known: ", Listed(formats)));
+        DidYouMean(options.format, formats, "known: " + Listed(formats)));
   }
   if (options.level != "linearizable" && options.level != "all") {
     return Complain(absl::StrCat("unknown level \"", options.level, "\""),

@@ -20,6 +20,7 @@
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/design/common.h"
 #include "sim/design/design.h"
 #include "sim/explore/causal_path.h"
 #include "sim/run/run.h"
@@ -206,10 +207,7 @@ void AddSteps(const sim::CausalPath& path, const sim::PathQuestion& question,
   }
   out->steps_cut = path.cut();
   for (const std::uint64_t index : question.entries) {
-    std::string without;
-    for (const NodeId node : path.Without(index, until)) {
-      absl::StrAppend(&without, without.empty() ? "" : ", ", NodeName(node));
-    }
+    std::string without = sim::NodeNames(path.Without(index, until));
     if (without.empty()) continue;
     out->steps.push_back({until, std::move(without),
                           absl::StrCat("had never received entry ", index),

@@ -4,32 +4,14 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/terminal.h"
 #include "sim/cluster/translate.h"
+#include "sim/scenario/names.h"
 
 namespace wringer::cli {
 namespace {
-
-// Parses "n2", "m1" or "c3". Returns kNoNode if `word` is not a node name.
-NodeId NodeOf(Slice word) {
-  std::uint32_t number = 0;
-  if (word.size() < 2 || !absl::SimpleAtoi(word.substr(1), &number)) {
-    return kNoNode;
-  }
-  switch (word[0]) {
-    case 'n':
-      return NodeId(number);
-    case 'm':
-      return NodeId(kConfigNodeBase + number);
-    case 'c':
-      return NodeId(kClientNodeBase + number);
-    default:
-      return kNoNode;
-  }
-}
 
 std::vector<NodeId> TracedNodesOf(const sim::Scenario& scenario) {
   std::vector<NodeId> nodes = sim::ReplicasOf(scenario);
@@ -65,7 +47,7 @@ bool ParseFilter(const std::vector<std::string>& words,
     env::Component component = env::Component::kNode;
     if (sim::FindComponent(word, &component)) {
       filter->components.push_back(component);
-    } else if (const NodeId node = NodeOf(word); node != kNoNode) {
+    } else if (const NodeId node = sim::ParseNodeName(word); node != kNoNode) {
       if (!absl::c_linear_search(nodes, node)) {
         Complain(absl::StrCat("--log: there is no node \"", word, "\""),
                  absl::StrCat("this scenario has ", RangesOf(nodes)));
@@ -77,11 +59,10 @@ bool ParseFilter(const std::vector<std::string>& words,
       for (int i = 0; i < int(env::Component::kCount); ++i) {
         known.push_back(env::ComponentName(env::Component(i)));
       }
-      const auto near = Nearest(word, known);
-      Complain(absl::StrCat("--log: there is no node or part \"", word, "\""),
-               near ? absl::StrCat("did you mean \"", *near, "\"?")
-                    : absl::StrCat("nodes are n1, m1, c1...; parts are ",
-                                   Listed(known)));
+      Complain(
+          absl::StrCat("--log: there is no node or part \"", word, "\""),
+          DidYouMean(word, known,
+                     "nodes are n1, m1, c1...; parts are " + Listed(known)));
       return false;
     }
   }

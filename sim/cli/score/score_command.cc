@@ -39,10 +39,8 @@ std::optional<std::vector<Mutant>> Asked(const std::vector<std::string>& names,
       for (std::size_t i = 0; i < kAllMutants; ++i) {
         known.push_back(Info(Mutant(i)).name);
       }
-      const auto near = Nearest(name, known);
       Complain(absl::StrCat("no mutant is named \"", name, "\""),
-               near ? absl::StrCat("did you mean \"", *near, "\"?")
-                    : "engine/base/mutants.def lists them");
+               DidYouMean(name, known, "engine/base/mutants.def lists them"));
       return std::nullopt;
     }
     mutants.push_back(*mutant);

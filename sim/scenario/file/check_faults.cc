@@ -39,12 +39,9 @@ void CheckId(Slice id, const Ids& ids, Slice self, const std::string& path,
     for (const auto& [name, index] : ids) {
       known.push_back(name);
     }
-    std::string help = absl::StrCat("faults here: ", Listed(known));
-    if (auto near = Nearest(id, known)) {
-      help = absl::StrCat("did you mean \"", *near, "\"? ", help);
-    }
-    diagnostics->Error(path, absl::StrCat("no fault has the id \"", id, "\""),
-                       help);
+    diagnostics->Error(
+        path, absl::StrCat("no fault has the id \"", id, "\""),
+        WithSuggestion(id, known, "faults here: " + Listed(known)));
   } else if (id == self) {
     diagnostics->Error(path,
                        absl::StrCat("fault \"", id, "\" waits for itself"),

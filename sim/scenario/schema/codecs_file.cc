@@ -221,11 +221,11 @@ void ViolationCodec::Read(const DocValue& value, const Field& field,
       help = absl::StrCat("did you mean \"", candidate, "\"?");
     }
   }
-  if (auto near = Nearest(value.text, known); near && help.empty()) {
-    help = absl::StrCat("did you mean \"", *near, "\"?");
+  if (help.empty()) {
+    help = DidYouMean(value.text, known, "known: " + Listed(known));
   }
   log->Error(value.span, absl::StrCat("unknown violation \"", value.text, "\""),
-             help.empty() ? absl::StrCat("known: ", Listed(known)) : help);
+             help);
 }
 std::optional<std::string> ViolationCodec::Write(const std::string& value) {
   return Quoted(value);

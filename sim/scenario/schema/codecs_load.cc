@@ -44,13 +44,11 @@ std::optional<std::size_t> IndexOf(const Slice (&words)[n], Slice word) {
 template <std::size_t n>
 void UnknownLevel(const DocValue& value, Slice what, const Slice (&words)[n],
                   Slice extra, DiagnosticLog* log) {
-  std::string help;
-  if (auto near = Nearest(value.text, {words, words + n})) {
-    help = absl::StrCat("did you mean \"", *near, "\"? ");
-  }
+  const std::vector<Slice> known(words, words + n);
   log->Error(value.span,
              absl::StrCat("unknown ", what, " \"", value.text, "\""),
-             absl::StrCat(help, "known: ", Listed({words, words + n}), extra));
+             WithSuggestion(value.text, known,
+                            absl::StrCat("known: ", Listed(known), extra)));
 }
 
 }  // namespace

@@ -26,12 +26,9 @@ bool ReadTarget(const DocValue& value, const Field& field, Target* out,
     *out = *std::move(target);
     return true;
   }
-  std::string help;
-  if (auto near = Nearest(value.text, roles)) {
-    help = absl::StrCat("did you mean \"", *near, "\"? ");
-  }
   log->Error(value.span, absl::StrCat("unknown target \"", value.text, "\""),
-             absl::StrCat(help, kTargetHelp, Listed(roles)));
+             WithSuggestion(value.text, roles,
+                            absl::StrCat(kTargetHelp, Listed(roles))));
   return false;
 }
 
