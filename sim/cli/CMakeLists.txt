@@ -76,7 +76,6 @@ wringer_library(
     campaign/doctor_command.cc
     score/score_board.cc
     score/score_command.cc
-    score/score_screen.cc
     score/score_text.cc
     campaign/shards.cc
     campaign/subprocess.cc
@@ -97,7 +96,6 @@ wringer_library(
     examples.cc
     reproduce/explain_command.cc
     reproduce/explanation.cc
-    report/history_file.cc
     load.cc
     query/query_command.cc
     query/query_text.cc
@@ -105,10 +103,8 @@ wringer_library(
     reproduce/node_lines.cc
     reproduce/replay_command.cc
     report/finding_folder.cc
-    report/keep_run.cc
-    report/page_file.cc
     run/run_command.cc
-    run/run_progress.cc
+    run/one_run.cc
     scenario_command.cc
     reproduce/shrink_command.cc
     reproduce/shrink_text.cc
@@ -122,7 +118,6 @@ wringer_library(
   HEADERS
     compare_designs.h
     crashcheck_program.h
-    interrupt.h
   DEPS
     CLI11::CLI11
     engine_deploy

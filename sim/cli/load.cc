@@ -74,4 +74,23 @@ absl::Status WriteFile(const std::string& path, Slice text) {
   return absl::UnavailableError(absl::StrCat("cannot write \"", path, "\""));
 }
 
+bool CanWriteTo(const std::string& path, const std::string& flag) {
+  if (path.empty()) return true;
+  std::error_code error;
+  if (std::filesystem::is_directory(path, error)) {
+    Complain(absl::StrCat(flag, ": \"", path, "\" is a directory"),
+             "give the path of a file");
+    return false;
+  }
+  // Test with a temporary file, so that an existing file is kept until the new
+  // content is ready.
+  const std::string probe = path + ".tmp";
+  const bool writable = std::ofstream(probe).is_open();
+  std::filesystem::remove(probe, error);
+  if (writable) return true;
+  Complain(absl::StrCat(flag, ": cannot write \"", path, "\""),
+           "give a file in a directory that exists and can be written");
+  return false;
+}
+
 }  // namespace wringer::cli

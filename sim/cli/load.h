@@ -32,6 +32,10 @@ absl::StatusOr<std::string> ReadFile(const std::string& path);
 // Creates the folder and its parents. Fails with kUnavailable.
 absl::Status MakeFolder(const std::string& path);
 absl::Status WriteFile(const std::string& path, Slice text);
+// Returns true if `path`, the value of `flag`, is empty or can be written.
+// Otherwise prints an error and returns false. Call this before the run, which
+// may take minutes.
+bool CanWriteTo(const std::string& path, const std::string& flag);
 
 }  // namespace wringer::cli
 

@@ -13,11 +13,14 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "sim/cli/errors.h"
-#include "sim/cli/interrupt.h"
+#include "sim/explore/worker_pool.h"
 
 namespace wringer::cli {
 namespace {
+
+constexpr Slice kErase = "\r\033[K";  // erases the line of the cursor
 
 bool Utf8Locale() {
   for (const char* name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
@@ -79,10 +82,44 @@ reports::Style StyleFor(const CommonOptions& common, int fd) {
   return style;
 }
 
-std::size_t StatusWidth(int fd) {
-  const int columns = Columns(fd);
-  const int width = columns == 0 ? reports::Style().width : columns;
-  return static_cast<std::size_t>(std::min(width, reports::Style().width));
+StatusLine::StatusLine(const CommonOptions& common, InLog in_log)
+    : live_(::isatty(STDERR_FILENO) != 0),
+      hidden_(common.quiet || (!live_ && in_log == kNothing)),
+      began_ns_(sim::HostNanos()) {}
+
+std::int64_t StatusLine::elapsed_ns() const {
+  return sim::HostNanos() - began_ns_;
+}
+
+bool StatusLine::Due() const {
+  constexpr std::int64_t kRedrawEvery = 200'000'000;
+  constexpr std::int64_t kLogEvery = 30'000'000'000;
+  return !hidden_ &&
+         elapsed_ns() - shown_ns_ >= (live_ ? kRedrawEvery : kLogEvery);
+}
+
+void StatusLine::Show(const std::string& line) {
+  if (hidden_) return;
+  shown_ns_ = elapsed_ns();
+  if (!live_) return Err(line + "\n");
+  // A line that wraps could not be erased.
+  const int widest = reports::Style().width;
+  const int columns = Columns(STDERR_FILENO);
+  const int width = columns == 0 ? widest : std::min(columns, widest);
+  Err(absl::StrCat(kErase, reports::Clip(line, std::size_t(width))));
+  drawn_ = true;
+}
+
+void StatusLine::Clear() {
+  if (std::exchange(drawn_, false)) Err(kErase);
+}
+
+std::string ClockText(std::int64_t ns) {
+  const std::int64_t seconds = ns / 1'000'000'000;
+  const std::int64_t hours = seconds / 3600;
+  const std::string minutes =
+      absl::StrFormat("%02d:%02d", seconds / 60 % 60, seconds % 60);
+  return hours == 0 ? minutes : absl::StrCat(hours, ":", minutes);
 }
 
 void Out(Slice text) {
@@ -136,6 +173,11 @@ int Complain(Slice message, Slice help) {
 
 volatile std::sig_atomic_t interrupted = 0;
 void OnInterrupt(int) { interrupted = 1; }
+
+void CatchInterrupts() {
+  std::signal(SIGINT, OnInterrupt);
+  std::signal(SIGTERM, OnInterrupt);
+}
 
 int FailTool(const absl::Status& status) {
   Complain(status.message());

@@ -5,6 +5,7 @@
 #ifndef WR_SIM_CLI_TERMINAL_H_
 #define WR_SIM_CLI_TERMINAL_H_
 
+#include <csignal>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -22,9 +23,39 @@ namespace wringer::cli {
 // user or the locale requires it, and is as wide as the terminal.
 reports::Style StyleFor(const CommonOptions& common, int fd);
 
-// The width of a progress line. The line is redrawn in place, so it must not
-// wrap.
-std::size_t StatusWidth(int fd);
+// A line on stderr that shows the progress of a command. On a terminal it is
+// redrawn in place. With --quiet it is not shown.
+//
+//   if (status.Due()) status.Show(absl::StrCat(runs, " runs"));
+class StatusLine {
+ public:
+  // What is printed if stderr is not a terminal.
+  enum InLog { kNothing, kEveryHalfMinute };
+  explicit StatusLine(const CommonOptions& common, InLog in_log = kNothing);
+
+  // True if it is time to show the line again.
+  bool Due() const;
+  void Show(const std::string& line);
+  // Erases the line. Call it before other output.
+  void Clear();
+  std::int64_t elapsed_ns() const;  // real time since construction
+
+ private:
+  const bool live_;
+  const bool hidden_;
+  const std::int64_t began_ns_;
+  std::int64_t shown_ns_ = 0;
+  bool drawn_ = false;
+};
+
+// "03:12", "1:00:07".
+std::string ClockText(std::int64_t ns);
+
+// A flag that long commands read between two runs. OnInterrupt sets it.
+extern volatile std::sig_atomic_t interrupted;
+void OnInterrupt(int signal);
+// Installs OnInterrupt for Ctrl-C and SIGTERM.
+void CatchInterrupts();
 
 void Out(Slice text);  // to stdout, flushed
 void Err(Slice text);  // to stderr

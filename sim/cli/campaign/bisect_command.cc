@@ -24,7 +24,6 @@
 #include "reports/history/json_writer.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/verdict/failure.h"

@@ -1,6 +1,5 @@
 // wringer doctor: checks that this build gives reliable verdicts on this
 // machine.
-#include <unistd.h>
 
 #include <string>
 #include <utility>
@@ -49,17 +48,13 @@ std::string Sign(Health health, const reports::Style& style) {
 class Examination {
  public:
   explicit Examination(const CommonOptions& common)
-      : common_(common),
-        style_(StyleFor(common, 1)),
-        live_(!common.quiet && ::isatty(STDERR_FILENO) == 1) {}
+      : common_(common), style_(StyleFor(common, 1)), status_(common) {}
 
   // Shows the running check on the terminal until its result is printed.
-  void Begin(Slice what) const {
-    if (live_) Err(absl::StrCat("\r\x1b[K  . ", what, " ..."));
-  }
+  void Begin(Slice what) { status_.Show(absl::StrCat("  . ", what, " ...")); }
 
   void Add(Diagnosis found) {
-    if (live_) Err("\r\x1b[K");
+    status_.Clear();
     if (found.health == Health::kBad && code_ == kHeld) code_ = found.code;
     const bool shown = !common_.quiet || found.health == Health::kBad;
     if (!common_.json && shown) {
@@ -102,7 +97,7 @@ class Examination {
 
   const CommonOptions& common_;
   const reports::Style style_;
-  const bool live_;
+  StatusLine status_;
   std::vector<Diagnosis> all_;
   ExitCode code_ = kHeld;
 };

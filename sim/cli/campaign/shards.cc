@@ -10,7 +10,6 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "sim/cli/campaign/subprocess.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 

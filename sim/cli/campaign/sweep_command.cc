@@ -1,7 +1,6 @@
 // wringer sweep: runs many seeds of many scenarios in worker processes and
 // reports the kinds of failure. The results are recorded, so a sweep can be
 // killed and resumed.
-#include <signal.h>
 
 #include <algorithm>
 #include <memory>
@@ -21,9 +20,7 @@
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/campaign/sweep_screen.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
-#include "sim/cli/report/history_file.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/campaign.h"
@@ -59,8 +56,7 @@ class Sweep {
 
   int Run() {
     if (const int code = Prepare(); code != kHeld) return code;
-    ::signal(SIGINT, OnInterrupt);
-    ::signal(SIGTERM, OnInterrupt);
+    CatchInterrupts();
     if (options_.guided) {
       const sim::Scenario& base = plan_->scenarios().front().scenario;
       guide_ = std::make_unique<sim::SeedGuide>(

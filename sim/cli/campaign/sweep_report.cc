@@ -6,7 +6,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "reports/report/figures.h"
-#include "sim/cli/campaign/sweep_screen.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {

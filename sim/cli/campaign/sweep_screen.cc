@@ -5,16 +5,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
-#include "sim/cli/terminal.h"
-#include "sim/explore/worker_pool.h"
 
 namespace wringer::cli {
 namespace {
 
-constexpr std::int64_t kRedraw = 200'000'000;
-constexpr std::int64_t kLogLine = 30'000'000'000;
 constexpr std::size_t kSummaryWidth = 90;
 
 std::uint64_t PerSecond(std::uint64_t n, std::int64_t real_ns) {
@@ -24,32 +19,18 @@ std::uint64_t PerSecond(std::uint64_t n, std::int64_t real_ns) {
 
 }  // namespace
 
-std::string ClockText(std::int64_t ns) {
-  const std::int64_t seconds = ns / 1'000'000'000;
-  const std::int64_t hours = seconds / 3600;
-  const std::string minutes =
-      absl::StrFormat("%02d:%02d", seconds / 60 % 60, seconds % 60);
-  return hours == 0 ? minutes : absl::StrCat(hours, ":", minutes);
-}
-
 SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
                          std::uint64_t resumed,
                          std::optional<std::uint64_t> runs,
                          std::optional<std::int64_t> real_ns)
-    : quiet_(common.quiet),
-      tally_(*tally),
+    : tally_(*tally),
       resumed_(resumed),
       runs_(runs),
       budget_ns_(real_ns),
       style_(StyleFor(common, STDERR_FILENO)),
-      live_(::isatty(STDERR_FILENO) != 0),
-      began_ns_(sim::HostNanos()),
       simulated_before_ns_(tally->simulated_ns),
+      status_(common, StatusLine::kEveryHalfMinute),
       marks_(tally->marks.size()) {}
-
-std::int64_t SweepScreen::real_ns() const {
-  return sim::HostNanos() - began_ns_;
-}
 
 // Shows the progress against the time budget if there is one, else in runs.
 std::string SweepScreen::Progress() const {
@@ -82,13 +63,7 @@ std::string SweepScreen::Line() const {
 }
 
 void SweepScreen::Tick() {
-  if (quiet_) return;
-  const std::int64_t now = real_ns();
-  if (now - drawn_ns_ < (live_ ? kRedraw : kLogLine)) return;
-  drawn_ns_ = now;
-  Err(live_ ? absl::StrCat("\r\033[K",
-                           reports::Clip(Line(), StatusWidth(STDERR_FILENO)))
-            : absl::StrCat(Line(), "\n"));
+  if (status_.Due()) status_.Show(Line());
 }
 
 void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
@@ -107,10 +82,6 @@ void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
   for (const std::string& line : reports::Fold(record.summary, kSummaryWidth)) {
     Err(absl::StrCat("           ", line, "\n"));
   }
-}
-
-void SweepScreen::Clear() const {
-  if (live_ && !quiet_) Err("\r\033[K");
 }
 
 }  // namespace wringer::cli

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "reports/render/style.h"
-#include "sim/cli/commands.h"
+#include "sim/cli/terminal.h"
 #include "sim/explore/tally.h"
 
 namespace wringer::cli {
@@ -28,31 +28,26 @@ class SweepScreen {
   // Adds a remark to the progress line.
   void SetNote(std::string note) { note_ = std::move(note); }
   // Erases the progress line.
-  void Clear() const;
+  void Clear() { status_.Clear(); }
 
-  std::int64_t real_ns() const;  // since construction
+  // Since construction.
+  std::int64_t real_ns() const { return status_.elapsed_ns(); }
 
  private:
   std::string Line() const;
   std::string Progress() const;
 
-  const bool quiet_;
   const sim::Tally& tally_;
   const std::uint64_t resumed_;
   const std::optional<std::uint64_t> runs_;
   const std::optional<std::int64_t> budget_ns_;
   const reports::Style style_;
-  const bool live_;
-  const std::int64_t began_ns_;
   const std::int64_t simulated_before_ns_;
-  std::int64_t drawn_ns_ = 0;
+  StatusLine status_;
   std::int64_t new_mark_ns_ = 0;  // when the last new mark was reached
   std::size_t marks_ = 0;
   std::string note_;
 };
-
-// "03:12", "1:00:07".
-std::string ClockText(std::int64_t ns);
 
 }  // namespace wringer::cli
 

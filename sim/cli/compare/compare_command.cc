@@ -1,7 +1,6 @@
 // wringer compare: runs several designs with equal workloads, seeds and
 // faults. Random draws depend only on seed and purpose (engine/base/random.h),
 // so every design gets the same requests and the same planned faults.
-#include <signal.h>
 
 #include <algorithm>
 #include <map>
@@ -28,9 +27,7 @@
 #include "sim/cli/compare/compared_run.h"
 #include "sim/cli/compare/tested.h"
 #include "sim/cli/compare_designs.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
-#include "sim/cli/report/history_file.h"
 #include "sim/cli/terminal.h"
 #include "sim/design/design.h"
 #include "sim/design/risk.h"
@@ -127,8 +124,7 @@ class Compare {
     if (const int code = Prepare(); code != kHeld) return code;
     const bool text = options_.format == "text" && !common_.json;
     if (text && options_.shards.shard.empty()) FirstLine();
-    ::signal(SIGINT, OnInterrupt);
-    ::signal(SIGTERM, OnInterrupt);
+    CatchInterrupts();
     const int ran = RunAll();
     if (ran != kHeld || !options_.shards.shard.empty()) return ran;
     const int incomplete = interrupted != 0    ? kInterrupted

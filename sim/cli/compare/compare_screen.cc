@@ -1,30 +1,16 @@
 #include "sim/cli/compare/compare_screen.h"
 
-#include <unistd.h>
-
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "reports/render/style.h"
-#include "sim/cli/campaign/sweep_screen.h"
-#include "sim/cli/terminal.h"
-#include "sim/explore/worker_pool.h"
 
 namespace wringer::cli {
-namespace {
-
-constexpr std::int64_t kRedrawEvery = 200'000'000;
-constexpr std::int64_t kLogEvery = 30'000'000'000;
-
-}  // namespace
 
 CompareScreen::CompareScreen(const CommonOptions& common, std::size_t cells,
                              std::uint64_t seeds, int workers)
-    : quiet_(common.quiet),
-      live_(::isatty(STDERR_FILENO) != 0),
-      seeds_(seeds),
+    : seeds_(seeds),
       workers_(workers),
-      began_ns_(sim::HostNanos()),
+      status_(common, StatusLine::kEveryHalfMinute),
       cells_(cells) {}
 
 void CompareScreen::OnRun(std::size_t cell, std::int64_t real_ns) {
@@ -49,23 +35,14 @@ std::int64_t CompareScreen::LeftNs() const {
 }
 
 void CompareScreen::Tick() {
-  if (quiet_) return;
-  const std::int64_t now = sim::HostNanos() - began_ns_;
-  if (now - drawn_ns_ < (live_ ? kRedrawEvery : kLogEvery)) return;
-  drawn_ns_ = now;
-  std::string line =
-      absl::StrCat(" ", ClockText(now), "   ", CountText(runs_), " of ",
-                   CountText(seeds_ * cells_.size()), " runs");
+  if (!status_.Due()) return;
+  std::string line = absl::StrCat(" ", ClockText(status_.elapsed_ns()), "   ",
+                                  CountText(runs_), " of ",
+                                  CountText(seeds_ * cells_.size()), " runs");
   if (const std::int64_t left = LeftNs(); left >= 0) {
     absl::StrAppend(&line, "   about ", ClockText(left), " left");
   }
-  Err(live_ ? absl::StrCat("\r\033[K",
-                           reports::Clip(line, StatusWidth(STDERR_FILENO)))
-            : absl::StrCat(line, "\n"));
-}
-
-void CompareScreen::Clear() const {
-  if (live_ && !quiet_) Err("\r\033[K");
+  status_.Show(line);
 }
 
 }  // namespace wringer::cli

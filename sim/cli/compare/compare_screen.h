@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/cli/commands.h"
+#include "sim/cli/terminal.h"
 
 namespace wringer::cli {
 
@@ -20,7 +20,7 @@ class CompareScreen {
 
   void OnRun(std::size_t cell, std::int64_t real_ns);
   void Tick();
-  void Clear() const;
+  void Clear() { status_.Clear(); }
 
   // Estimated real time until the end; -1 before the first run has ended.
   std::int64_t LeftNs() const;
@@ -31,12 +31,9 @@ class CompareScreen {
     std::int64_t real_ns = 0;
   };
 
-  const bool quiet_;
-  const bool live_;
   const std::uint64_t seeds_;
   const int workers_;
-  const std::int64_t began_ns_;
-  std::int64_t drawn_ns_ = 0;
+  StatusLine status_;
   std::uint64_t runs_ = 0;
   std::vector<Cell> cells_;
 };

@@ -322,16 +322,16 @@ int CrashcheckProgram(const CommonOptions& common,
   if (!options.open.empty()) return OpenFinding(options.open);
   const auto check = Settled(options, crashcheck);
   if (!check) return kUsage;
-  const bool live = !common.quiet && ::isatty(STDERR_FILENO) == 1;
+  StatusLine status(common);
   const auto progress = [&](const sim::ProgramCheckResult& result) {
-    if (!live) return;
-    Err(absl::StrCat(
-        "\r", CountText(result.verified), " of ", CountText(result.states),
+    if (!status.Due()) return;
+    status.Show(absl::StrCat(
+        CountText(result.verified), " of ", CountText(result.states),
         " folders checked, ", CountText(result.failed), " bad",
-        result.explains ? "; looking for the reason" : "", "\x1b[K"));
+        result.explains ? "; looking for the reason" : ""));
   };
   const auto result = sim::CheckProgram(*check, progress);
-  if (live) Err("\r\x1b[K");
+  status.Clear();
   if (!result.ok()) return Refuse(result.status());
   const int code = ExitCodeOf(*result);
   const std::vector<std::string> folders =

@@ -12,6 +12,7 @@
 #include "sim/cli/report/run_report_of.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/capsule.h"
+#include "sim/explore/results_dir.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/failure.h"
 
@@ -122,6 +123,26 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   WR_RETURN_IF_ERROR(WriteFile((place / "README.txt").string(),
                                ReadmeText(capsule, result, verdict, saved)));
   return saved;
+}
+
+absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
+                     const sim::RunResult& result, const sim::Verdict& verdict,
+                     const reports::Style& style, std::string* replay,
+                     std::string* said) {
+  WR_ASSIGN_OR_RETURN(
+      const std::string folder,
+      sim::MakeDatedFolder(common.out, absl::StrCat("run-", Build().commit)));
+  WR_ASSIGN_OR_RETURN(const SavedFinding saved,
+                      SaveFinding(folder, scenario, result, verdict));
+  *replay = absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule));
+  *said = absl::StrCat(
+      "\nSaved    ", saved.folder,
+      "/     (report.html, capsule, history, trace)\n",
+      saved.verified ? "Verified replayed once: same digest, same verdict.\n"
+                     : style.Paint(reports::Color::kBad,
+                                   "NOT DETERMINISTIC: a second run was "
+                                   "different; see `verify`.\n"));
+  return absl::OkStatus();
 }
 
 }  // namespace wringer::cli

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "reports/render/style.h"
 #include "sim/cli/commands.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -40,6 +41,14 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& place,
                                            const sim::Scenario& scenario,
                                            const sim::RunResult& result,
                                            const sim::Verdict& verdict);
+
+// Saves a failing run in a dated folder below the results.
+// Sets `*replay` to the command that replays the saved run, and `*said` to
+// lines that name the folder. REQUIRES: the verdict has a failure.
+absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
+                     const sim::RunResult& result, const sim::Verdict& verdict,
+                     const reports::Style& style, std::string* replay,
+                     std::string* said);
 
 }  // namespace wringer::cli
 

@@ -15,12 +15,8 @@
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/load.h"
 #include "sim/cli/print_run.h"
-#include "sim/cli/report/history_file.h"
-#include "sim/cli/report/page_file.h"
 #include "sim/cli/reproduce/stop_point.h"
-#include "sim/cli/run/run_progress.h"
-#include "sim/cli/run/trace_options.h"
-#include "sim/cli/run/wall_limit.h"
+#include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/capsule.h"
@@ -159,18 +155,6 @@ bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   return false;
 }
 
-absl::StatusOr<sim::RunResult> RunOnce(const CommonOptions& common,
-                                       const sim::Scenario& scenario,
-                                       sim::RunOptions* run, bool in_debugger) {
-  // In a debugger a run has no time limit, because stepping takes long.
-  if (!in_debugger) KeepWallLimit(scenario, run);
-  RunProgress progress(common, scenario, run);
-  auto result = sim::Run(scenario, *run);
-  progress.Clear();
-  EndWallLimit();
-  return result;
-}
-
 std::string SameVerdict(const sim::CapsuleSpec& capsule,
                         const sim::Verdict& verdict) {
   const sim::Failure failure = FailureOf(verdict);
@@ -191,14 +175,8 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const bool checked =
       scenario->capsule && options.settings.empty() && scenario->seed == seed;
   if (options.gdb) return StartDebugger(*scenario, options, seed);
-  sim::RunOptions run;
-  run.seed = seed;
-  run.until = options.until;
-  run.replay_line = AgainLine("replay", options, seed);
-  if (!AddTraceOptions(common, options, *scenario, &run)) return kUsage;
-  if (!CanWriteTo(options.history, "--history") || !CanWriteTo(options.files)) {
-    return kUsage;
-  }
+  auto run = PrepareRun(common, "replay", options, *scenario, seed);
+  if (!run) return kUsage;
   std::optional<StopPoint> stop;
   if (!options.stop_at.empty()) {
     stop = StopPoint::Parse(options.stop_at, *scenario);
@@ -208,18 +186,14 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
                        "\" is neither an event nor a time"),
           "give an event number such as 48123, or a time such as 7.2s");
     }
-    run.witnesses.push_back(&*stop);
+    run->witnesses.push_back(&*stop);
   }
   if (!IsWhole(*scenario, options)) return kUsage;
-  if (!common.json) {
-    OutHead(common, options.scenario, seed,
-            common.quiet ? "" : DesignLine(*scenario));
-    if (!common.quiet) Out("\n");
-  }
+  OutRunHead(common, options.scenario, *scenario, seed);
   if (checked) WarnOfBuild(*scenario->capsule);
   const std::int64_t began = sim::HostNanos();
-  const auto result =
-      RunOnce(common, *scenario, &run, /*in_debugger=*/stop.has_value());
+  const auto result = RunWithProgress(common, *scenario, *run,
+                                      /*in_debugger=*/stop.has_value());
   if (!result.ok()) {
     return Complain(result.status().message(), "change the scenario's design");
   }
@@ -231,24 +205,12 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   }
   const sim::Verdict verdict = Judge(*scenario, *result);
   const PrintedRun printed{*scenario,        *result,           verdict,
-                           options.scenario, run.replay_line,   real_ns,
+                           options.scenario, run->replay_line,  real_ns,
                            options.ledger,   common.verbose > 0};
-  const auto leave = [&] {
-    const int code = WriteRunFiles(options.files, printed, ExitCodeOf(verdict));
-    return WriteHistory(options.history, result->history, code);
-  };
-  if (common.json) {
-    Out(RunJson(printed) + "\n");
-    return leave();
-  }
-  const reports::Style style = StyleFor(common, 1);
-  if (!common.quiet || !verdict.passed()) Out(RunText(printed, style));
   const bool whole = !options.until && result->end != sim::RunEnd::kWallLimit;
-  if (checked && whole && options.expect) {
-    Out(SameVerdict(*scenario->capsule, verdict));
-  }
-  Out(RunEnding(printed, style));
-  return leave();
+  const bool compared = checked && whole && options.expect;
+  return ConcludeRun(common, options, printed,
+                     compared ? SameVerdict(*scenario->capsule, verdict) : "");
 }
 
 }  // namespace wringer::cli

@@ -1,7 +1,6 @@
 // wringer shrink: finds the smallest scenario that still fails in the same
 // way.
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -18,7 +17,6 @@
 #include "reports/render/story.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/print_run.h"
 #include "sim/cli/reproduce/shrink_text.h"
@@ -72,8 +70,7 @@ class ShrinkSession {
         subject_(run.subject),
         scenario_(run.scenario),
         seed_(run.seed),
-        live_(::isatty(STDERR_FILENO) != 0 && !common.quiet),
-        began_(sim::HostNanos()) {
+        status_(common) {
     scenario_.seed = seed_;
     scenario_.capsule.reset();
   }
@@ -89,7 +86,7 @@ class ShrinkSession {
     shrinker_ = &shrinker;
     const sim::ShrinkResult shrunk = shrinker.RunFirst(starts_);
     shrinker_ = nullptr;
-    ClearLine();
+    status_.Clear();
     if (!shrunk.reproduced && interrupted != 0) return kInterrupted;
     if (!shrunk.reproduced && prober_->stopped()) {
       Complain("the time ran out before the failure was seen again",
@@ -146,9 +143,7 @@ class ShrinkSession {
   std::uint64_t EventsSurvived() const;
 
   bool Tick() {
-    const std::int64_t now = sim::HostNanos();
-    if (live_ && now - last_status_ >= 200'000'000) {
-      last_status_ = now;
+    if (status_.Due()) {
       std::string size;
       if (shrinker_ != nullptr) {
         const sim::ShrinkSize s = sim::SizeOf(shrinker_->best());
@@ -156,15 +151,10 @@ class ShrinkSession {
                             " operations   ", s.nodes, " nodes   ");
       }
       const std::uint64_t runs = prober_ != nullptr ? prober_->runs() : 1;
-      const std::string line = absl::StrCat("  ", size, runs, " runs   ",
-                                            DurationText(now - began_));
-      Err(absl::StrCat("\r\033[K",
-                       reports::Clip(line, StatusWidth(STDERR_FILENO))));
+      status_.Show(absl::StrCat("  ", size, runs, " runs   ",
+                                DurationText(status_.elapsed_ns())));
     }
     return interrupted == 0 || closing_;
-  }
-  void ClearLine() const {
-    if (live_) Err("\r\033[K");
   }
 
   void PrintTarget() const {
@@ -190,7 +180,7 @@ class ShrinkSession {
   }
   void PrintPass(const sim::PassReport& report) {
     if (common_.json || common_.quiet || report.before == report.after) return;
-    ClearLine();
+    status_.Clear();
     Out(absl::StrCat("  ", reports::PadRight(report.name, 12), " ",
                      report.before, " -> ", report.after, "   in ",
                      Counted(report.runs, "run"), "\n"));
@@ -215,9 +205,7 @@ class ShrinkSession {
   const std::string subject_;
   sim::Scenario scenario_;
   const std::uint64_t seed_;
-  const bool live_;
-  const std::int64_t began_;
-  std::int64_t last_status_ = 0;
+  StatusLine status_;
   std::int64_t first_real_ns_ = 0;
   bool closing_ = false;
   std::unique_ptr<sim::ParallelProber> prober_;
@@ -239,7 +227,7 @@ int ShrinkSession::FindFailure() {
       },
       [this] { return Tick(); });
   first_real_ns_ = answer.real_ns;
-  ClearLine();
+  status_.Clear();
   if (interrupted != 0) return kInterrupted;
   if (answer.fate == sim::JobFate::kAnswered && !answer.output.empty()) {
     return Complain(answer.output, "change the scenario's design");
@@ -411,7 +399,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
   if (options_.probe && interrupted == 0) {
     tolerance = sim::ProbeTolerance(shrunk.scenario, prober_.get());
   }
-  ClearLine();
+  status_.Clear();
   const std::string story_text = Examine(&shrunk);
   const ShrinkStory story{shrunk, tolerance,  failure_, subject_,
                           seed_,  story_text, besides_};
@@ -423,7 +411,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
   if (!written.ok()) return Complain(written.message());
   const int code = Verify(path);
   const bool verified = code == kHeld;
-  ClearLine();
+  status_.Clear();
   if (common_.json) {
     PrintJson(shrunk, path, verified);
   } else {
@@ -431,7 +419,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
         interrupted != 0  ? "INTERRUPTED   the best so far"
         : shrunk.complete ? "done"
                           : "stopped early: smaller may be possible",
-        " in ", DurationText(sim::HostNanos() - began_), " (",
+        " in ", DurationText(status_.elapsed_ns()), " (",
         CountText(prober_->runs()), " runs, ", CountText(prober_->cached()),
         " cached). ",
         verified ? absl::StrCat("Same violation, run twice, digest ", digest_)
@@ -465,7 +453,7 @@ void ShrinkSession::PrintJson(const sim::ShrinkResult& shrunk,
   json.Field("runs", prober_->runs());
   json.Field("file", Slice(path));
   json.Key("environment").Object();
-  json.Field("real_ns", sim::HostNanos() - began_).End();
+  json.Field("real_ns", status_.elapsed_ns()).End();
   json.End();
   Out(out + "\n");
 }

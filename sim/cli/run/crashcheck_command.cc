@@ -17,8 +17,6 @@ namespace {
 using reports::Color;
 using reports::Style;
 
-constexpr std::uint64_t kProgressEvery = 64;  // recoveries
-
 // Options that apply only to a scenario, or only to a storage engine.
 constexpr Slice kForScenario[] = {"--set", "--runs"};
 constexpr Slice kForEngine[] = {"--engine", "--ops",   "--journal",
@@ -223,14 +221,14 @@ int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
   if (!options.scenario.empty()) return CrashcheckScenario(common, options);
   const auto check = Settled(options);
   if (!check) return kUsage;
-  const bool live = !common.quiet && ::isatty(STDERR_FILENO) == 1;
+  StatusLine status(common);
   const auto progress = [&](const sim::StorageCheckCount& count) {
-    if (!live || count.states % kProgressEvery != 0) return;
-    Err(absl::StrCat("\r", CountText(count.points), " crash points, ",
-                     CountText(count.states), " distinct states\x1b[K"));
+    if (!status.Due()) return;
+    status.Show(absl::StrCat(CountText(count.points), " crash points, ",
+                             CountText(count.states), " distinct states"));
   };
   const auto result = sim::CheckStorage(*check, progress);
-  if (live) Err("\r\x1b[K");
+  status.Clear();
   if (!result.ok()) return Complain(result.status().message());
   const int code = result->violation           ? kFinding
                    : result->unreached.empty() ? kHeld

@@ -35,7 +35,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/print_run.h"
-#include "sim/cli/report/keep_run.h"
+#include "sim/cli/report/finding_folder.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
 #include "sim/disk/crash_states.h"
@@ -132,10 +132,7 @@ class CrashSweep {
  public:
   CrashSweep(const CommonOptions& common, const CrashcheckOptions& options,
              const sim::Scenario& scenario, std::uint64_t seed)
-      : options_(options),
-        scenario_(scenario),
-        seed_(seed),
-        live_(!common.quiet && ::isatty(STDERR_FILENO) == 1) {
+      : options_(options), scenario_(scenario), seed_(seed), status_(common) {
     scenario_.expect.converges.reset();
     scenario_.expect.staleness.reset();
     scenario_.expect.latency = {};
@@ -223,7 +220,7 @@ class CrashSweep {
       if (failed_) break;
       WR_RETURN_IF_ERROR(Try(next));
     }
-    if (live_) Err("\r\x1b[K");
+    status_.Clear();
     return absl::OkStatus();
   }
 
@@ -285,15 +282,15 @@ class CrashSweep {
       counts_.undecided_because = sim::WhyUndecided(run.verdict);
     }
     if (run.verdict.failing() != nullptr) failed_ = std::move(run);
-    if (!live_) return;
-    Err(absl::StrCat("\r", CountText(counts_.points), " crash points, ",
-                     CountText(counts_.states), " distinct states\x1b[K"));
+    if (!status_.Due()) return;
+    status_.Show(absl::StrCat(CountText(counts_.points), " crash points, ",
+                              CountText(counts_.states), " distinct states"));
   }
 
   const CrashcheckOptions& options_;
   sim::Scenario scenario_;
   const std::uint64_t seed_;
-  const bool live_;
+  StatusLine status_;
   fiber::StackReserve stacks_;
   std::vector<std::uint64_t> changes_;  // number of changes per disk
   std::vector<CrashCase> more_;         // further states of the crash points

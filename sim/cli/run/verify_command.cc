@@ -8,8 +8,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/print_run.h"
-#include "sim/cli/run/run_progress.h"
-#include "sim/cli/run/wall_limit.h"
+#include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/core/divergence.h"
@@ -17,19 +16,6 @@
 
 namespace wringer::cli {
 namespace {
-
-absl::StatusOr<sim::RunResult> Once(const CommonOptions& common,
-                                    const sim::Scenario& scenario,
-                                    std::uint64_t seed) {
-  sim::RunOptions options;
-  options.seed = seed;
-  KeepWallLimit(scenario, &options);
-  RunProgress progress(common, scenario, &options);
-  auto result = sim::Run(scenario, options);
-  progress.Clear();
-  EndWallLimit();
-  return result;
-}
 
 // Two runs, and the events where they begin to differ.
 struct Comparison {
@@ -50,9 +36,11 @@ struct Comparison {
 absl::StatusOr<Comparison> RunTwice(const CommonOptions& common,
                                     const sim::Scenario& scenario,
                                     std::uint64_t seed) {
+  sim::RunOptions options;
+  options.seed = seed;
   Comparison both;
   for (sim::RunResult& run : both.runs) {
-    absl::StatusOr<sim::RunResult> result = Once(common, scenario, seed);
+    auto result = RunWithProgress(common, scenario, options);
     if (!result.ok()) return result.status();
     run = *std::move(result);
     both.compared = run.end != sim::RunEnd::kWallLimit;

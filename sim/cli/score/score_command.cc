@@ -1,6 +1,7 @@
 // wringer score: runs every mutant under the swarm. The swarm knows nothing of
 // the mutant except its replication model.
-#include <signal.h>
+
+#include <unistd.h>
 
 #include <optional>
 #include <set>
@@ -10,14 +11,13 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/interrupt.h"
 #include "sim/cli/score/score_board.h"
-#include "sim/cli/score/score_screen.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/fingerprint.h"
@@ -64,11 +64,11 @@ class Score {
  public:
   Score(const CommonOptions& common, const ScoreOptions& options,
         const sim::Scenario& base, std::vector<Mutant> mutants)
-      : options_(options),
+      : common_(common),
+        options_(options),
         base_(base),
         board_(std::move(mutants)),
-        screen_(common, &board_),
-        began_ns_(sim::HostNanos()) {
+        status_(common, StatusLine::kEveryHalfMinute) {
     PlanJobs();
   }
 
@@ -79,8 +79,7 @@ class Score {
   void Run() {
     // Install the handlers before the workers start, so that Ctrl-C does not
     // kill the workers.
-    ::signal(SIGINT, OnInterrupt);
-    ::signal(SIGTERM, OnInterrupt);
+    CatchInterrupts();
     sim::WorkerPoolOptions pool_options;
     pool_options.workers = options_.workers > 0 ? options_.workers : Cores();
     pool_options.job_real_ns = kRunRealNs;
@@ -89,10 +88,10 @@ class Score {
     pool.Run([this] { return Next(); },
              [this](const sim::JobResult& result) { Done(result); },
              [this] {
-               screen_.Tick();
+               ShowProgress();
                return interrupted == 0;
              });
-    screen_.Clear();
+    status_.Clear();
   }
 
  private:
@@ -113,8 +112,7 @@ class Score {
   }
 
   bool TimeIsUp() const {
-    return options_.real_ns &&
-           sim::HostNanos() - began_ns_ >= *options_.real_ns;
+    return options_.real_ns && status_.elapsed_ns() >= *options_.real_ns;
   }
 
   // Skips mutants that were detected already.
@@ -148,14 +146,15 @@ class Score {
   void Done(const sim::JobResult& result) {
     const Job& job = jobs_[result.job];
     if (sim::KilledFromOutside(result)) {
-      screen_.Clear();
+      status_.Clear();
       Err(absl::StrCat(
           "warning: a worker was killed from outside, so its run of seed ",
           SeedText(job.seed), " does not count\n"));
       return;
     }
     sim::RunRecord record = RecordOf(result);
-    screen_.OnRun(job.seed);
+    ++runs_;
+    last_seed_ = job.seed;
     if (!job.mutant) {
       board_.AddClean(job.model, job.seed, std::move(record));
     } else {
@@ -171,8 +170,23 @@ class Score {
     for (std::size_t mutant = 0; mutant < shown_.size(); ++mutant) {
       if (shown_[mutant] || !board_.Detected(mutant)) continue;
       shown_[mutant] = true;
-      screen_.OnDetected(mutant);
+      if (common_.quiet) continue;
+      const MutantScore score = board_.Of(mutant);
+      const reports::Style style = StyleFor(common_, STDERR_FILENO);
+      status_.Clear();
+      Err(absl::StrCat(
+          "  ", style.Paint(reports::Color::kGood, style.Sign("\u2713", "+")),
+          " ", Info(score.mutant).name, "   ", score.check, " after ",
+          Counted(score.runs, "run"), "\n"));
     }
+  }
+
+  void ShowProgress() {
+    if (!status_.Due()) return;
+    status_.Show(absl::StrCat(
+        "  ", ClockText(status_.elapsed_ns()), "   ", CountText(runs_),
+        " runs   ", absl::c_count(shown_, true), " of ",
+        board_.mutants().size(), " detected   at seed ", SeedText(last_seed_)));
   }
 
   // Decodes the worker's result. A worker that died, for example on a failed
@@ -188,15 +202,17 @@ class Score {
     return record;
   }
 
+  const CommonOptions& common_;
   const ScoreOptions& options_;
   const sim::Scenario& base_;
   ScoreBoard board_;
   fiber::StackReserve stacks_;  // used in workers
   std::vector<Job> jobs_;
   std::size_t next_ = 0;
-  ScoreScreen screen_;
+  StatusLine status_;
+  std::uint64_t runs_ = 0;
+  std::uint64_t last_seed_ = 0;
   std::vector<bool> shown_;  // by mutant
-  const std::int64_t began_ns_;
 };
 
 struct ScoreVerdict {

@@ -1,0 +1,124 @@
+#include "sim/cli/run/one_run.h"
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "reports/history/jepsen_writer.h"
+#include "reports/history/jsonl.h"
+#include "reports/render/html.h"
+#include "reports/render/perfetto.h"
+#include "sim/cli/load.h"
+#include "sim/cli/report/run_report_of.h"
+#include "sim/cli/run/trace_options.h"
+#include "sim/cli/run/wall_limit.h"
+#include "sim/cli/swarm_flags.h"
+#include "sim/cli/terminal.h"
+
+namespace wringer::cli {
+namespace {
+
+// Progress is shown only after a run has taken this much real time.
+constexpr std::int64_t kLongRun = 1'000'000'000;
+
+// These two return `code`. If a write fails, they print an error and return
+// kToolFailed.
+int WriteRunFiles(const RunFiles& files, const PrintedRun& run, int code) {
+  if (files.html.empty() && files.perfetto.empty()) return code;
+  const reports::RunReport report = RunReportOf(run);
+  absl::Status written;
+  if (!files.html.empty()) {
+    written.Update(WriteFile(files.html, reports::RunPage(report)));
+  }
+  if (!files.perfetto.empty()) {
+    written.Update(WriteFile(files.perfetto, reports::PerfettoTrace(report)));
+  }
+  if (written.ok()) return code;
+  Complain(written.message(), "the verdict is valid, but a file is missing");
+  return kToolFailed;
+}
+
+int WriteHistory(const std::string& path, const reports::History& history,
+                 int code) {
+  if (path.empty()) return code;
+  const bool edn = absl::EndsWith(path, ".edn");
+  const std::size_t txns = history.transactions().size();
+  const std::size_t scans = history.scans().size();
+  if (edn && txns + scans > 0) {
+    Err(absl::StrCat("warning: \"", path, "\" leaves out ",
+                     Counted(txns, "transaction"), " and ",
+                     Counted(scans, "scan"), "; a .jsonl file has them\n"));
+  }
+  const absl::Status written =
+      WriteFile(path, edn ? reports::WriteJepsenEdn(history)
+                          : reports::WriteJsonl(history));
+  if (written.ok()) return code;
+  Complain(written.message(),
+           "the verdict is valid, but the history was not written");
+  return kToolFailed;
+}
+
+}  // namespace
+
+std::optional<sim::RunOptions> PrepareRun(const CommonOptions& common,
+                                          Slice command,
+                                          const RunOptionsCli& options,
+                                          const sim::Scenario& scenario,
+                                          std::uint64_t seed) {
+  sim::RunOptions run;
+  run.seed = seed;
+  run.until = options.until;
+  run.replay_line = AgainLine(command, options, seed);
+  if (!AddTraceOptions(common, options, scenario, &run) ||
+      !CanWriteTo(options.history, "--history") ||
+      !CanWriteTo(options.files.html, "--html") ||
+      !CanWriteTo(options.files.perfetto, "--perfetto")) {
+    return std::nullopt;
+  }
+  return run;
+}
+
+void OutRunHead(const CommonOptions& common, Slice subject,
+                const sim::Scenario& scenario, std::uint64_t seed) {
+  if (common.json) return;
+  OutHead(common, subject, seed, common.quiet ? "" : DesignLine(scenario));
+  if (!common.quiet) Out("\n");
+}
+
+absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
+                                               const sim::Scenario& scenario,
+                                               sim::RunOptions run,
+                                               bool in_debugger) {
+  StatusLine status(common);
+  const auto show = [&status, length = scenario.run.length](Nanos elapsed) {
+    if (!status.Due() || status.elapsed_ns() < kLongRun) return;
+    status.Show(absl::StrCat(
+        "  ", DurationText(elapsed),
+        elapsed < length
+            ? absl::StrCat(" of ", DurationText(length), " simulated")
+            : " simulated: settling"));
+  };
+  if (!run.trace_sink) run.on_progress = show;
+  if (!in_debugger) KeepWallLimit(scenario, &run);
+  auto result = sim::Run(scenario, run);
+  status.Clear();
+  EndWallLimit();
+  return result;
+}
+
+int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
+                const PrintedRun& run, Slice remark) {
+  if (common.json) {
+    Out(RunJson(run) + "\n");
+  } else {
+    const reports::Style style = StyleFor(common, 1);
+    if (!common.quiet || !run.verdict.passed()) Out(RunText(run, style));
+    Out(remark);
+    Out(RunEnding(run, style));
+  }
+  const int code = WriteRunFiles(options.files, run, ExitCodeOf(run.verdict));
+  return WriteHistory(options.history, run.result.history, code);
+}
+
+}  // namespace wringer::cli
