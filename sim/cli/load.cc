@@ -1,5 +1,8 @@
 #include "sim/cli/load.h"
 
+#include <unistd.h>
+
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -13,6 +16,21 @@
 #include "sim/scenario/file/scenario_folder.h"
 
 namespace wringer::cli {
+namespace {
+
+// The file that gets the text for `path` first. A regular file is replaced
+// atomically, so that readers never see half of it. Devices, pipes and links
+// are written to directly.
+std::string FirstTargetOf(const std::string& path) {
+  std::error_code error;
+  const auto there = std::filesystem::symlink_status(path, error);
+  const bool replace = !std::filesystem::exists(there) ||
+                       std::filesystem::is_regular_file(there);
+  // With the process id, the name is not that of a file of the user.
+  return replace ? absl::StrCat(path, ".", ::getpid(), ".tmp") : path;
+}
+
+}  // namespace
 
 sim::ParseResult Load(const std::string& path,
                       const std::vector<std::string>& settings) {
@@ -57,13 +75,8 @@ absl::Status MakeFolder(const std::string& path) {
 }
 
 absl::Status WriteFile(const std::string& path, Slice text) {
-  // Replace the file atomically, so that readers never see half of it.
-  // Devices, pipes and links are written to directly.
-  std::error_code error;
-  const auto there = std::filesystem::symlink_status(path, error);
-  const bool replace = !std::filesystem::exists(there) ||
-                       std::filesystem::is_regular_file(there);
-  const std::string target = replace ? path + ".tmp" : path;
+  const std::string target = FirstTargetOf(path);
+  const bool replace = target != path;
   std::ofstream file(target, std::ios::binary | std::ios::trunc);
   file.write(text.data(), static_cast<std::streamsize>(text.size()));
   file.close();
@@ -82,11 +95,13 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
              "give the path of a file");
     return false;
   }
-  // Test with a temporary file, so that an existing file is kept until the new
-  // content is ready.
-  const std::string probe = path + ".tmp";
-  const bool writable = std::ofstream(probe).is_open();
-  std::filesystem::remove(probe, error);
+  // Do not open `path` itself, so that an existing file is kept until the new
+  // content is ready. A link may name a file that does not exist yet.
+  const std::string target = FirstTargetOf(path);
+  const bool writable =
+      target == path ? ::access(path.c_str(), W_OK) == 0 || errno == ENOENT
+                     : std::ofstream(target).is_open();
+  if (target != path) std::filesystem::remove(target, error);
   if (writable) return true;
   Complain(absl::StrCat(flag, ": cannot write \"", path, "\""),
            "give a file in a directory that exists and can be written");

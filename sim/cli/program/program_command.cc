@@ -1,7 +1,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -10,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/crashcheck_program.h"
+#include "sim/cli/load.h"
 #include "sim/cli/program.h"
 #include "sim/cli/program/program_page.h"
 #include "sim/cli/program/program_text.h"
@@ -260,13 +260,11 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
 }
 
 // An empty `path` writes nothing. On an error, prints it and returns false.
-bool WriteFile(const std::string& path, const std::string& text) {
+bool WriteIfAsked(const std::string& path, const std::string& text) {
   if (path.empty()) return true;
-  std::ofstream file(path, std::ios::binary);
-  file << text;
-  file.close();
-  if (!file) Complain(absl::StrCat("cannot write ", path));
-  return bool(file);
+  const absl::Status written = WriteFile(path, text);
+  if (!written.ok()) Complain(written.message());
+  return written.ok();
 }
 
 int OpenFinding(const std::string& folder) {
@@ -336,8 +334,8 @@ int CrashcheckProgram(const CommonOptions& common,
   const int code = ExitCodeOf(*result);
   const std::vector<std::string> folders =
       SaveFindings(common, *check, *result);
-  if (!WriteFile(options.html, ProgramPage(*check, *result, folders)) ||
-      !WriteFile(options.junit, ProgramJUnit(*check, *result))) {
+  if (!WriteIfAsked(options.html, ProgramPage(*check, *result, folders)) ||
+      !WriteIfAsked(options.junit, ProgramJUnit(*check, *result))) {
     return kToolFailed;
   }
   if (common.json) {

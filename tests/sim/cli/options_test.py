@@ -52,6 +52,15 @@ class Streams(InScratch):
             os.close(write)
             self.assertEqual(done.stderr, "")
 
+    def test_an_output_file_may_be_stdout_and_removes_no_other_file(self):
+        mine = self.write("history.jsonl.tmp", "mine")
+        done = wringer("run", self.tiny, "--history", self.path("history.jsonl"))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue(os.path.exists(mine))
+        done = wringer("run", self.tiny, "--html", "/proc/self/fd/1")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("</html>", done.stdout)
+
     def test_json_is_alone_on_stdout(self):
         done = wringer("run", self.tiny, "--json", "--log", "n2,replication")
         self.assertEqual(done.returncode, 0, done.stderr)
