@@ -62,6 +62,11 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
   return (high << 32) | device();
 }
 
+std::filesystem::path OwnPath() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error);
+}
+
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return sim::ReadWholeFile(path);
 }

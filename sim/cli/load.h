@@ -2,6 +2,7 @@
 #ifndef WR_SIM_CLI_LOAD_H_
 #define WR_SIM_CLI_LOAD_H_
 
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +27,9 @@ sim::ParseResult Load(const std::string& path,
 // the file. Otherwise returns a new random seed.
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario);
+
+// The executable of this process; empty if it is not known.
+std::filesystem::path OwnPath();
 
 // Reads a whole file; fails like sim::ReadWholeFile.
 absl::StatusOr<std::string> ReadFile(const std::string& path);

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -21,7 +22,7 @@ namespace fs = std::filesystem;
 // installation. Returns "" if there is none.
 std::string FolderOfPlayground() {
   std::error_code error;
-  const fs::path program = fs::read_symlink("/proc/self/exe", error);
+  const fs::path program = OwnPath();
   const fs::path build = program.parent_path() / "../../..";
   const fs::path installed = program.parent_path() / "../share/wringer";
   for (const fs::path& place : {build, installed}) {

@@ -79,4 +79,19 @@ std::string ShellQuoted(const std::string& word) {
   return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
+std::string SetFlags(const std::vector<std::string>& settings) {
+  std::string flags;
+  for (const std::string& setting : settings) {
+    absl::StrAppend(&flags, " --set ", ShellQuoted(setting));
+  }
+  return flags;
+}
+
+void AppendSetFlags(const std::vector<std::string>& settings,
+                    std::vector<std::string>* words) {
+  for (const std::string& setting : settings) {
+    words->insert(words->end(), {"--set", setting});
+  }
+}
+
 }  // namespace wringer::cli

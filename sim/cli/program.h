@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/base/slice.h"
 
@@ -41,6 +42,11 @@ std::string Plural(std::uint64_t n, Slice noun);
 
 // Quotes `word` if a shell would otherwise split or expand it.
 std::string ShellQuoted(const std::string& word);
+// " --set a=b --set 'c=d e'", for a command line that the user may paste.
+std::string SetFlags(const std::vector<std::string>& settings);
+// The same as arguments of a program.
+void AppendSetFlags(const std::vector<std::string>& settings,
+                    std::vector<std::string>* words);
 
 }  // namespace wringer::cli
 

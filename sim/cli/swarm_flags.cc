@@ -96,16 +96,18 @@ std::string SwarmWords(const SwarmFlags& flags) {
                       flags.model.empty() ? "" : " --model ", flags.model);
 }
 
+std::string RunLine(Slice command, const SwarmFlags& swarm,
+                    const std::string& path, std::uint64_t seed,
+                    const std::vector<std::string>& settings) {
+  return absl::StrCat(ProgramName(), " ", command, SwarmWords(swarm),
+                      path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
+                      SeedText(seed), SetFlags(settings));
+}
+
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed) {
-  std::string line = absl::StrCat(
-      ProgramName(), " ", command, SwarmWords(options.swarm),
-      options.scenario.empty() ? "" : " ",
-      options.scenario.empty() ? "" : ShellQuoted(options.scenario), " --seed ",
-      SeedText(seed));
-  for (const std::string& setting : options.settings) {
-    absl::StrAppend(&line, " --set ", ShellQuoted(setting));
-  }
+  std::string line =
+      RunLine(command, options.swarm, options.scenario, seed, options.settings);
   if (!options.expect) absl::StrAppend(&line, " --no-expect");
   if (options.until) {
     absl::StrAppend(&line, " --until ",
@@ -119,9 +121,7 @@ std::vector<std::string> RunWords(const SwarmFlags& flags,
                                   const std::vector<std::string>& settings) {
   std::vector<std::string> words =
       absl::StrSplit(SwarmWords(flags), ' ', absl::SkipEmpty());
-  for (const std::string& setting : settings) {
-    words.insert(words.end(), {"--set", setting});
-  }
+  AppendSetFlags(settings, &words);
   return words;
 }
 

@@ -61,6 +61,10 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
 // --model raft". Returns "" without --swarm.
 std::string SwarmWords(const SwarmFlags& flags);
 
+// A command line for one run. `path` is empty if there is no scenario file.
+std::string RunLine(Slice command, const SwarmFlags& swarm,
+                    const std::string& path, std::uint64_t seed,
+                    const std::vector<std::string>& settings);
 // A command line that repeats the run of `command` ("run" or "replay").
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed);

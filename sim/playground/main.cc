@@ -64,9 +64,7 @@ int Complain(const std::string& message) {
 std::string CommandOf(const Request& request) {
   std::string line = absl::StrCat("wringer run ", ShellQuoted(request.name),
                                   " --seed ", SeedText(request.seed));
-  for (const std::string& setting : request.settings) {
-    absl::StrAppend(&line, " --set ", ShellQuoted(setting));
-  }
+  line += SetFlags(request.settings);
   if (!request.expect) absl::StrAppend(&line, " --no-expect");
   return line;
 }

@@ -78,10 +78,7 @@ std::vector<std::string> RunWords(const BisectOptions& options) {
     words.push_back("--seed");
     words.push_back(SeedText(*options.seed));
   }
-  for (const std::string& setting : options.settings) {
-    words.push_back("--set");
-    words.push_back(setting);
-  }
+  AppendSetFlags(options.settings, &words);
   return words;
 }
 
@@ -250,22 +247,13 @@ class Search {
   // Judges the revision that is checked out, in a separate process. Sets
   // `*shown` to the violation that this process prints.
   int Try(std::string* shown) {
-    std::error_code error;
     std::vector<std::string> words = {
-        fs::read_symlink("/proc/self/exe", error).string(),
-        "bisect",
-        options_.scenario,
-        "--step",
-        "--build",
-        BuildOf(options_),
-        "--tool",
-        options_.tool.empty() ? kTool : options_.tool,
-        "--seed",
-        SeedText(*options_.seed)};
-    for (const std::string& setting : options_.settings) {
-      words.push_back("--set");
-      words.push_back(setting);
-    }
+        OwnPath().string(), "bisect",
+        options_.scenario,  "--step",
+        "--build",          BuildOf(options_),
+        "--tool",           options_.tool.empty() ? kTool : options_.tool,
+        "--seed",           SeedText(*options_.seed)};
+    AppendSetFlags(options_.settings, &words);
     if (!options_.violation.empty()) {
       words.push_back("--violation");
       words.push_back(options_.violation);

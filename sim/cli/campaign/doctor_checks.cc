@@ -97,7 +97,7 @@ std::string FindTree() {
   std::error_code error;
   const std::string here = Above(std::filesystem::current_path(error));
   if (!here.empty()) return here;
-  return Above(std::filesystem::read_symlink("/proc/self/exe", error));
+  return Above(OwnPath());
 }
 
 }  // namespace

@@ -30,10 +30,7 @@ std::string QuotedWords(const std::vector<std::string>& words) {
 // number.
 std::string CommandOf(const ShardFlags& flags, const ShardedCampaign& sharded,
                       const std::string& number, int workers) {
-  std::error_code error;
-  const std::string program =
-      std::filesystem::read_symlink("/proc/self/exe", error).string();
-  return absl::StrCat(ShellQuoted(program), " ", QuotedWords(sharded.words),
+  return absl::StrCat(ShellQuoted(OwnPath()), " ", QuotedWords(sharded.words),
                       " --quiet -j ", workers, " --shard ", number, "/",
                       flags.shards);
 }

@@ -88,15 +88,8 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
 
 std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
                          std::uint64_t seed) {
-  std::string line =
-      absl::StrCat(ProgramName(), options.swarm.on ? " run" : " replay",
-                   SwarmWords(options.swarm));
-  if (path != kSwarmPath) absl::StrAppend(&line, " ", ShellQuoted(path));
-  absl::StrAppend(&line, " --seed ", SeedText(seed));
-  for (const std::string& setting : options.settings) {
-    absl::StrAppend(&line, " --set ", ShellQuoted(setting));
-  }
-  return line;
+  return RunLine(options.swarm.on ? "run" : "replay", options.swarm,
+                 path == kSwarmPath ? "" : path, seed, options.settings);
 }
 
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path) {
@@ -130,13 +123,19 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
   const std::uint64_t scenarios =
       std::max<std::uint64_t>(1, o.plan->scenarios().size());
   const std::uint64_t seeds = (o.tally->runs + scenarios - 1) / scenarios;
-  absl::StrAppend(
-      &line, " --seeds ", options.first_seed, "..",
-      options.last_seed.value_or(options.first_seed +
-                                 std::max<std::uint64_t>(1, seeds) - 1));
-  for (const std::string& setting : options.settings) {
-    absl::StrAppend(&line, " --set ", ShellQuoted(setting));
+  if (options.guided) {
+    // The guide chooses the same seeds again. It does not take --seeds.
+    absl::StrAppend(&line, " --guided --runs ", o.tally->runs + o.lost.size(),
+                    options.first_seed == SweepOptions().first_seed
+                        ? ""
+                        : " --seeds-from commit");
+  } else {
+    absl::StrAppend(
+        &line, " --seeds ", options.first_seed, "..",
+        options.last_seed.value_or(options.first_seed +
+                                   std::max<std::uint64_t>(1, seeds) - 1));
   }
+  line += SetFlags(options.settings);
   if (options.run_ns) {
     absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");
   }

@@ -95,16 +95,6 @@ std::string WhyNoYear(const sim::Scenario& scenario,
   return "";
 }
 
-std::string PathWithSettings(const char* command, const std::string& path,
-                             const std::vector<std::string>& settings) {
-  std::string line =
-      absl::StrCat(ProgramName(), " ", command, " ", ShellQuoted(path));
-  for (const std::string& setting : settings) {
-    absl::StrAppend(&line, " --set ", ShellQuoted(setting));
-  }
-  return line;
-}
-
 // Explains why a run has no measures. For the values of `violation`, see
 // DeathOf in sim/explore/fingerprint.cc.
 std::string EndText(const std::string& violation) {
@@ -190,7 +180,9 @@ class Compare {
           {.name = NameOfCell(matrix_.axes, cell.labels),
            .values = cell.values,
            .labels = cell.labels,
-           .command = PathWithSettings("run", options_.scenario, cell.settings),
+           .command = absl::StrCat(ProgramName(), " run ",
+                                   ShellQuoted(options_.scenario),
+                                   SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
            .loses = risk.loses,
            .design = NameOfPart(cell, /*loads=*/false),

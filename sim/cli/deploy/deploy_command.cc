@@ -79,7 +79,7 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
 std::string FindBinary() {
   namespace fs = std::filesystem;
   std::error_code error;
-  const fs::path here = fs::read_symlink("/proc/self/exe", error).parent_path();
+  const fs::path here = OwnPath().parent_path();
   const fs::path places[] = {here / "wringerd",
                              here / "../../engine/daemon/wringerd"};
   for (const fs::path& place : places) {

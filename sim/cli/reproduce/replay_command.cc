@@ -39,9 +39,8 @@ std::string DefaultStop(const sim::Scenario& scenario) {
 
 std::string GdbScript() {
   std::error_code error;
-  const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
   // Searches the parent folders for the source tree that contains the build.
-  for (auto folder = self.parent_path(); !folder.empty() && !error;
+  for (auto folder = OwnPath().parent_path(); !folder.empty() && !error;
        folder = folder.parent_path()) {
     const auto script = folder / "scripts" / "gdb" / "wringer.py";
     if (std::filesystem::exists(script, error)) return script.string();
@@ -56,17 +55,15 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
                   std::uint64_t seed) {
   const std::string stop =
       options.stop_at.empty() ? DefaultStop(scenario) : options.stop_at;
-  std::error_code error;
-  const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
-  std::vector<std::string> words = {
-      "gdb",     "-q",           "-x",        GdbScript(),
-      "--args",  self.string(),  "replay",    options.scenario,
-      "--seed",  SeedText(seed), "--stop-at", stop,
-      "--color", "never"};
-  for (const std::string& setting : options.settings) {
-    words.push_back("--set");
-    words.push_back(setting);
-  }
+
+  std::vector<std::string> words = {"gdb",       "-q",
+                                    "-x",        GdbScript(),
+                                    "--args",    OwnPath().string(),
+                                    "replay",    options.scenario,
+                                    "--seed",    SeedText(seed),
+                                    "--stop-at", stop,
+                                    "--color",   "never"};
+  AppendSetFlags(options.settings, &words);
   if (!options.expect) words.push_back("--no-expect");
   std::vector<char*> args;
   for (std::string& word : words) args.push_back(word.data());

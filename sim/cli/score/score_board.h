@@ -87,7 +87,10 @@ class ScoreBoard {
 
 // "not reached", "reached", "infected", "detected".
 Slice StageName(const MutantScore& score);
-std::string ScoreText(const ScoreBoard& board, const reports::Style& style);
+// `settings` are those of --set.
+std::string ScoreText(const ScoreBoard& board,
+                      const std::vector<std::string>& settings,
+                      const reports::Style& style);
 // `passed` is true if the command succeeds. `complete` is true if every mutant
 // was detected or had its maximum number of runs.
 std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete);

@@ -137,8 +137,7 @@ class Score {
     scenario.mutants.clear();
     if (job.mutant) scenario.mutants = {board_.mutants()[*job.mutant]};
     const std::string replay =
-        absl::StrCat(ProgramName(), " run", SwarmWords(flags), " --seed ",
-                     SeedText(job.seed));
+        RunLine("run", flags, "", job.seed, options_.settings);
     return sim::EncodeRecord(sim::RunAndJudge(
         {scenario, job.seed, replay, /*marks_over_all=*/true, &stacks_}));
   }
@@ -271,7 +270,7 @@ int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
     Out(ScoreJson(board, verdict.code == kHeld, score.complete()) + "\n");
   } else {
     const reports::Style style = StyleFor(common, 1);
-    Out(absl::StrCat(ScoreText(board, style),
+    Out(absl::StrCat(ScoreText(board, options.settings, style),
                      style.Paint(verdict.code == kHeld ? reports::Color::kGood
                                                        : reports::Color::kBad,
                                  verdict.word),

@@ -5,6 +5,7 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "sim/cli/score/score_board.h"
+#include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -41,7 +42,8 @@ std::string Row(const MutantScore& score, const reports::Style& style) {
   return line + "\n";
 }
 
-std::string CleanText(const ScoreBoard& board) {
+std::string CleanText(const ScoreBoard& board,
+                      const std::vector<std::string>& settings) {
   const auto alarms = board.FalseAlarms();
   std::string text =
       absl::StrCat("  ", alarms.size(), " of ", board.clean_runs(),
@@ -51,16 +53,18 @@ std::string CleanText(const ScoreBoard& board) {
   }
   absl::StrAppend(&text, "\n");
   for (const sim::RunRecord& alarm : alarms) {
-    absl::StrAppend(&text, "    ", alarm.violation, "  ", ProgramName(),
-                    " run --swarm", alarm.scenario.empty() ? "" : " --model ",
-                    alarm.scenario, " --seed ", SeedText(alarm.seed), "\n");
+    const SwarmFlags swarm{.on = true, .model = alarm.scenario};
+    absl::StrAppend(&text, "    ", alarm.violation, "  ",
+                    RunLine("run", swarm, "", alarm.seed, settings), "\n");
   }
   return text;
 }
 
 }  // namespace
 
-std::string ScoreText(const ScoreBoard& board, const reports::Style& style) {
+std::string ScoreText(const ScoreBoard& board,
+                      const std::vector<std::string>& settings,
+                      const reports::Style& style) {
   std::string text = absl::StrCat(
       "  ", PadRight("mutant", kMutantWidth), PadRight("source", kSourceWidth),
       PadRight("model", kModelWidth), PadRight("", kStageWidth),
@@ -85,7 +89,7 @@ std::string ScoreText(const ScoreBoard& board, const reports::Style& style) {
                     " simulated), p95 ", effort.runs_p95, " runs (",
                     DurationText(effort.simulated_ns_p95), ")");
   }
-  absl::StrAppend(&text, "\n", CleanText(board));
+  absl::StrAppend(&text, "\n", CleanText(board, settings));
   if (!missed.empty()) absl::StrAppend(&text, "  missed:", missed, "\n");
   return text;
 }

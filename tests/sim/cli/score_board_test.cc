@@ -199,7 +199,7 @@ TEST(ScoreBoard, NothingDetectedTookNoEffort) {
 TEST(ScoreText, SaysWhatWasMissedAndWhatItTook) {
   reports::Style style;
   style.ascii = true;
-  const std::string text = ScoreText(Ladder(20, 1), style);
+  const std::string text = ScoreText(Ladder(20, 1), {}, style);
   EXPECT_NE(text.find("20 of 21 detected: median 10 runs (10 s simulated), "
                       "p95 19 runs (19 s)"),
             std::string::npos)
@@ -214,10 +214,10 @@ TEST(ScoreText, AFalseAlarmIsShownWithTheCommandThatRepeatsIt) {
   board.AddClean("raft", 9, Failing("liveness/stuck"));
   reports::Style style;
   style.ascii = true;
-  const std::string text = ScoreText(board, style);
+  const std::string text = ScoreText(board, {"a=b"}, style);
   EXPECT_NE(text.find("1 of 1 runs without a mutant failed\n"),
             std::string::npos);
-  EXPECT_NE(text.find("run --swarm --model raft --seed 0x9\n"),
+  EXPECT_NE(text.find("run --swarm --model raft --seed 0x9 --set a=b\n"),
             std::string::npos)
       << text;
 }

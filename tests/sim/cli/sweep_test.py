@@ -47,6 +47,11 @@ model = "raft"
 
 
 class Results(InScratch):
+    def test_the_page_of_a_guided_sweep_repeats_it_guided(self):
+        self.sweep_json("--swarm", "--guided", "--runs", "2")
+        with open(self.latest("report.html"), encoding="utf-8") as page:
+            self.assertIn("sweep --swarm --guided --runs 2<", page.read())
+
     def test_a_directory_holds_records_index_and_summaries(self):
         code, doc = self.sweep_json(self.tiny, "--seeds", "1..6", "-j", "2")
         self.assertEqual(code, 0, doc)
