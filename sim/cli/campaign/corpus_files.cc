@@ -78,12 +78,7 @@ sim::Scenario Drawn(const Corpus& corpus, const PlannedScenario& planned,
 }
 
 bool LoadSeeds(const std::string& path, Corpus* corpus) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return true;
-  const auto text = ReadFile(path);
-  auto seeds = text.ok()
-                   ? sim::ParseSeedCorpus(*text, path)
-                   : absl::StatusOr<std::vector<CorpusSeed>>(text.status());
+  auto seeds = ReadSeeds(path);
   if (!seeds.ok()) {
     Complain(seeds.status().message());
     return false;
@@ -157,11 +152,18 @@ bool StillShows(const CorpusSeed& seed, const sim::RunRecord& record) {
                         [&](const auto& m) { return m.first == mark; });
 }
 
+absl::StatusOr<std::vector<CorpusSeed>> ReadSeeds(const std::string& path) {
+  std::error_code error;
+  if (!fs::exists(path, error)) return std::vector<CorpusSeed>();
+  WR_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
+  return sim::ParseSeedCorpus(text, path);
+}
+
 absl::Status WriteSeeds(const std::string& path,
                         std::vector<CorpusSeed> seeds) {
   std::error_code error;
   const fs::path folder = fs::path(path).parent_path();
-  if (!folder.empty()) fs::create_directories(folder, error);
+  if (!folder.empty()) WR_RETURN_IF_ERROR(MakeFolder(folder.string()));
   std::string former;
   if (fs::exists(path, error)) {
     WR_ASSIGN_OR_RETURN(former, ReadFile(path));

@@ -49,6 +49,8 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only);
 // Whether the run still shows the violation or mark in `seed.why`.
 bool StillShows(const sim::CorpusSeed& seed, const sim::RunRecord& record);
 
+// A file that does not exist has no seeds.
+absl::StatusOr<std::vector<sim::CorpusSeed>> ReadSeeds(const std::string& path);
 absl::Status WriteSeeds(const std::string& path,
                         std::vector<sim::CorpusSeed> seeds);
 

@@ -66,7 +66,7 @@ class Sweep {
           });
     }
     campaign_ = std::make_unique<sim::Campaign>(
-        CampaignLimits(), &*plan_, results_ ? &*results_ : nullptr,
+        CampaignLimits(), &*plan_, &*results_,
         [this](const sim::PlannedScenario& s, std::uint64_t seed) {
           return Judged(s, seed);
         });
@@ -306,7 +306,7 @@ class Sweep {
     outcome.real_ns = real_ns;
     outcome.workers = UsedWorkers(real_ns);
     outcome.interrupted = interrupted != 0;
-    outcome.folder = results_ ? results_->path() : "";
+    outcome.folder = results_->path();
     outcome.without_effect = outcome.tally->WithoutEffect(kFiredOften);
     outcome.untested = outcome.tally->Untested();
     outcome.unreached = outcome.tally->UnreachedMutants();
@@ -322,7 +322,7 @@ class Sweep {
     } else if (!options_.jsonl) {
       Out(SweepText(outcome, StyleFor(common_, 1)));
       if (options_.github) Out(SweepAnnotations(outcome));
-      if (outcome.interrupted && results_) {
+      if (outcome.interrupted) {
         Out(absl::StrCat("  ", ResumeLine(), ShardWords(options_.shards),
                          "\n"));
       }
@@ -331,19 +331,18 @@ class Sweep {
   }
 
   absl::Status Keep(SweepOutcome* outcome) const {
-    const sim::ResultsDir* results = results_ ? &*results_ : nullptr;
     outcome->baseline_asked = !options_.baseline.empty();
     const SweepBaseline baseline =
         outcome->baseline_asked ? baseline_ : FormerSweep(outcome->folder);
     outcome->baseline = baseline.place;
     outcome->kinds = sim::CompareKinds(outcome->tally->kinds, baseline.kinds);
-    WR_RETURN_IF_ERROR(KeepFindings(options_, results, outcome));
+    WR_RETURN_IF_ERROR(KeepFindings(options_, *results_, outcome));
     // The corpus seeds are part of the plan. Do not change them while shards
     // are missing, because those shards still need the same plan.
     if (!options_.corpus.empty() && missing_.empty()) {
       WR_RETURN_IF_ERROR(UpdateCorpus(options_, *outcome));
     }
-    return WriteSummaries(options_, results, *outcome);
+    return WriteSummaries(options_, *results_, *outcome);
   }
 
   const CommonOptions& common_;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_reader.h"
+#include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/load.h"
 #include "sim/cli/report/finding_folder.h"
@@ -146,7 +147,7 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
 }
 
 absl::Status KeepFindings(const SweepOptions& options,
-                          const sim::ResultsDir* results,
+                          const sim::ResultsDir& results,
                           SweepOutcome* outcome) {
   outcome->command = RepeatLine(options, *outcome);
   for (const sim::UndecidedRun& run : outcome->tally->undecided) {
@@ -160,9 +161,9 @@ absl::Status KeepFindings(const SweepOptions& options,
     outcome->replays[listed.Id()] =
         ReplayBySeed(options, kind.scenario, kind.seed);
     const sim::PlannedScenario* planned = Find(*outcome, kind.scenario);
-    if (results == nullptr || planned == nullptr) continue;
+    if (planned == nullptr) continue;
     const std::string folder =
-        results->File(absl::StrCat("findings/", listed.Id()));
+        results.File(absl::StrCat("findings/", listed.Id()));
     WR_RETURN_IF_ERROR(MakeFolder(folder));
     const std::string scenario = folder + "/scenario.toml";
     const sim::Scenario drawn = ScenarioOfSeed(options.swarm, planned->scenario,
@@ -188,7 +189,7 @@ absl::Status KeepFindings(const SweepOptions& options,
 }
 
 absl::Status WriteSummaries(const SweepOptions& options,
-                            const sim::ResultsDir* results,
+                            const sim::ResultsDir& results,
                             const SweepOutcome& outcome) {
   const std::string junit = SweepJUnit(outcome);
   if (!options.junit.empty()) {
@@ -204,29 +205,22 @@ absl::Status WriteSummaries(const SweepOptions& options,
     // Append, because other steps of the job write to the same file.
     std::ofstream(page, std::ios::app) << SweepMarkdown(outcome);
   }
-  if (results == nullptr) return absl::OkStatus();
   WR_RETURN_IF_ERROR(
-      WriteFile(results->File("findings.json"),
+      WriteFile(results.File("findings.json"),
                 sim::FindingsJson(outcome.kinds, outcome.tally->runs)));
   WR_RETURN_IF_ERROR(
-      WriteFile(results->File("summary.json"), SweepJson(outcome) + "\n"));
+      WriteFile(results.File("summary.json"), SweepJson(outcome) + "\n"));
   WR_RETURN_IF_ERROR(
-      WriteFile(results->File("summary.md"), SweepMarkdown(outcome)));
-  WR_RETURN_IF_ERROR(WriteFile(results->File("report.html"),
-                               SweepPage(outcome, results->File(""))));
-  return WriteFile(results->File("junit.xml"), junit);
+      WriteFile(results.File("summary.md"), SweepMarkdown(outcome)));
+  WR_RETURN_IF_ERROR(WriteFile(results.File("report.html"),
+                               SweepPage(outcome, results.File(""))));
+  return WriteFile(results.File("junit.xml"), junit);
 }
 
 absl::Status UpdateCorpus(const SweepOptions& options,
                           const SweepOutcome& outcome) {
-  const std::string& path = options.corpus;
-  std::vector<sim::CorpusSeed> seeds;
-  std::string text;
-  std::error_code error;
-  if (fs::exists(path, error)) {
-    WR_ASSIGN_OR_RETURN(text, ReadFile(path));
-    WR_ASSIGN_OR_RETURN(seeds, sim::ParseSeedCorpus(text, path));
-  }
+  WR_ASSIGN_OR_RETURN(std::vector<sim::CorpusSeed> seeds,
+                      ReadSeeds(options.corpus));
   const std::size_t before = seeds.size();
   for (const ComparedKind& listed : outcome.kinds) {
     const sim::FailureKind& kind = listed.kind;
@@ -235,9 +229,7 @@ absl::Status UpdateCorpus(const SweepOptions& options,
                      RunWords(options.swarm, options.settings)});
   }
   if (seeds.size() == before) return absl::OkStatus();
-  const fs::path folder = fs::path(path).parent_path();
-  if (!folder.empty()) WR_RETURN_IF_ERROR(MakeFolder(folder.string()));
-  return WriteFile(path, sim::SeedCorpusText(std::move(seeds), text));
+  return WriteSeeds(options.corpus, std::move(seeds));
 }
 
 }  // namespace wringer::cli

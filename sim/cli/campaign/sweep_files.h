@@ -35,16 +35,14 @@ SweepBaseline FormerSweep(const std::string& folder);
 // limited because saving them needs extra runs.
 //
 // For each kind, puts the command that repeats its run into `outcome->replays`.
-// If `results` is null, no files are written, and these commands name the
-// original scenario and the seed.
 absl::Status KeepFindings(const SweepOptions& options,
-                          const sim::ResultsDir* results,
+                          const sim::ResultsDir& results,
                           SweepOutcome* outcome);
 
 // Writes findings.json, summary.json, summary.md, report.html, junit.xml and
 // the description of the sweep.
 absl::Status WriteSummaries(const SweepOptions& options,
-                            const sim::ResultsDir* results,
+                            const sim::ResultsDir& results,
                             const SweepOutcome& outcome);
 
 // The command that repeats the run with this seed.

@@ -10,6 +10,7 @@
 #include "reports/history/json_reader.h"
 #include "reports/history/json_writer.h"
 #include "sim/cli/campaign/build_id.h"
+#include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
@@ -61,12 +62,10 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
                         ? LoadSwarmBase(common, entry.path, options.settings)
                         : LoadOrComplain(common, entry.path, options.settings);
     if (!scenario) return false;
-    PlannedScenario planned;
-    planned.path = entry.path;
-    planned.identity = IdentityOf(*scenario, options);
-    if (folder && !options.swarm.on) planned.pinned = scenario->seed;
-    planned.scenario = std::move(*scenario);
-    scenarios->push_back(std::move(planned));
+    const auto pinned =
+        folder && !options.swarm.on ? scenario->seed : std::nullopt;
+    scenarios->push_back(
+        {entry.path, *scenario, IdentityOf(*scenario, options), pinned});
   }
   return true;
 }
@@ -76,11 +75,7 @@ bool AddBareSwarm(const CommonOptions& common, const SweepOptions& options,
                   std::vector<PlannedScenario>* scenarios) {
   auto base = LoadSwarmBase(common, "", options.settings);
   if (!base) return false;
-  PlannedScenario planned;
-  planned.path = kSwarmPath;
-  planned.identity = IdentityOf(*base, options);
-  planned.scenario = std::move(*base);
-  scenarios->push_back(std::move(planned));
+  scenarios->push_back({kSwarmPath, *base, IdentityOf(*base, options), {}});
   return true;
 }
 
@@ -89,12 +84,7 @@ bool AddBareSwarm(const CommonOptions& common, const SweepOptions& options,
 bool AddCorpus(const SweepOptions& options,
                const std::vector<PlannedScenario>& scenarios,
                std::vector<PlannedRun>* extra) {
-  const std::string& path = options.corpus;
-  if (path.empty() || !std::filesystem::exists(path)) return true;
-  const auto text = ReadFile(path);
-  const auto seeds =
-      text.ok() ? sim::ParseSeedCorpus(*text, path)
-                : absl::StatusOr<std::vector<sim::CorpusSeed>>(text.status());
+  const auto seeds = ReadSeeds(options.corpus);
   if (!seeds.ok()) {
     Complain(seeds.status().message(), "correct the line, or omit --corpus");
     return false;
