@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/annotations.h"
 #include "reports/render/junit.h"
@@ -200,12 +201,16 @@ std::string SweepMarkdown(const SweepOutcome& o) {
   for (std::size_t i = 0; i < shown; ++i) {
     const ComparedKind& listed = o.kinds[i];
     const auto replay = o.replays.find(listed.Id());
-    absl::StrAppend(
-        &text, "| ", sim::KindStatusName(listed.status), " | ",
-        listed.kind.Name(), " | ", listed.kind.count, "x | ",
-        listed.kind.summary, " | ",
-        replay == o.replays.end() ? "" : absl::StrCat("`", replay->second, "`"),
-        " |\n");
+    const auto cell = [](Slice words) {
+      return absl::StrReplaceAll(words, {{"|", "\\|"}});
+    };
+    absl::StrAppend(&text, "| ", sim::KindStatusName(listed.status), " | ",
+                    listed.kind.Name(), " | ", listed.kind.count, "x | ",
+                    cell(listed.kind.summary), " | ",
+                    replay == o.replays.end()
+                        ? ""
+                        : absl::StrCat("`", cell(replay->second), "`"),
+                    " |\n");
   }
   if (o.kinds.size() > shown) {
     absl::StrAppend(&text, "\nand ", o.kinds.size() - shown, " more\n");

@@ -144,6 +144,10 @@ class Compare {
     const int flags =
         CheckShardFlags(options_.shards, !options_.resume.empty());
     if (flags != kHeld) return flags;
+    if (common_.json && (options_.format == "csv" || options_.format == "md")) {
+      return Complain(absl::StrCat("--json and --format ", options_.format,
+                                   " cannot be combined"));
+    }
     std::optional<sim::Scenario> base =
         LoadOrComplain(common_, options_.scenario, options_.settings);
     if (!base) return kUsage;

@@ -17,7 +17,10 @@ namespace {
 using reports::Color;
 using reports::Style;
 
-// Options that apply only to a scenario, or only to a storage engine.
+// Options that apply only to a program, a scenario, or a storage engine.
+constexpr Slice kForProgram[] = {"--ack",   "--also",    "--html",
+                                 "--junit", "--real",    "--for",
+                                 "--tear",  "--network", "--verify-limit"};
 constexpr Slice kForScenario[] = {"--set", "--runs"};
 constexpr Slice kForEngine[] = {"--engine", "--ops",   "--journal",
                                 "--states", "--depth", "--file-system",
@@ -29,6 +32,11 @@ bool AllApply(const CrashcheckOptions& options) {
   const auto others = scenario ? absl::MakeConstSpan(kForEngine)
                                : absl::MakeConstSpan(kForScenario);
   for (const std::string& given : options.given) {
+    if (absl::c_linear_search(kForProgram, given)) {
+      Complain(absl::StrCat(given, " applies only to a program"),
+               "a program is tested with --run COMMAND --verify COMMAND");
+      return false;
+    }
     if (!absl::c_linear_search(others, given)) continue;
     if (given == "--mutant") {
       Complain("--mutant does not apply to a scenario",

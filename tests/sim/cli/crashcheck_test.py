@@ -128,6 +128,12 @@ class CrashcheckOfAScenario(house.InScratch):
         done = wringer("crashcheck", path, "--runs", "5", "--json")
         self.assertIs(json.loads(done.stdout)["passed"], False)
 
+    def test_options_of_a_program_are_refused(self):
+        for words in (("--junit", "x.xml"), ("--for", "5"), ("--network",)):
+            for done in (self.check(*words)[0], wringer("crashcheck", *words)):
+                self.assertEqual(done.returncode, 2, done.stdout)
+                self.assertIn("applies only to a program", done.stderr)
+
     def test_options_of_an_engine_are_refused(self):
         for words in (("--ops", "5"), ("--engine", "btree"),
                       ("--mutant", "raft_forgets_vote")):

@@ -90,6 +90,7 @@ class Streams(InScratch):
                 (["run", self.tiny, "--sed", "1"], 'unknown option "--sed"'),
                 (["run", self.tiny, "--seed", "x"], "is not a seed"),
                 (["scenario", "dump", self.tiny], "has no --json"),
+                (["compare", self.tiny, "--format", "csv"], "be combined"),
                 (["score", "--mutant", "x"], 'no mutant is named "x"')):
             with self.subTest(args):
                 done = wringer(*args, "--json")

@@ -54,6 +54,12 @@ class SweepOutcomeTest : public testing::Test {
   SweepOutcome outcome_;
 };
 
+TEST_F(SweepOutcomeTest, ABarInASummaryDoesNotEndItsCell) {
+  AddKind(KindStatus::kNew);
+  outcome_.kinds[0].kind.summary = "a || b";
+  EXPECT_NE(SweepMarkdown(outcome_).find(R"(| a \|\| b |)"), std::string::npos);
+}
+
 TEST_F(SweepOutcomeTest, RunsWithoutAVerdictAreListed) {
   for (const std::uint64_t seed : {9U, 7U, 8U, 6U}) {
     sim::RunRecord record;
