@@ -1,5 +1,7 @@
 #include "sim/cli/campaign_flags.h"
 
+#include <cstdlib>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
@@ -19,45 +21,92 @@ std::vector<std::string> ModelNames() {
 }
 
 template <typename T>
-bool Quantity(const char* flag, const std::string& text,
-              settings::Dimension dimension, T* out, std::string* complaint) {
-  if (text.empty()) return true;
-  std::int64_t value = 0;
-  const settings::Mistake said =
-      settings::ParseQuantity(text, dimension, &value);
-  if (said.ok()) {
-    *out = static_cast<std::uint64_t>(value);
-    return true;
+void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
+                 std::optional<T>* out, const char* about) {
+  AddParsed(app, name, about, [dimension, out](const std::string& text) {
+    std::int64_t value = 0;
+    const settings::Mistake said =
+        settings::ParseQuantity(text, dimension, &value);
+    *out = static_cast<T>(value);
+    return said.ok() ? "" : absl::StrCat(said.message, "; ", said.help);
+  });
+}
+
+std::string CheckSeed(const std::string& text) {
+  if (ParseSeed(text)) return "";
+  return "\"" + text + "\" is not a seed: give a number up to 2^64-1, or 0x...";
+}
+
+std::string EnvironmentValue(const char* name) {
+  const char* text = std::getenv(name);
+  return text == nullptr ? "" : text;
+}
+
+// Accepts "7..9", or "100" for the first 100. Returns an error message, or "".
+std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
+  const std::size_t dots = text.find("..");
+  const bool range = dots != std::string::npos;
+  const auto first = range ? ParseSeed(text.substr(0, dots)) : std::uint64_t{1};
+  const auto last = ParseSeed(range ? text.substr(dots + 2) : text);
+  if (!first || !last || *first > *last) {
+    return absl::StrCat("\"", text,
+                        "\" is not a range of seeds: give A..B, or how many");
   }
-  *complaint = absl::StrCat(flag, ": ", said.message, "; ", said.help);
-  return false;
+  sweep->first_seed = *first;
+  sweep->last_seed = *last;
+  return "";
 }
 
-// Rejects an empty value: most often a script forgot to set a variable.
-std::string NotEmpty(const std::string& text) {
-  return text.empty() ? "the value is empty" : "";
+// Sweeps if the flags fit together.
+int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
+  if (sweep.last_seed && sweep.seeds_from_commit) {
+    return Complain("--seeds and --seeds-from cannot be combined");
+  }
+  // A resumed sweep reads its runs from the results directory.
+  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
+                            !sweep.settings.empty() || !sweep.corpus.empty();
+  if (!sweep.resume.empty() && chooses_runs) {
+    return Complain(
+        "--resume continues the runs that the sweep began with: omit --seeds, "
+        "--seeds-from, --set and --corpus, or start a new sweep");
+  }
+  const bool guidable = (sweep.runs || sweep.real_ns) && !sweep.last_seed &&
+                        sweep.shards.shards == 0 && sweep.corpus.empty() &&
+                        sweep.scenarios.size() <= 1;
+  if (sweep.guided && !guidable) {
+    return Complain(
+        "--guided chooses the seeds itself: give --runs or --for, at most one "
+        "scenario, and neither --seeds, --shards nor --corpus");
+  }
+  const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
+  if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
+  return Complain(
+      named ? "--resume takes no scenarios" : "a sweep needs scenarios",
+      "give scenarios or directories, or --swarm, or --resume RESULTS");
 }
 
-void AddSweep(CLI::App* app, CampaignFlags* flags) {
-  SweepOptions* sweep = &flags->sweep;
+void AddSweep(CommandLine* line) {
+  const auto sweep = std::make_shared<SweepOptions>();
+  CLI::App* app = line->Add("sweep", "Run many seeds in worker processes",
+                            CheckAndSweep, sweep);
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
-  app->add_option("--seeds", flags->seeds,
-                  "A..B, both included; N: the first N")
-      ->check(&NotEmpty);
-  app->add_option("--seeds-from", flags->seeds_from,
-                  "commit: derive the first seed from the current commit")
+  AddParsed(app, "--seeds", "A..B, both included; N: the first N",
+            [sweep](const std::string& text) {
+              return ReadSeedRange(text, sweep.get());
+            });
+  app->add_option_function<std::string>(
+         "--seeds-from",
+         [sweep](const std::string&) { sweep->seeds_from_commit = true; },
+         "commit: derive the first seed from the current commit")
       ->check(CLI::IsMember({"commit"}));
-  app->add_option("--for", flags->duration, "Real time to spend")
-      ->check(&NotEmpty);
+  AddDuration(app, "--for", &sweep->real_ns, "Real time to spend");
   AddCount(app, "--runs", &sweep->runs, "Runs to make");
   AddCount(app, "-j", &sweep->workers, "Workers (one per core)");
-  app->add_option(
-         "--worker-memory", flags->memory,
-         "Memory limit of a worker, such as 2GiB; exceeding it is a finding")
-      ->check(&NotEmpty);
-  app->add_option("--run-limit", flags->run_limit,
-                  "Real-time limit of a run; exceeding it is a finding")
-      ->check(&NotEmpty);
+  AddQuantity(
+      app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
+      "Memory limit of a worker, such as 2GiB; exceeding it is a finding");
+  AddDuration(app, "--run-limit", &sweep->run_ns,
+              "Real-time limit of a run; exceeding it is a finding");
   AddSettings(app, &sweep->settings);
   AddSwarm(app, &sweep->swarm);
   app->add_flag("--guided", sweep->guided,
@@ -79,42 +128,62 @@ void AddSweep(CLI::App* app, CampaignFlags* flags) {
                   "A file of seeds: run first, and failing ones are added");
   AddCount(app, "--keep-runs", &sweep->keep_runs,
            "Sweeps whose runs are kept; findings are never removed (20)");
+  line->AddCommon(app);
 }
 
-void AddScore(CLI::App* app, CampaignFlags* flags) {
-  ScoreOptions* score = &flags->score;
+void AddScore(CommandLine* line) {
+  const auto score = std::make_shared<ScoreOptions>();
+  CLI::App* app =
+      line->Add("score", "Test how many planted bugs the swarm finds",
+                ScoreMutants, score);
   AddRepeated(app, "--mutant", &score->mutants, "A planted bug to score (all)");
   AddRepeated(app, "--may-miss", &score->may_miss,
               "A planted bug that may stay undetected");
   AddCount(app, "--runs", &score->runs,
            "Runs of each planted bug, at most (100)");
   app->add_option("--first-seed", score->first_seed, "First seed (1)");
-  app->add_option("--for", flags->score_duration, "Real time to spend")
-      ->check(&NotEmpty);
+  AddDuration(app, "--for", &score->real_ns, "Real time to spend");
   AddCount(app, "-j", &score->workers, "Workers (one per core)");
   AddSettings(app, &score->settings);
+  line->AddCommon(app);
 }
 
-void AddCorpus(CLI::App* app, CampaignFlags* flags) {
-  CorpusOptions* corpus = &flags->corpus;
+void AddDoctor(CommandLine* line) {
+  const auto doctor = std::make_shared<DoctorOptions>();
+  CLI::App* app =
+      line->Add("doctor", "Check that this build gives reliable verdicts",
+                Doctor, doctor);
+  app->add_flag("--deep", doctor->deep,
+                "Also compare the digests of all compilers");
+  line->AddCommon(app);
+}
+
+void AddCorpus(CommandLine* line) {
+  const auto corpus = std::make_shared<CorpusOptions>();
+  CLI::App* app =
+      line->Add("corpus", "Keep regressions and seeds, and run them again",
+                CorpusTool, corpus);
   app->add_option("verb", corpus->verb, "list, add, verify or prune")
       ->required();
   app->add_option("files", corpus->files, "add: scenarios or capsules");
   app->add_option("--dir", corpus->folder, "Directory of the regressions");
   app->add_option("--seeds-file", corpus->seeds_file, "File of the seeds");
-  app->add_option("--seed", flags->seed, "add: keep this seed of the file");
+  AddSeed(app, &corpus->seed, "add: keep this seed of the file");
   app->add_option("--name", corpus->name, "add: the regression's file name");
   app->add_option("--fixed-in", corpus->fixed_in, "add: the fixing commit");
   app->add_flag("--force", corpus->force, "add: even if it still fails");
+  line->AddCommon(app);
 }
 
-void AddBisect(CLI::App* app, CampaignFlags* flags) {
-  BisectOptions* bisect = &flags->bisect;
+void AddBisect(CommandLine* line) {
+  const auto bisect = std::make_shared<BisectOptions>();
+  CLI::App* app = line->Add("bisect", "Find the commit that broke a scenario",
+                            Bisect, bisect);
   app->add_option("scenario", bisect->scenario, "A capsule or a scenario")
       ->required();
   app->add_option("--good", bisect->good, "A revision in which it passed");
   app->add_option("--bad", bisect->bad, "A revision in which it fails (HEAD)");
-  app->add_option("--seed", flags->seed, "Decimal or 0x...");
+  AddSeed(app, &bisect->seed);
   AddSettings(app, &bisect->settings);
   app->add_option(
       "--violation", bisect->violation,
@@ -123,55 +192,7 @@ void AddBisect(CLI::App* app, CampaignFlags* flags) {
   app->add_option("--tool", bisect->tool,
                   "Path of the tool that --build makes");
   app->add_flag("--step", bisect->step, "Judge the revision checked out here");
-}
-
-// Accepts "7..9", or "100" for the first 100.
-bool SettleSeeds(CampaignFlags* flags, std::string* complaint) {
-  flags->sweep.seeds_from_commit = flags->seeds_from == "commit";
-  if (flags->seeds.empty()) return true;
-  if (flags->sweep.seeds_from_commit) {
-    *complaint = "--seeds and --seeds-from cannot be combined";
-    return false;
-  }
-  const std::size_t dots = flags->seeds.find("..");
-  const bool range = dots != std::string::npos;
-  const auto first =
-      range ? ParseSeed(flags->seeds.substr(0, dots)) : std::uint64_t{1};
-  const auto last =
-      ParseSeed(range ? flags->seeds.substr(dots + 2) : flags->seeds);
-  if (!first || !last || *first > *last) {
-    *complaint = absl::StrCat("\"", flags->seeds,
-                              "\" is not a range of seeds: give A..B, or how "
-                              "many");
-    return false;
-  }
-  flags->sweep.first_seed = *first;
-  flags->sweep.last_seed = *last;
-  return true;
-}
-
-// A resumed sweep reads its runs from the results directory.
-bool SettleResume(const SweepOptions& sweep, std::string* complaint) {
-  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
-                            !sweep.settings.empty() || !sweep.corpus.empty();
-  if (sweep.resume.empty() || !chooses_runs) return true;
-  *complaint =
-      "--resume continues the runs that the sweep began with: omit --seeds, "
-      "--seeds-from, --set and --corpus, or start a new sweep";
-  return false;
-}
-
-bool SettleGuide(const SweepOptions& sweep, std::string* complaint) {
-  if (!sweep.guided) return true;
-  const bool budget = sweep.runs || sweep.real_ns;
-  if (!budget || sweep.last_seed || sweep.shards.shards > 0 ||
-      !sweep.corpus.empty() || sweep.scenarios.size() > 1) {
-    *complaint =
-        "--guided chooses the seeds itself: give --runs or --for, at most one "
-        "scenario, and neither --seeds, --shards nor --corpus";
-    return false;
-  }
-  return true;
+  line->AddCommon(app);
 }
 
 }  // namespace
@@ -223,72 +244,72 @@ void AddSwarm(CLI::App* app, SwarmFlags* flags) {
       ->needs(swarm);
 }
 
-void AddCampaignCommands(CLI::App* top,
-                         const std::function<void(CLI::App*)>& add_common,
-                         CampaignFlags* flags) {
-  CLI::App* sweep =
-      top->add_subcommand("sweep", "Run many seeds in worker processes");
-  AddSweep(sweep, flags);
-  CLI::App* score = top->add_subcommand(
-      "score", "Test how many planted bugs the swarm finds");
-  AddScore(score, flags);
-  CLI::App* doctor = top->add_subcommand(
-      "doctor", "Check that this build gives reliable verdicts");
-  doctor->add_flag("--deep", flags->doctor.deep,
-                   "Also compare the digests of all compilers");
-  CLI::App* corpus = top->add_subcommand(
-      "corpus", "Keep regressions and seeds, and run them again");
-  AddCorpus(corpus, flags);
-  CLI::App* bisect =
-      top->add_subcommand("bisect", "Find the commit that broke a scenario");
-  AddBisect(bisect, flags);
-  for (CLI::App* app : {sweep, score, doctor, corpus, bisect}) add_common(app);
+void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
+             const char* about) {
+  AddParsed(app, "--seed", about, [seed](const std::string& text) {
+    *seed = ParseSeed(text);
+    return CheckSeed(text);
+  });
 }
 
-bool SettleCampaign(CampaignFlags* flags, std::string* complaint) {
-  using settings::Dimension;
-  SweepOptions* sweep = &flags->sweep;
-  if (!Quantity("--for", flags->duration, Dimension::kDuration, &sweep->real_ns,
-                complaint) ||
-      !Quantity("--for", flags->score_duration, Dimension::kDuration,
-                &flags->score.real_ns, complaint) ||
-      !Quantity("--run-limit", flags->run_limit, Dimension::kDuration,
-                &sweep->run_ns, complaint) ||
-      !Quantity("--worker-memory", flags->memory, Dimension::kSize,
-                &sweep->worker_bytes, complaint)) {
-    return false;
-  }
-  if (!flags->seed.empty()) {
-    flags->corpus.seed = ParseSeed(flags->seed);
-    flags->bisect.seed = flags->corpus.seed;
-    if (!flags->corpus.seed) {
-      *complaint = absl::StrCat("\"", flags->seed,
-                                "\" is not a seed: give a number up to 2^64-1, "
-                                "or 0x...");
-      return false;
-    }
-  }
-  return SettleSeeds(flags, complaint) && SettleResume(*sweep, complaint) &&
-         SettleGuide(*sweep, complaint);
+void AddParsed(CLI::App* app, const char* name, const char* about,
+               std::function<std::string(const std::string&)> read) {
+  // Rejects an empty value: most often a script forgot to set a variable.
+  app->add_option(name, CLI::callback_t(), about)
+      ->type_name("TEXT")
+      ->check([read](const std::string& text) {
+        return text.empty() ? "the value is empty" : read(text);
+      });
 }
 
-std::optional<int> RunCampaignCommand(const std::string& name,
-                                      const CommonOptions& common,
-                                      const CampaignFlags& flags) {
-  if (name == "sweep") {
-    const bool named = !flags.sweep.scenarios.empty() || flags.sweep.swarm.on;
-    if (named == flags.sweep.resume.empty()) {
-      return SweepScenarios(common, flags.sweep);
-    }
-    return Complain(
-        named ? "--resume takes no scenarios" : "a sweep needs scenarios",
-        "give scenarios or directories, or --swarm, or --resume RESULTS");
+void AddDuration(CLI::App* app, const char* name,
+                 std::optional<std::int64_t>* ns, const char* about) {
+  AddQuantity(app, name, settings::Dimension::kDuration, ns, about);
+}
+
+CommandLine::CommandLine(CLI::App* top) : top_(top) {
+  const std::string out = EnvironmentValue("WRINGER_OUT");
+  if (!out.empty()) common_.out = out;
+}
+
+void CommandLine::AddCommon(CLI::App* app) {
+  const auto set_color = [this](const std::string& mode) {
+    common_.color = mode == "always"  ? ColorMode::kAlways
+                    : mode == "never" ? ColorMode::kNever
+                                      : ColorMode::kAuto;
+  };
+  const auto set_out = [this](const std::string& out) {
+    if (!out.empty()) common_.out = out;
+  };
+  app->add_option_function<std::string>("--color", set_color,
+                                        "auto, always or never")
+      ->check(CLI::IsMember({"auto", "always", "never"}));
+  app->add_flag("--ascii", common_.ascii, "Print only ASCII characters");
+  app->add_flag("--json", common_.json, "One JSON document on stdout");
+  app->add_flag("-q,--quiet", common_.quiet, "Print only problems");
+  app->add_flag("-v", common_.verbose, "Print more");
+  app->add_option_function<std::string>(
+      "--out", set_out, "Directory for findings ($WRINGER_OUT, or results)");
+}
+
+int CommandLine::Run() const {
+  const CLI::App* app = top_->get_subcommands().front();
+  // --seed takes precedence over the environment.
+  const CLI::Option* asked = app->get_option_no_throw("--seed");
+  const std::string seed = EnvironmentValue("WRINGER_SEED");
+  if ((asked == nullptr || asked->empty()) && !seed.empty() &&
+      !ParseSeed(seed)) {
+    return Complain(absl::StrCat("WRINGER_SEED: ", CheckSeed(seed)));
   }
-  if (name == "score") return ScoreMutants(common, flags.score);
-  if (name == "doctor") return Doctor(common, flags.doctor);
-  if (name == "corpus") return CorpusTool(common, flags.corpus);
-  if (name == "bisect") return Bisect(common, flags.bisect);
-  return std::nullopt;
+  return actions_.at(app->get_name())();
+}
+
+void AddCampaignCommands(CommandLine* line) {
+  AddSweep(line);
+  AddScore(line);
+  AddDoctor(line);
+  AddCorpus(line);
+  AddBisect(line);
 }
 
 }  // namespace wringer::cli

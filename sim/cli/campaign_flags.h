@@ -1,10 +1,12 @@
-// The command line of sweep, score, doctor, corpus and bisect. Only this file
-// and main.cc use CLI11; the commands get plain options.
+// What the declarations of all commands share, and the command line of sweep,
+// score, doctor, corpus and bisect. The commands get plain options.
 #ifndef WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 #define WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 
 #include <CLI/CLI.hpp>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,36 +36,46 @@ void AddShards(CLI::App* app, ShardFlags* flags);
 // --swarm, --beyond, --model.
 void AddSwarm(CLI::App* app, SwarmFlags* flags);
 
-struct CampaignFlags {
-  std::string seeds;
-  std::string seeds_from;
-  std::string duration;
-  std::string score_duration;
-  std::string run_limit;
-  std::string memory;
-  std::string seed;  // of corpus and bisect
-  SweepOptions sweep;
-  ScoreOptions score;
-  DoctorOptions doctor;
-  CorpusOptions corpus;
-  BisectOptions bisect;
+// --seed S.
+void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
+             const char* about = "Decimal or 0x...");
+
+// Adds an option whose value `read` converts and stores. `read` returns an
+// error message, or "".
+void AddParsed(CLI::App* app, const char* name, const char* about,
+               std::function<std::string(const std::string&)> read);
+// Adds an option whose value is a duration, such as 5min.
+void AddDuration(CLI::App* app, const char* name,
+                 std::optional<std::int64_t>* ns, const char* about);
+
+// The commands of `wringer`, and the options that most of them share.
+class CommandLine {
+ public:
+  explicit CommandLine(CLI::App* top);
+  CommandLine(const CommandLine&) = delete;
+  CommandLine& operator=(const CommandLine&) = delete;
+
+  // Adds a command, which calls `run(common, *options)`. The caller then binds
+  // the flags of the command to `*options`.
+  template <typename Function, typename Options>
+  CLI::App* Add(const char* name, const char* about, Function run,
+                std::shared_ptr<Options> options) {
+    actions_[name] = [this, run, options] { return run(common_, *options); };
+    return top_->add_subcommand(name, about);
+  }
+  // Adds the flags of CommonOptions.
+  void AddCommon(CLI::App* app);
+
+  // Runs the command that was parsed, and returns its exit code.
+  int Run() const;
+
+ private:
+  CLI::App* const top_;
+  CommonOptions common_;
+  std::map<std::string, std::function<int()>> actions_;  // by name
 };
 
-// `add_common` adds the flags that every command has. `flags` must outlive
-// `top`.
-void AddCampaignCommands(CLI::App* top,
-                         const std::function<void(CLI::App*)>& add_common,
-                         CampaignFlags* flags);
-
-// Parses the values that CLI11 stored as text. If one is wrong, returns false
-// and sets `*complaint`.
-bool SettleCampaign(CampaignFlags* flags, std::string* complaint);
-
-// Runs the command `name`. Returns nullopt if AddCampaignCommands did not add
-// this command.
-std::optional<int> RunCampaignCommand(const std::string& name,
-                                      const CommonOptions& common,
-                                      const CampaignFlags& flags);
+void AddCampaignCommands(CommandLine* line);
 
 }  // namespace wringer::cli
 

@@ -120,18 +120,13 @@ std::string ForFish(const CLI::App& top) {
   return out;
 }
 
-}  // namespace
+struct HelpOptions {
+  std::string command;     // empty: help for the whole program
+  bool man = false;        // --man
+  std::string completion;  // --completion bash, zsh or fish
+};
 
-void AddHelp(CLI::App* top, HelpOptions* options) {
-  CLI::App* app =
-      top->add_subcommand("help", "Explains the program or one command");
-  app->add_option("command", options->command, "Such as run or sweep");
-  app->add_flag("--man", options->man, "Print a man page of all commands");
-  app->add_option("--completion", options->completion,
-                  "Print the completion for a shell: bash, zsh or fish")
-      ->check(CLI::IsMember({"bash", "zsh", "fish"}));
-}
-
+// Prints what `options` ask for; returns the exit code.
 int PrintHelp(const CLI::App& top, const HelpOptions& options) {
   if (options.man) {
     Out(ManPage(top));
@@ -158,6 +153,22 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
     Out((*command)->help(top.get_name()));
   }
   return kHeld;
+}
+
+}  // namespace
+
+void AddHelp(const CLI::App* top, CommandLine* line) {
+  const auto run = [top](const CommonOptions&, const HelpOptions& given) {
+    return PrintHelp(*top, given);
+  };
+  const auto options = std::make_shared<HelpOptions>();
+  CLI::App* app =
+      line->Add("help", "Explains the program or one command", run, options);
+  app->add_option("command", options->command, "Such as run or sweep");
+  app->add_flag("--man", options->man, "Print a man page of all commands");
+  app->add_option("--completion", options->completion,
+                  "Print the completion for a shell: bash, zsh or fish")
+      ->check(CLI::IsMember({"bash", "zsh", "fish"}));
 }
 
 }  // namespace wringer::cli

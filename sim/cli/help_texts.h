@@ -4,20 +4,13 @@
 #define WR_SIM_CLI_HELP_TEXTS_H_
 
 #include <CLI/CLI.hpp>
-#include <string>
+
+#include "sim/cli/campaign_flags.h"
 
 namespace wringer::cli {
 
-struct HelpOptions {
-  std::string command;     // empty: help for the whole program
-  bool man = false;        // --man
-  std::string completion;  // --completion bash, zsh or fish
-};
-
-void AddHelp(CLI::App* top, HelpOptions* options);
-
-// Prints what `options` ask for; returns the exit code.
-int PrintHelp(const CLI::App& top, const HelpOptions& options);
+// Adds the command `help`, which describes the commands of `top`.
+void AddHelp(const CLI::App* top, CommandLine* line);
 
 }  // namespace wringer::cli
 

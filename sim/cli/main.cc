@@ -1,7 +1,7 @@
 // `wringer`: parses the command line. Only this file, campaign_flags.cc and
 // help_texts.cc use CLI11; the other files get plain structs.
 #include <CLI/CLI.hpp>
-#include <cstdlib>
+#include <memory>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -22,45 +22,24 @@
 namespace wringer::cli {
 namespace {
 
-struct AllOptions {
-  CommonOptions common;
-  std::string color = "auto";
-  std::string out;
-  std::string seed;
-  std::string until;
-  std::string window;
-  std::string duration;
-  RunOptionsCli run;
-  VerifyOptions verify;
-  CampaignFlags campaign;
-  CompareOptions compare;
-  ShrinkOptionsCli shrink;
-  CheckOptionsCli check;
-  CrashcheckOptions crashcheck;
-  ProgramOptionsCli program;
-  QueryOptionsCli query;
-  ScenarioOptions scenario;
-  PlaygroundOptions playground;
-  DeployOptions deploy;
-  HelpOptions help;
-};
-
-std::string CheckSeed(const std::string& text) {
-  if (ParseSeed(text)) return "";
-  return "\"" + text + "\" is not a seed: give a number up to 2^64-1, or 0x...";
-}
-
-std::string CheckDuration(const std::string& text) {
-  std::int64_t value = 0;
-  const settings::Mistake mistake =
-      settings::ParseQuantity(text, settings::Dimension::kDuration, &value);
-  return mistake.ok() ? "" : mistake.message + "; " + mistake.help;
-}
-
-std::int64_t Duration(const std::string& text) {
-  std::int64_t value = 0;
-  settings::ParseQuantity(text, settings::Dimension::kDuration, &value);
-  return value;
+// Accepts "7.0s..7.5s". Returns an error message, or "".
+std::string ReadWindow(const std::string& text, RunOptionsCli* options) {
+  const auto read = [](const std::string& time,
+                       std::optional<std::int64_t>* ns) {
+    return settings::ParseQuantity(time, settings::Dimension::kDuration,
+                                   &ns->emplace())
+        .ok();
+  };
+  const std::size_t dots = text.find("..");
+  if (dots == std::string::npos ||
+      !read(text.substr(0, dots), &options->log_from) ||
+      !read(text.substr(dots + 2), &options->log_to)) {
+    return absl::StrCat(
+        "\"", text,
+        "\" is not a time window: give FROM..TO, such as 7.0s..7.5s");
+  }
+  if (options->log_from <= options->log_to) return "";
+  return absl::StrCat("\"", text, "\" ends before it begins");
 }
 
 // Adds a flag that sets `*on` to false. CLI11's own notation for this,
@@ -69,83 +48,110 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
   app->add_flag_callback(flag, [on] { *on = false; }, about);
 }
 
-void AddCommon(CLI::App* app, AllOptions* all) {
-  app->add_option("--color", all->color, "auto, always or never")
-      ->check(CLI::IsMember({"auto", "always", "never"}));
-  app->add_flag("--ascii", all->common.ascii, "Print only ASCII characters");
-  app->add_flag("--json", all->common.json, "One JSON document on stdout");
-  app->add_flag("-q,--quiet", all->common.quiet, "Print only problems");
-  app->add_flag("-v", all->common.verbose, "Print more");
-  app->add_option("--out", all->out,
-                  "Directory for findings ($WRINGER_OUT, or results)");
-}
-
-void AddSeed(CLI::App* app, AllOptions* all) {
-  app->add_option("--seed", all->seed, "Decimal or 0x...")->check(CheckSeed);
-}
-
-CLI::App* AddRun(CLI::App* top, AllOptions* all, const char* name,
-                 const char* about) {
-  CLI::App* app = top->add_subcommand(name, about);
-  CLI::Option* scenario =
-      app->add_option("scenario", all->run.scenario, "A TOML scenario");
-  if (std::string(name) == "replay") {
-    scenario->required();
-  } else {
-    AddSwarm(app, &all->run.swarm);
-  }
-  AddSeed(app, all);
-  AddSettings(app, &all->run.settings);
-  AddCommon(app, all);
-  // `explain` chooses the trace lines itself.
-  if (std::string(name) == "explain") return app;
-  AddRepeated(app, "--log", &all->run.log,
+// The options of `run` and `replay` about the trace and the output.
+void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
+  AddRepeated(app, "--log", &options->log,
               "Print the trace of nodes and parts, such as n2,replication")
       ->delimiter(',');
-  app->add_option("--until", all->until, "Stop at this simulated time")
-      ->check(CheckDuration);
-  app->add_option("--trace-window", all->window,
-                  "FROM..TO of simulated time to trace");
-  app->add_option("--history", all->run.history,
+  AddDuration(app, "--until", &options->until, "Stop at this simulated time");
+  AddParsed(
+      app, "--trace-window", "FROM..TO of simulated time to trace",
+      [options](const std::string& text) { return ReadWindow(text, options); });
+  app->add_option("--history", options->history,
                   "Write the history here; FILE.edn is in Jepsen's format");
-  app->add_option("--html", all->run.files.html,
+  app->add_option("--html", options->files.html,
                   "Write an HTML page about the run here");
-  app->add_option("--perfetto", all->run.files.perfetto,
+  app->add_option("--perfetto", options->files.perfetto,
                   "Write a trace for ui.perfetto.dev here");
-  app->add_flag("--ledger", all->run.ledger, "List every fault");
-  AddOff(app, "--no-expect", &all->run.expect,
+  app->add_flag("--ledger", options->ledger, "List every fault");
+  AddOff(app, "--no-expect", &options->expect,
          "Ignore [expect]: judge by what the design promises");
-  AddOff(app, "--no-keep", &all->run.keep, "Save no findings");
-  return app;
+  AddOff(app, "--no-keep", &options->keep, "Save no findings");
 }
 
-void AddShrink(CLI::App* top, AllOptions* all) {
-  CLI::App* app = top->add_subcommand(
-      "shrink", "The smallest scenario that still fails in the same way");
-  app->add_option("scenario", all->shrink.scenario, "A capsule or a scenario");
-  AddSwarm(app, &all->shrink.swarm);
-  AddSeed(app, all);
-  AddSettings(app, &all->shrink.settings);
-  app->add_option("--for", all->duration, "Real time to spend (5min)")
-      ->check(CheckDuration);
-  AddCount(app, "-j", &all->shrink.workers, "Workers (one per core)");
-  app->add_option("-o", all->shrink.output, "Where to write the result");
-  AddOff(app, "--no-probe", &all->shrink.probe,
+// The options of a command whose scenario is a file, or is drawn by --swarm.
+template <typename Options>
+void AddChosenRun(CLI::App* app, Options* options,
+                  const char* about = "A TOML scenario") {
+  app->add_option("scenario", options->scenario, about);
+  AddSwarm(app, &options->swarm);
+  AddSeed(app, &options->seed);
+  AddSettings(app, &options->settings);
+}
+
+void AddRun(CommandLine* line) {
+  const auto options = std::make_shared<RunOptionsCli>();
+  CLI::App* app = line->Add("run", "One run of a scenario, and its verdict",
+                            RunScenario, options);
+  AddChosenRun(app, options.get());
+  line->AddCommon(app);
+  AddRunOutput(app, options.get());
+}
+
+void AddReplay(CommandLine* line) {
+  const auto run = [](const CommonOptions& common, const RunOptionsCli& given) {
+    return IsProgramFinding(given.scenario)
+               ? ReplayProgram(common, given.scenario)
+               : ReplayScenario(common, given);
+  };
+  const auto options = std::make_shared<RunOptionsCli>();
+  CLI::App* app = line->Add("replay", "Repeat a run from a capsule or a seed",
+                            run, options);
+  app->add_option("scenario", options->scenario, "A TOML scenario")->required();
+  AddSeed(app, &options->seed);
+  AddSettings(app, &options->settings);
+  line->AddCommon(app);
+  AddRunOutput(app, options.get());
+  app->add_flag("--force", options->force,
+                "Continue although the run differs from the capsule");
+  app->add_flag("--gdb", options->gdb,
+                "Run in the debugger and stop shortly before the violation");
+  app->add_option("--stop-at", options->stop_at,
+                  "Event number or simulated time to stop the debugger at");
+}
+
+void AddExplain(CommandLine* line) {
+  const auto options = std::make_shared<RunOptionsCli>();
+  CLI::App* app = line->Add("explain", "Explain a failure step by step",
+                            ExplainScenario, options);
+  AddChosenRun(app, options.get());
+  line->AddCommon(app);
+}
+
+void AddVerify(CommandLine* line) {
+  const auto options = std::make_shared<VerifyOptions>();
+  CLI::App* app = line->Add("verify", "Run twice and compare every event",
+                            VerifyScenario, options);
+  AddChosenRun(app, options.get());
+  line->AddCommon(app);
+}
+
+void AddShrink(CommandLine* line) {
+  const auto options = std::make_shared<ShrinkOptionsCli>();
+  CLI::App* app = line->Add(
+      "shrink", "The smallest scenario that still fails in the same way",
+      ShrinkScenario, options);
+  AddChosenRun(app, options.get(), "A capsule or a scenario");
+  AddDuration(app, "--for", &options->real_ns, "Real time to spend (5min)");
+  AddCount(app, "-j", &options->workers, "Workers (one per core)");
+  app->add_option("-o", options->output, "Where to write the result");
+  AddOff(app, "--no-probe", &options->probe,
          "Do not test which times and values matter");
-  AddCommon(app, all);
+  line->AddCommon(app);
 }
 
-void AddQuery(CLI::App* top, AllOptions* all) {
-  CLI::App* app = top->add_subcommand(
-      "query", "Run a scenario, then ask the cluster what it holds");
-  app->add_option("scenario", all->query.scenario, "A TOML scenario")
-      ->required();
-  app->add_option("query", all->query.query,
+void AddQuery(CommandLine* line) {
+  const auto options = std::make_shared<QueryOptionsCli>();
+  CLI::App* app =
+      line->Add("query", "Run a scenario, then ask the cluster what it holds",
+                QueryScenario, options);
+  app->add_option("scenario", options->scenario, "A TOML scenario")->required();
+  app->add_option("query", options->query,
                   "scan, count, sum, min or max, and keys: *, k1* or [k1, k5)")
       ->required();
-  AddSeed(app, all);
-  AddSettings(app, &all->query.settings);
-  AddCommon(app, all);
+  AddSeed(app, &options->seed);
+  AddSettings(app, &options->settings);
+  line->AddCommon(app);
 }
 
 void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
@@ -180,12 +186,18 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
                 "Let the commands use the network of this machine");
 }
 
-void AddCrashcheck(CLI::App* top, AllOptions* all) {
-  CrashcheckOptions* options = &all->crashcheck;
-  CLI::App* app =
-      top->add_subcommand("crashcheck",
-                          "Test any program, a storage engine or a scenario "
-                          "with every crash its disks allow");
+void AddCrashcheck(CommandLine* line) {
+  const auto program = std::make_shared<ProgramOptionsCli>();
+  const auto run = [program](const CommonOptions& common,
+                             const CrashcheckOptions& given) {
+    return program->any() ? CrashcheckProgram(common, *program, given)
+                          : Crashcheck(common, given);
+  };
+  const auto options = std::make_shared<CrashcheckOptions>();
+  CLI::App* app = line->Add("crashcheck",
+                            "Test any program, a storage engine or a scenario "
+                            "with every crash its disks allow",
+                            run, options);
   app->footer(
       "With --run and --verify: tests any Linux program. It runs once, and the "
       "check runs on\nthe folders that a power loss may leave. Both run in a "
@@ -199,7 +211,7 @@ void AddCrashcheck(CLI::App* top, AllOptions* all) {
       "some with a second one during its recovery. Takes --seed, --set and "
       "--runs;\nall other options are for a storage engine.");
   app->add_option("scenario", options->scenario, "A TOML scenario");
-  AddProgram(app, &all->program);
+  AddProgram(app, program.get());
   AddSettings(app, &options->settings);
   AddCount(app, "--runs", &options->runs,
            "Greatest number of runs of the scenario (500)");
@@ -213,7 +225,7 @@ void AddCrashcheck(CLI::App* top, AllOptions* all) {
                   "Successive power losses, each during the last recovery (1)");
   AddCount(app, "--states", &options->states,
            "States to try per crash point, a sample if there are more (64)");
-  AddSeed(app, all);
+  AddSeed(app, &options->seed);
   AddRepeated(app, "--mutant", &options->mutants, "Switch on a planted bug");
   app->add_option("--case", options->only, "Run a single case, such as 17.5");
   app->parse_complete_callback([app, options] {
@@ -221,12 +233,14 @@ void AddCrashcheck(CLI::App* top, AllOptions* all) {
       if (option->count() > 0) options->given.push_back(option->get_name());
     }
   });
-  AddCommon(app, all);
+  line->AddCommon(app);
 }
 
-CLI::App* AddCompare(CLI::App* top, CompareOptions* options) {
-  CLI::App* app = top->add_subcommand(
-      "compare", "Compare designs under equal workloads and faults");
+void AddCompare(CommandLine* line) {
+  const auto options = std::make_shared<CompareOptions>();
+  CLI::App* app =
+      line->Add("compare", "Compare designs under equal workloads and faults",
+                CompareDesigns, options);
   app->add_option("scenario", options->scenario, "A TOML scenario")->required();
   AddRepeated(app, "--axis", &options->axes,
               "KEY=A,B: what to vary, such as storage.engine=btree,lsm (the "
@@ -252,13 +266,14 @@ CLI::App* AddCompare(CLI::App* top, CompareOptions* options) {
   app->add_option("--resume", options->resume,
                   "Use the runs of this results directory, which the shards of "
                   "an equal comparison have made");
-  return app;
+  line->AddCommon(app);
 }
 
-void AddDeploy(CLI::App* top, AllOptions* all) {
-  DeployOptions* const options = &all->deploy;
-  CLI::App* app = top->add_subcommand(
-      "deploy", "Runs the nodes of a scenario for real: plan, up, status ...");
+void AddDeploy(CommandLine* line) {
+  const auto options = std::make_shared<DeployOptions>();
+  CLI::App* app = line->Add(
+      "deploy", "Runs the nodes of a scenario for real: plan, up, status ...",
+      Deploy, options);
   app->footer(
       "  plan     what `up` would do, and what the result survives; with add, "
       "replace n3\n"
@@ -287,87 +302,82 @@ void AddDeploy(CLI::App* top, AllOptions* all) {
   app->add_option("--binary", options->binary,
                   "wringerd (the one of this build)");
   AddSettings(app, &options->settings);
-  AddCommon(app, all);
+  line->AddCommon(app);
 }
 
-void AddPlayground(CLI::App* top, PlaygroundOptions* options) {
-  CLI::App* app = top->add_subcommand(
-      "playground", "Watch a cluster in the browser, and break it there");
+void AddPlayground(CommandLine* line) {
+  const auto run = [](const CommonOptions&, const PlaygroundOptions& given) {
+    return ServePlayground(given);
+  };
+  const auto options = std::make_shared<PlaygroundOptions>();
+  CLI::App* app = line->Add(
+      "playground", "Watch a cluster in the browser, and break it there", run,
+      options);
   app->add_option("--dir", options->folder, "The folder to serve");
   app->add_option("--port", options->port, "Port on this machine (8931)")
       ->check(CLI::Range(1, 65535));
   AddOff(app, "--no-open", &options->open, "Do not open a browser");
 }
 
-void AddCheck(CLI::App* top, AllOptions* all) {
-  CLI::App* check = top->add_subcommand("check", "Judge a history from a file");
-  check->add_option("history", all->check.history, "A history file, or -")
+void AddCheck(CommandLine* line) {
+  const auto options = std::make_shared<CheckOptionsCli>();
+  CLI::App* app = line->Add("check", "Judge a history from a file",
+                            CheckHistoryFile, options);
+  app->add_option("history", options->history, "A history file, or -")
       ->required();
-  check->add_option(
-      "--model", all->check.model,
+  app->add_option(
+      "--model", options->model,
       "Model of a Jepsen history: cas-register, multi-register, mutex, kv; of "
       "transactions: list-append, rw-register, bank, set, counter, queue");
-  check->add_option("--level", all->check.level, "linearizable or all");
-  check->add_option(
-      "--format", all->check.format,
+  app->add_option("--level", options->level, "linearizable or all");
+  app->add_option(
+      "--format", options->format,
       "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv; detected by "
       "default. The file may be packed by gzip or zstd");
-  check->add_option("--initial", all->check.initial,
-                    "Initial value of a register; nil by default");
-  check->add_option(
-      "--nil-reads", all->check.nil_reads,
+  app->add_option("--initial", options->initial,
+                  "Initial value of a register; nil by default");
+  app->add_option(
+      "--nil-reads", options->nil_reads,
       "What a Jepsen read of nil means: any value (any), or no value (absent)");
-  check->add_option(
-      "--isolation", all->check.isolation,
+  app->add_option(
+      "--isolation", options->isolation,
       "What transactions must satisfy: strict-serializable (the default), "
       "serializable, snapshot-isolation, repeatable-read, read-committed, ...");
-  check->add_option("--budget", all->check.budget, "Steps of search");
-  AddCommon(check, all);
+  app->add_option("--budget", options->budget, "Steps of search");
+  line->AddCommon(app);
 }
 
-void AddAll(CLI::App* top, AllOptions* all) {
-  AddRun(top, all, "run", "One run of a scenario, and its verdict");
-  CLI::App* replay =
-      AddRun(top, all, "replay", "Repeat a run from a capsule or a seed");
-  replay->add_flag("--force", all->run.force,
-                   "Continue although the run differs from the capsule");
-  replay->add_flag("--gdb", all->run.gdb,
-                   "Run in the debugger and stop shortly before the violation");
-  replay->add_option("--stop-at", all->run.stop_at,
-                     "Event number or simulated time to stop the debugger at");
-  AddRun(top, all, "explain", "Explain a failure step by step");
-  CLI::App* verify =
-      top->add_subcommand("verify", "Run twice and compare every event");
-  verify->add_option("scenario", all->verify.scenario, "A TOML scenario");
-  AddSwarm(verify, &all->verify.swarm);
-  AddSeed(verify, all);
-  AddSettings(verify, &all->verify.settings);
-  AddCommon(verify, all);
-
-  AddCampaignCommands(
-      top, [all](CLI::App* app) { AddCommon(app, all); }, &all->campaign);
-
-  AddCommon(AddCompare(top, &all->compare), all);
-  AddShrink(top, all);
-  AddCrashcheck(top, all);
-  AddQuery(top, all);
-  AddDeploy(top, all);
-  AddPlayground(top, &all->playground);
-
-  AddCheck(top, all);
-  CLI::App* scenario =
-      top->add_subcommand("scenario", "check, dump, list, fmt, schema");
-  scenario->add_option("verb", all->scenario.verb, "What to do")->required();
-  scenario->add_option("paths", all->scenario.paths, "Scenario files");
-  AddRepeated(scenario, "--tag", &all->scenario.tags,
+void AddScenario(CommandLine* line) {
+  const auto options = std::make_shared<ScenarioOptions>();
+  CLI::App* app = line->Add("scenario", "check, dump, list, fmt, schema",
+                            ScenarioTool, options);
+  app->add_option("verb", options->verb, "What to do")->required();
+  app->add_option("paths", options->paths, "Scenario files");
+  AddRepeated(app, "--tag", &options->tags,
               "list: only scenarios with this tag");
-  scenario->add_option("--html", all->scenario.html,
-                       "list: write an index by topic as a page");
-  AddSwarm(scenario, &all->scenario.swarm);
-  AddSeed(scenario, all);
-  AddSettings(scenario, &all->scenario.settings);
-  AddCommon(scenario, all);
-  AddHelp(top, &all->help);
+  app->add_option("--html", options->html,
+                  "list: write an index by topic as a page");
+  AddSwarm(app, &options->swarm);
+  AddSeed(app, &options->seed);
+  AddSettings(app, &options->settings);
+  line->AddCommon(app);
+}
+
+void AddAll(CLI::App* top, CommandLine* line) {
+  AddRun(line);
+  AddReplay(line);
+  AddExplain(line);
+  AddVerify(line);
+  AddCampaignCommands(line);
+  AddCompare(line);
+  AddShrink(line);
+  AddCrashcheck(line);
+  AddQuery(line);
+  AddDeploy(line);
+  AddPlayground(line);
+  AddCheck(line);
+  AddScenario(line);
+  AddHelp(top, line);
 
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
@@ -421,83 +431,6 @@ int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
                                              app->get_name(), " --help"));
 }
 
-// Reads the environment variables. Command-line options take precedence.
-bool SettleEnvironment(AllOptions* all, std::string* complaint) {
-  const auto value = [](const char* name) {
-    const char* text = std::getenv(name);
-    return std::string(text == nullptr ? "" : text);
-  };
-  if (all->out.empty()) all->out = value("WRINGER_OUT");
-  if (!all->out.empty()) all->common.out = all->out;
-  const std::string seed = value("WRINGER_SEED");
-  const bool asked = !all->seed.empty() || !all->campaign.seed.empty();
-  if (asked || seed.empty() || ParseSeed(seed)) return true;
-  *complaint = absl::StrCat("WRINGER_SEED: ", CheckSeed(seed));
-  return false;
-}
-
-bool Settle(AllOptions* all, std::string* complaint) {
-  if (!SettleEnvironment(all, complaint)) return false;
-  all->common.color = all->color == "always"  ? ColorMode::kAlways
-                      : all->color == "never" ? ColorMode::kNever
-                                              : ColorMode::kAuto;
-  if (!all->seed.empty()) {
-    all->run.seed = ParseSeed(all->seed);
-    all->verify.seed = all->run.seed;
-    all->scenario.seed = all->run.seed;
-    all->shrink.seed = all->run.seed;
-    all->crashcheck.seed = all->run.seed;
-    all->query.seed = all->run.seed;
-  }
-  if (!all->until.empty()) all->run.until = Duration(all->until);
-  if (!all->duration.empty()) all->shrink.real_ns = Duration(all->duration);
-  if (!all->window.empty()) {
-    const std::size_t dots = all->window.find("..");
-    const std::string from = all->window.substr(0, dots);
-    const std::string to =
-        dots == std::string::npos ? "" : all->window.substr(dots + 2);
-    if (!CheckDuration(from).empty() || !CheckDuration(to).empty()) {
-      *complaint = absl::StrCat(
-          "\"", all->window,
-          "\" is not a time window: give FROM..TO, such as 7.0s..7.5s");
-      return false;
-    }
-    all->run.log_from = Duration(from);
-    all->run.log_to = Duration(to);
-    if (*all->run.log_from > *all->run.log_to) {
-      *complaint = absl::StrCat("\"", all->window, "\" ends before it begins");
-      return false;
-    }
-  }
-  return SettleCampaign(&all->campaign, complaint);
-}
-
-int Dispatch(const CLI::App& top, const AllOptions& all) {
-  const std::string name = top.get_subcommands().front()->get_name();
-  if (name == "run") return RunScenario(all.common, all.run);
-  if (name == "replay" && IsProgramFinding(all.run.scenario)) {
-    return ReplayProgram(all.common, all.run.scenario);
-  }
-  if (name == "replay") return ReplayScenario(all.common, all.run);
-  if (name == "explain") return ExplainScenario(all.common, all.run);
-  if (name == "verify") return VerifyScenario(all.common, all.verify);
-  if (const auto code = RunCampaignCommand(name, all.common, all.campaign)) {
-    return *code;
-  }
-  if (name == "compare") return CompareDesigns(all.common, all.compare);
-  if (name == "shrink") return ShrinkScenario(all.common, all.shrink);
-  if (name == "crashcheck" && all.program.any()) {
-    return CrashcheckProgram(all.common, all.program, all.crashcheck);
-  }
-  if (name == "crashcheck") return Crashcheck(all.common, all.crashcheck);
-  if (name == "query") return QueryScenario(all.common, all.query);
-  if (name == "deploy") return Deploy(all.common, all.deploy);
-  if (name == "help") return PrintHelp(top, all.help);
-  if (name == "playground") return ServePlayground(all.playground);
-  if (name == "check") return CheckHistoryFile(all.common, all.check);
-  return ScenarioTool(all.common, all.scenario);
-}
-
 // With --json, a program that reads stdout must find the errors there.
 int Finish(int code, bool json) {
   if (json) Out(ErrorsJson(code));
@@ -510,8 +443,8 @@ int Main(int argc, char** argv) {
   top.name(ProgramName());
   top.require_subcommand(1);
   top.set_version_flag("--version", BuildLine());
-  AllOptions all;
-  AddAll(&top, &all);
+  CommandLine line(&top);
+  AddAll(&top, &line);
   const std::vector<std::string> words(argv + 1, argv + argc);
   const bool json = absl::c_linear_search(words, "--json");
   try {
@@ -524,9 +457,7 @@ int Main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return Finish(ComplainOf(top, words, error), json);
   }
-  std::string complaint;
-  if (!Settle(&all, &complaint)) return Finish(Complain(complaint), json);
-  return Finish(Dispatch(top, all), json);
+  return Finish(line.Run(), json);
 }
 
 }  // namespace
