@@ -1,6 +1,7 @@
 // Codecs of the file's own keys, of marks and mutants, and of the matrix.
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/suggest.h"
+#include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
 
 namespace wringer::sim {
