@@ -8,12 +8,11 @@ add_test(NAME real.groups
 add_test(NAME real.clients
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py
                  $<TARGET_FILE:wringerd>)
-add_test(NAME real.deploy
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.py
-                 $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
-add_test(NAME real.disaster
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/disaster_test.py
-                 $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
+foreach(name deploy disaster hosts)
+  add_test(NAME real.${name}
+           COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
+                   $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
+endforeach()
 add_test(NAME real.tls
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py
                  $<TARGET_FILE:wringerd>)
@@ -26,7 +25,7 @@ add_test(NAME real.kill
                  --events 8 --seed 1)
 set_tests_properties(
   real.wringerd real.groups real.clients real.deploy real.tls real.upgrade
-  real.disaster real.kill
+  real.disaster real.hosts real.kill
   PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 # It waits most of the time, so it starts first, beside the others.
 set_tests_properties(real.deploy PROPERTIES COST 1000)

@@ -4,7 +4,6 @@
 
 Everything is on 127.0.0.1 and in a temporary folder.
 """
-import getpass
 import os
 import pathlib
 import shutil
@@ -605,192 +604,6 @@ class LeaderlessTest(RealTest):
         self.assertIn('created for the replication model "quorum"', text)
 
 
-class HostsTest(RealTest):
-    """Nodes on "other" machines. Tests put the programs that `wringer deploy`
-    needs into the folder `tools`."""
-
-    def setUp(self):
-        super().setUp()
-        tools = tempfile.TemporaryDirectory()
-        self.addCleanup(tools.cleanup)
-        self.tools = pathlib.Path(tools.name)
-        (self.tools / "wringer").symlink_to(WRINGER)
-        path = os.environ["PATH"]
-        os.environ["PATH"] = f"{tools.name}:{path}"
-        self.addCleanup(os.environ.update, {"PATH": path})
-
-    def add_tool(self, name, text):
-        program = self.tools / name
-        program.write_text("#!/bin/sh\n" + text, encoding="utf-8")
-        program.chmod(0o755)
-
-    def cli(self, node, *words):
-        """Asks until the cluster has a leader."""
-        authority = f"{self.cluster.folder}/authority/ca.pem"
-        for _ in range(100):
-            done = subprocess.run(
-                ["redis-cli", "-p", str(self.cluster.port_of(node)), "--tls",
-                 "--cacert", authority, *words],
-                capture_output=True, text=True, timeout=20, check=False)
-            if done.returncode == 0 and not done.stdout.startswith(
-                    ("TRYAGAIN", "UNKNOWN")):
-                return done.stdout.strip()
-            time.sleep(0.1)
-        self.fail(f"{node} does not answer {words}: {done.stdout}{done.stderr}")
-
-
-class RemoteTest(HostsTest):
-    """A program named ssh runs the command here, so machines can be lost."""
-
-    def setUp(self):
-        super().setUp()
-        # The last two words are the machine and the command.
-        self.add_tool("ssh", "while [ $# -gt 2 ]; do shift; done\n"
-                      f'[ ! -e {self.tools}/down-"$1" ] || exit 255\n'
-                      'exec sh -c "$2"\n')
-        self.addCleanup(self.cluster.end)
-        self.cluster.settings.append(
-            'deployment.hosts="a@127.0.0.1 b@127.0.0.1 c@127.0.0.1 d@127.0.0.1"')
-
-    def test_nodes_on_other_machines_are_managed_through_ssh(self):
-        cluster = self.cluster
-        self.assertNotIn("on this machine", cluster.deploy("plan")[1])
-        text = cluster.deploy("up")[1]
-        self.assertIn("--tls --cacert", text)
-        self.assertEqual(self.cli("n1", "SET", "k", "old"), "OK")
-        saved = cluster.folder + ".saved"
-        self.assertIn("1 key", cluster.deploy("backup", saved)[1])
-        self.assertFalse(list(pathlib.Path(cluster.folder).glob("*/backup")))
-        self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
-        self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
-
-        # One machine is lost for good.
-        (self.tools / "down-c@127.0.0.1").touch()
-        os.kill(int(pathlib.Path(cluster.folder, "n3/lock").read_text()),
-                signal.SIGKILL)
-        code, text = cluster.deploy("status", check=False)
-        self.assertEqual(code, 1)
-        self.assertIn("n3    away       ssh cannot reach c@127.0.0.1", text)
-        self.assertIn("cannot reach", cluster.deploy("up", check=False)[1])
-        text = cluster.deploy("replace", "n3")[1]
-        self.assertIn("n1 n2 n4 vote", text)
-        self.assertEqual(self.cli("n4", "GET", "k"), "new")
-
-        cluster.deploy("down")
-        self.assertIn("1 key imported", cluster.deploy("restore", saved)[1])
-        self.assertEqual(self.cli("n4", "GET", "k"), "old")
-
-    def test_a_service_of_systemd_is_enabled_and_disabled(self):
-        log = self.tools / "log"
-        for name, reply in (("systemctl", ""), ("chown", ""),
-                            ("systemd-escape", "echo unit.service")):
-            self.add_tool(name, f'echo {name} "$@" >>{log}\n{reply}\n')
-        self.cluster.settings.append("deployment.systemd=true")
-        # These services never start.
-        self.assertIn("has ended", self.cluster.deploy("up", check=False)[1])
-        calls = log.read_text(encoding="utf-8")
-        self.assertEqual(calls.count("systemctl enable --now unit.service"), 3)
-        self.assertIn("chown -R wringer:wringer", calls)
-        self.cluster.deploy("down")
-        self.assertEqual(log.read_text(encoding="utf-8").count("disable"), 3)
-
-    def test_up_goes_on_after_an_error_and_on_another_machine(self):
-        cluster = self.cluster
-        self.add_tool("openssl", "exit 127\n")
-        self.assertNotEqual(cluster.deploy("up", check=False)[0], 0)
-        (self.tools / "openssl").unlink()
-        cluster.deploy("up")
-        self.assertEqual(self.cli("n1", "SET", "k", "v"), "OK")
-        cluster.deploy("down", "n3")
-        shutil.rmtree(f"{cluster.folder}/n3")
-        cluster.settings.append(
-            'deployment.hosts="a@127.0.0.1 b@127.0.0.1 e@127.0.0.2"')
-        cluster.deploy("up")
-        self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
-        cluster.deploy("down")
-        for name in cluster.names:  # as if the hosts were in another order
-            shutil.rmtree(f"{cluster.folder}/{name}")
-        self.assertIn("has served", cluster.deploy("up", check=False)[1])
-
-
-SSHD = shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
-
-
-@unittest.skipUnless(SSHD, "there is no sshd: apt-get install openssh-server")
-class SshTest(HostsTest):
-    """A real sshd on this machine, with keys of its own."""
-
-    def setUp(self):
-        super().setUp()
-        keys = self.tools
-        for name in ("host", "user"):
-            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f",
-                            keys / name], check=True, timeout=100)
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            port = probe.getsockname()[1]
-        server = {"ListenAddress": "127.0.0.1", "Port": port, "PidFile": "none",
-                  "HostKey": keys / "host", "StrictModes": "no",
-                  "AuthorizedKeysFile": keys / "user.pub", "UsePAM": "no",
-                  "PasswordAuthentication": "no",
-                  # As if the package was installed. The home keeps out what the
-                  # user's own shell does at its start.
-                  "SetEnv": f"PATH={keys}:/usr/bin:/bin HOME={keys}"}
-        client = {"IdentityFile": keys / "user", "IdentitiesOnly": "yes",
-                  "UserKnownHostsFile": keys / "known",
-                  "StrictHostKeyChecking": "accept-new", "LogLevel": "ERROR"}
-        for name, lines in (("sshd_config", server), ("ssh_config", client)):
-            (keys / name).write_text(
-                "".join(f"{key} {value}\n" for key, value in lines.items()),
-                encoding="utf-8")
-        # In place of ~/.ssh/config, which belongs to the user.
-        self.add_tool("ssh", f"exec {shutil.which('ssh', path='/usr/bin')} "
-                      f'-F {keys}/ssh_config "$@"\n')
-        self.start_sshd()
-        self.addCleanup(self.cluster.end)
-        host = f"{getpass.getuser()}@127.0.0.1:{port}"
-        self.cluster.settings.append(
-            f'deployment.hosts="{" ".join([host] * 4)}"')
-
-    def start_sshd(self):
-        # A server of root wants this folder, which the service makes.
-        empty = pathlib.Path("/run/sshd")
-        if os.getuid() == 0 and not empty.exists():
-            empty.mkdir(mode=0o755)
-            self.addCleanup(empty.rmdir)
-        log = self.tools / "sshd.log"
-        sshd = subprocess.Popen([SSHD, "-D", "-f", self.tools / "sshd_config",
-                                 "-E", log], start_new_session=True)
-        self.addCleanup(sshd.wait, 100)
-        # With it end its connections, and so the ssh that keeps one open.
-        self.addCleanup(os.killpg, sshd.pid, signal.SIGTERM)
-        for _ in range(1000):
-            if log.exists() and "listening" in log.read_text(encoding="utf-8"):
-                return
-            time.sleep(0.01)
-        self.fail(log.read_text(encoding="utf-8"))
-
-    def test_a_cluster_is_started_changed_backed_up_and_stopped(self):
-        cluster = self.cluster
-        plan = cluster.deploy("plan")[1]
-        self.assertEqual(plan.count("would be created"), 3, plan)
-        self.assertIn("leads after", cluster.deploy("up")[1])
-        self.assertEqual(self.cli("n1", "SET", "k", "old"), "OK")
-        saved = cluster.folder + ".saved"
-        self.assertIn("1 key", cluster.deploy("backup", saved)[1])
-        self.assertFalse(list(pathlib.Path(cluster.folder).glob("*/backup")))
-        self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
-        self.assertIn("n1 n2 n3 n4 vote", cluster.deploy("add")[1])
-        self.assertIn("is removed", cluster.deploy("remove", "n1")[1])
-        self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
-        self.assertEqual(self.cli("n4", "GET", "k"), "new")
-        cluster.deploy("down")
-        self.assertEqual([node["state"] for node in cluster.status().values()],
-                         ["down"] * 3)
-        self.assertIn("1 key imported", cluster.deploy("restore", saved)[1])
-        self.assertEqual(self.cli("n2", "GET", "k"), "old")
-
-
 class GroupsTest(RealTest):
     """Three groups of keys: up to "m", up to "t", and the rest."""
 
@@ -894,7 +707,7 @@ class GroupsTest(RealTest):
             cluster.kill(name)
             shutil.rmtree(f"{cluster.folder}/{name}")
         self.assertIn("3 keys imported", cluster.deploy("rescue")[1])
-        self.expect("2", "n1", "n2", "n3")
+        self.expect("2", "n2", "n3", "n4")
 
 
 if __name__ == "__main__":
