@@ -22,16 +22,12 @@
 #include "engine/shard/ownership.h"
 #include "reports/scene/scene.h"
 #include "sim/film/message_reader.h"
-#include "sim/oracle/disk_witness.h"
-#include "sim/oracle/group_witness.h"
 #include "sim/oracle/witness.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
 
-class SceneRecorder final : public RunWitness,
-                            public DiskWitness,
-                            public GroupWitness {
+class SceneRecorder final : public RunWitness {
  public:
   struct Options {
     // The recorded time span, in simulated time since the boot.

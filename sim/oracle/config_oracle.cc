@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
 namespace {
 
 using Nodes = std::vector<NodeId>;
-
-bool Has(const Nodes& nodes, NodeId node) {
-  return std::binary_search(nodes.begin(), nodes.end(), node);
-}
 
 bool Includes(const Nodes& all, const Nodes& part) {
   return std::includes(all.begin(), all.end(), part.begin(), part.end());
@@ -25,7 +22,8 @@ bool Includes(const Nodes& all, const Nodes& part) {
 // overlap if together they need more common nodes than exist.
 bool MajoritiesMeet(const Nodes& a, const Nodes& b) {
   std::size_t common = 0;
-  for (const NodeId node : a) common += Has(b, node) ? 1U : 0U;
+  for (const NodeId node : a)
+    common += absl::c_binary_search(b, node) ? 1U : 0U;
   const auto needed = [common](const Nodes& set) {
     const std::size_t majority = set.size() / 2 + 1;
     const std::size_t own = set.size() - common;
@@ -45,7 +43,7 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
     return;
   }
   const bool sealed = view.primary == kNoNode;
-  if ((!sealed && !Has(view.in_sync, view.primary)) ||
+  if ((!sealed && !absl::c_binary_search(view.in_sync, view.primary)) ||
       !Includes(view.members, view.in_sync)) {
     log_->Add(
         installed.node, "view",
@@ -86,7 +84,7 @@ void ConfigOracle::CheckStep(NodeId node,
     return;
   }
   if (view.primary == before.primary) return;
-  if (!Has(before.in_sync, view.primary)) {
+  if (!absl::c_binary_search(before.in_sync, view.primary)) {
     log_->Add(
         node, "view",
         absl::StrCat(NodeName(view.primary), " leads epoch ",
@@ -111,10 +109,8 @@ bool ConfigOracle::Meet(const Voters& a, const Voters& b) {
 }
 
 void ConfigOracle::SetLeads(NodeId node, bool leads) {
-  const std::size_t number = node.value();
-  if (number >= leaders_.size()) leaders_.resize(number + 1);
-  leaders_[number].leads = leads;
-  if (!leads) leaders_[number].seen.term = Term();
+  leaders_[node].leads = leads;
+  if (!leads) leaders_[node].seen.term = Term();
 }
 
 void ConfigOracle::CheckLeader(NodeId node, const replication::Status& status,

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -33,9 +34,9 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
     SetLeads(death.node, false);
   }
   void AfterEvent(NodeId node, const replication::Status* status) override {
-    const std::size_t number = node.value();
-    if (status == nullptr || number >= leaders_.size()) return;
-    if (leaders_[number].leads) CheckLeader(node, *status, &leaders_[number]);
+    Leader* const leader = leaders_.Find(node);
+    if (status == nullptr || leader == nullptr) return;
+    if (leader->leads) CheckLeader(node, *status, leader);
   }
 
  private:
@@ -58,7 +59,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
 
   FindingLog* const log_;
   absl::btree_map<Epoch, replication::ClusterView> views_;
-  std::vector<Leader> leaders_;  // by node number
+  ByNode<Leader> leaders_;
 };
 
 }  // namespace wringer::sim

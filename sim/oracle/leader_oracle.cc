@@ -7,7 +7,7 @@
 namespace wringer::sim {
 
 void LeaderOracle::OnRole(const replica::RoleChanged& role) {
-  Replica& replica = Of(role.node);
+  Replica& replica = replicas_[role.node];
   replica.leads = role.role == replication::Role::kLeader;
   if (!replica.leads) return;
   if (promises_.one_leader) {
@@ -34,7 +34,7 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
 }
 
 void LeaderOracle::OnPromise(const replica::PromisingMessageSent& sent) {
-  Replica& replica = Of(sent.node);
+  Replica& replica = replicas_[sent.node];
   if (!replica.leads) return;
   // A promise that the node made earlier, as a backup, may become durable and
   // be sent only now. Such a promise does not count as an act of the leader.
@@ -48,7 +48,7 @@ void LeaderOracle::OnPromise(const replica::PromisingMessageSent& sent) {
 }
 
 void LeaderOracle::OnDeath(const DeathNotice& death) {
-  Replica& replica = Of(death.node);
+  Replica& replica = replicas_[death.node];
   replica.leads = false;
   if (!promises_.stores_term_first) replica.greatest = replica.promised;
   if (death.disk_wiped || (death.power_lost && !promises_.synced)) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -19,7 +20,7 @@ class LeaderOracle final : public Oracle {
   void OnPromise(const replica::PromisingMessageSent& sent) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override {
-    Of(node).greatest = Of(node).promised = Term();
+    replicas_[node].greatest = replicas_[node].promised = Term();
   }
 
  private:
@@ -30,15 +31,11 @@ class LeaderOracle final : public Oracle {
     MetaVersion meta;  // the hard state version that made it leader
     bool leads = false;
   };
-  Replica& Of(NodeId node) {
-    if (node.value() >= replicas_.size()) replicas_.resize(node.value() + 1);
-    return replicas_[node.value()];
-  }
 
   const OraclePromises promises_;
   FindingLog* const log_;
   absl::btree_map<Term, NodeId> leaders_;
-  std::vector<Replica> replicas_;  // by node number
+  ByNode<Replica> replicas_;
 };
 
 }  // namespace wringer::sim

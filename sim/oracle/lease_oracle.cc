@@ -15,7 +15,7 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
     const bool may = shared_ ? std::binary_search(view.in_sync.begin(),
                                                   view.in_sync.end(), holder)
                              : holder == view.primary;
-    const Nanos left = may ? 0 : look_(holder);
+    const Nanos left = may ? 0 : probe_->LeaseLeft(holder);
     if (left <= 0) continue;
     log_->Add(
         installed.node, "lease",
@@ -27,7 +27,7 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
 
 void LeaseOracle::AfterEvent(const EventRecord& event) {
   if (!IsReplica(event.node)) return;
-  if (look_(event.node) <= 0) {
+  if (probe_->LeaseLeft(event.node) <= 0) {
     holders_.erase(event.node);
     return;
   }
@@ -40,7 +40,7 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
       ++it;
       continue;
     }
-    const Nanos left = look_(other);
+    const Nanos left = probe_->LeaseLeft(other);
     if (left <= 0) {
       it = holders_.erase(it);
       continue;

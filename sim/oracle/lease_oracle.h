@@ -12,9 +12,7 @@
 #ifndef WR_SIM_ORACLE_LEASE_ORACLE_H_
 #define WR_SIM_ORACLE_LEASE_ORACLE_H_
 
-#include <functional>
 #include <set>
-#include <utility>
 
 #include "sim/oracle/oracle.h"
 
@@ -22,29 +20,22 @@ namespace wringer::sim {
 
 class LeaseOracle final : public Oracle, public WorldObserver {
  public:
-  // The remaining time of the lease of a replica, by its own clock; 0 if it
-  // holds none.
-  using Look = std::function<Nanos(NodeId)>;
-
   // `shared`: every in-sync member may hold a lease, and a holder must not
   // leave the in-sync set.
-  LeaseOracle(bool shared, Look look, FindingLog* log)
-      : shared_(shared), look_(std::move(look)), log_(log) {}
+  LeaseOracle(bool shared, const ReplicaProbe* probe, FindingLog* log)
+      : shared_(shared), probe_(probe), log_(log) {}
 
   void OnView(const replica::ViewInstalled& installed) override;
   void AfterEvent(const EventRecord& event) override;
-  // The number of times that a lease holder was compared with the others.
-  std::uint64_t checked() const { return checked_; }
 
  private:
   const bool shared_;
-  const Look look_;
+  const ReplicaProbe* const probe_;
   FindingLog* const log_;
   // The newest epoch seen. Members report older epochs again after a boot.
   Epoch newest_;
   // Nodes that held a lease at their last event; it may have expired since.
   std::set<NodeId> holders_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -73,6 +73,29 @@ struct DeathNotice {
   bool MayLackUnsynced() const { return power_lost || disk_failed; }
 };
 
+// Reads the state of the replicas of one group, between events.
+class ReplicaProbe {
+ public:
+  virtual ~ReplicaProbe() = default;
+  // Nullopt if the node is down.
+  virtual std::optional<replica::ReplicaView> Look(NodeId node) const = 0;
+  // Null if the node is down or booting.
+  virtual const replication::Status* StatusOf(NodeId node) const = 0;
+  // Empty if the node has no status.
+  virtual replication::ElectionView ElectionOf(NodeId node) const = 0;
+  // The last hard state that is on disk. REQUIRES: the node has a status.
+  virtual MetaVersion DurableMetaOf(NodeId node) const = 0;
+  // The remaining time of the node's lease, by its own clock; 0 or less if it
+  // holds none.
+  virtual Nanos LeaseLeft(NodeId node) const = 0;
+  // Runs recovery on a copy of the node's disk as a power loss would leave it
+  // now. Returns a text that names `log` or `meta` if it is missing; empty if
+  // both are found. `known` lists entries that may be damaged.
+  virtual std::string MissingAfterPowerLoss(
+      NodeId node, LogPosition log, MetaVersion meta,
+      const std::vector<LogIndex>& known) const = 0;
+};
+
 class Oracle : public replica::ReplicaObserver {
  public:
   // The callbacks that run for every log entry. Most oracles need only some of
@@ -106,6 +129,12 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnDiskErrors(NodeId) {}
   // Only in clusters with shards.
   virtual void OnServed(const KeysServed&) {}
+
+  // How often the oracle has checked its rule; 0 if it does not count that.
+  std::uint64_t checked() const { return checked_; }
+
+ protected:
+  std::uint64_t checked_ = 0;
 
  private:
   std::array<bool, kAnswered + 1> ignored_{};

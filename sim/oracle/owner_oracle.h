@@ -36,8 +36,6 @@ class OwnerOracle final : public Oracle {
 
   void OnServed(const KeysServed& served) override;
 
-  std::uint64_t changes_checked() const { return checked_; }
-
  private:
   struct Group {
     LogIndex at;  // index of the newest change
@@ -53,7 +51,6 @@ class OwnerOracle final : public Oracle {
   shard::Table table_;  // the directory's table
   absl::btree_map<GroupId, Group> groups_;
   absl::btree_map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

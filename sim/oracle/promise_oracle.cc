@@ -7,19 +7,9 @@
 #include "sim/oracle/position_text.h"
 
 namespace wringer::sim {
-PromiseOracle::Ledger& PromiseOracle::LedgerOf(NodeId node) {
-  if (node.value() >= ledgers_.size()) [[unlikely]] {
-    ledgers_.resize(node.value() + 1);
-  }
-  return ledgers_[node.value()];
-}
-
-PromiseOracle::Ledger* PromiseOracle::FindLedger(NodeId node) {
-  return node.value() < ledgers_.size() ? &ledgers_[node.value()] : nullptr;
-}
 
 void PromiseOracle::OnAppended(const replica::EntriesAppended& appended) {
-  Ledger& ledger = LedgerOf(appended.node);
+  Ledger& ledger = ledgers_[appended.node];
   const LogIndex first = appended.entries->front().index;
   if (first <= ledger.end) ledger.check_at = first;
   std::erase_if(ledger.known_damage,
@@ -32,14 +22,14 @@ void PromiseOracle::OnAppended(const replica::EntriesAppended& appended) {
 
 void PromiseOracle::OnInstalling(
     const replica::SnapshotInstalling& installing) {
-  Ledger& ledger = LedgerOf(installing.node);
+  Ledger& ledger = ledgers_[installing.node];
   ledger.installing = installing.position;
   ledger.installing_term = ledger.term;
   snapshot_replaces_ = true;
 }
 
 void PromiseOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
-  LedgerOf(installed.node).installing = {};
+  ledgers_[installed.node].installing = {};
   snapshot_replaces_ = true;
 }
 
@@ -47,7 +37,7 @@ void PromiseOracle::OnPromise(const replica::PromisingMessageSent& sent) {
   const replication::Promise& promise = *sent.promise;
   const LogIndex log = std::max(promise.log.index, promise.written.index);
   if (log == LogIndex() && promise.meta == MetaVersion()) return;
-  Ledger& ledger = LedgerOf(sent.node);
+  Ledger& ledger = ledgers_[sent.node];
   ledger.written = std::max(ledger.written, promise.written);
   ledger.log = std::max(ledger.log, promise.log);
   ledger.meta = std::max(ledger.meta, promise.meta);
@@ -59,14 +49,14 @@ void PromiseOracle::OnPromise(const replica::PromisingMessageSent& sent) {
 }
 
 void PromiseOracle::OnRole(const replica::RoleChanged& change) {
-  LedgerOf(change.node).term = change.term;
+  ledgers_[change.node].term = change.term;
 }
 
 void PromiseOracle::CheckFresh() {
   for (const NodeId node : fresh_) {
-    Ledger& ledger = LedgerOf(node);
+    Ledger& ledger = ledgers_[node];
     ledger.fresh = false;
-    const std::optional<replica::ReplicaView> view = look_(node);
+    const std::optional<replica::ReplicaView> view = probe_->Look(node);
     if (!view) continue;
     ledger.proven = view->log_proven;
     ReleaseReplaced(*view, &ledger);
@@ -83,7 +73,7 @@ void PromiseOracle::CheckFresh() {
 }
 
 void PromiseOracle::NoticeReplaced(NodeId node) {
-  Ledger* const ledger = FindLedger(node);
+  Ledger* const ledger = ledgers_.Find(node);
   if (ledger == nullptr) return;
   if (ledger->log.index == LogIndex() && ledger->written.index == LogIndex()) {
     return;
@@ -92,7 +82,7 @@ void PromiseOracle::NoticeReplaced(NodeId node) {
     return promised != LogPosition() && ledger->term > promised.term;
   };
   if (!outlived(ledger->log) && !outlived(ledger->written)) return;
-  const std::optional<replica::ReplicaView> view = look_(node);
+  const std::optional<replica::ReplicaView> view = probe_->Look(node);
   if (!view || view->state != replica::ReplicaState::kServing) return;
   ReleaseReplaced(*view, ledger);
 }
@@ -152,14 +142,14 @@ void PromiseOracle::CheckInstant(NodeId node, const Ledger& ledger,
 
 void PromiseOracle::CheckShadow(const replica::ReplicaView& view,
                                 Ledger* ledger) {
-  if (!shadow_ || !promises_.synced || ledger->damaged) return;
+  if (!promises_.synced || ledger->damaged) return;
   ++shadows_;
   const LogIndex promised = ledger->log.index;
   const bool in_state =
       promised <= view.log_base.index && promised > view.durable.log.index;
-  const std::string missing =
-      shadow_(view.id, in_state ? LogPosition{} : ledger->log, ledger->meta,
-              ledger->known_damage);
+  const std::string missing = probe_->MissingAfterPowerLoss(
+      view.id, in_state ? LogPosition{} : ledger->log, ledger->meta,
+      ledger->known_damage);
   if (missing.empty()) return;
   log_->Add(
       view.id, "promise",
@@ -184,10 +174,10 @@ void PromiseOracle::CheckCut(const replica::ReplicaView& view, Ledger* ledger) {
     return;
   }
   ledger->check_at = LogIndex();
-  if (!shadow_ || !promises_.synced || ledger->damaged) return;
+  if (!promises_.synced || ledger->damaged) return;
   ++shadows_;
-  const std::string missing =
-      shadow_(view.id, durable, MetaVersion(), ledger->known_damage);
+  const std::string missing = probe_->MissingAfterPowerLoss(
+      view.id, durable, MetaVersion(), ledger->known_damage);
   if (missing.empty()) return;
   log_->Add(
       view.id, "recovery",
@@ -198,7 +188,7 @@ void PromiseOracle::CheckCut(const replica::ReplicaView& view, Ledger* ledger) {
 }
 
 void PromiseOracle::OnServing(const replica::ReplicaView& view) {
-  Ledger& ledger = LedgerOf(view.id);
+  Ledger& ledger = ledgers_[view.id];
   ledger.known_damage.clear();
   if (view.log_damaged != nullptr) {
     ledger.known_damage = *view.log_damaged;
@@ -258,20 +248,20 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
 
 // After a disk failure the page cache keeps none of the promised bytes.
 void PromiseOracle::OnHalted(const replica::ReplicaHalted& halted) {
-  Ledger& ledger = LedgerOf(halted.node);
+  Ledger& ledger = ledgers_[halted.node];
   ledger.written = {};
   if (!promises_.synced) ledger.log = {};
   // The node may have failed while a new leader was replacing its log.
-  const std::optional<replica::ReplicaView> view = look_(halted.node);
+  const std::optional<replica::ReplicaView> view = probe_->Look(halted.node);
   if (view) ReleaseReplaced(*view, &ledger);
 }
 
 void PromiseOracle::OnDeath(const DeathNotice& death) {
   if (death.disk_wiped) {
-    LedgerOf(death.node) = Ledger();
+    ledgers_[death.node] = Ledger();
     return;
   }
-  Ledger* const ledger = FindLedger(death.node);
+  Ledger* const ledger = ledgers_.Find(death.node);
   if (ledger == nullptr) return;
   ledger->power_lost |= death.power_lost;
   ledger->damaged_in_boot = false;  // the next boot reads everything again
@@ -280,18 +270,18 @@ void PromiseOracle::OnDeath(const DeathNotice& death) {
 // The node may detect damaged data long after it has booted. It then loses its
 // log, too, and must report the loss.
 void PromiseOracle::OnStateLost(NodeId node, const absl::Status&) {
-  Ledger& ledger = LedgerOf(node);
+  Ledger& ledger = ledgers_[node];
   if (!ledger.ever_damaged) return;
   ledger.damaged = true;
 }
 
 void PromiseOracle::OnDiskDamaged(NodeId node) {
-  Ledger& ledger = LedgerOf(node);
+  Ledger& ledger = ledgers_[node];
   // A second bad sector may destroy both a record and the later record that
   // says that this one was durable.
   if (ledger.damaged) ledger.proven = {};
   ledger.damaged = ledger.ever_damaged = true;
-  const std::optional<replica::ReplicaView> view = look_(node);
+  const std::optional<replica::ReplicaView> view = probe_->Look(node);
   ledger.damaged_in_boot |=
       view && view->state == replica::ReplicaState::kBooting;
 }

@@ -30,35 +30,19 @@
 #ifndef WR_SIM_ORACLE_PROMISE_ORACLE_H_
 #define WR_SIM_ORACLE_PROMISE_ORACLE_H_
 
-#include <functional>
-#include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
 class PromiseOracle final : public Oracle, public WorldObserver {
  public:
-  // Returns the state of a node between events; nullopt if it is down.
-  using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
-
-  // Runs recovery on a copy of the node's disk as a power loss would leave it
-  // now. Returns a text that names the promised log position or meta version if
-  // it is missing; empty if both are found. `known` lists entries that may be
-  // damaged.
-  using Shadow = std::function<std::string(NodeId, LogPosition, MetaVersion,
-                                           const std::vector<LogIndex>& known)>;
-
-  // `shadow` may be empty.
-  PromiseOracle(const OraclePromises& promises, Look look, Shadow shadow,
+  PromiseOracle(const OraclePromises& promises, const ReplicaProbe* probe,
                 FindingLog* log)
-      : promises_(promises),
-        look_(std::move(look)),
-        shadow_(std::move(shadow)),
-        log_(log) {}
+      : promises_(promises), probe_(probe), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnPromise(const replica::PromisingMessageSent& promise) override;
@@ -71,7 +55,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   void OnDiskDamaged(NodeId node) override;
   void OnStateLost(NodeId node, const absl::Status& damage) override;
   void OnDiskErrors(NodeId node) override {
-    LedgerOf(node).suspect = kSuspected;
+    ledgers_[node].suspect = kSuspected;
   }
   void AfterEvent(const EventRecord& event) override {
     if (!fresh_.empty()) CheckFresh();
@@ -82,7 +66,6 @@ class PromiseOracle final : public Oracle, public WorldObserver {
     }
   }
 
-  std::uint64_t promises_checked() const { return checked_; }
   std::uint64_t shadows_checked() const { return shadows_; }
 
  private:
@@ -136,19 +119,13 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   void CheckCut(const replica::ReplicaView& view, Ledger* ledger);
 
   const OraclePromises promises_;
-  const Look look_;
-  const Shadow shadow_;
+  const ReplicaProbe* const probe_;
   FindingLog* const log_;
-  // Creates the ledger if the node has none.
-  Ledger& LedgerOf(NodeId node);
-  // Null if the node has no ledger.
-  Ledger* FindLedger(NodeId node);
 
-  std::vector<Ledger> ledgers_;  // by node number
-  std::vector<NodeId> fresh_;    // nodes that promised in this event
+  ByNode<Ledger> ledgers_;
+  std::vector<NodeId> fresh_;  // nodes that promised in this event
   // In the current event, the installation of a snapshot began or ended.
   bool snapshot_replaces_ = false;
-  std::uint64_t checked_ = 0;
   std::uint64_t shadows_ = 0;
 };
 

@@ -40,8 +40,6 @@ class StateOracle final : public Oracle {
     if (promises_.only_copy) slots_.clear();
   }
 
-  std::uint64_t entries_checked() const { return checked_; }
-
  private:
   struct Slot {
     Term term;  // 0: not executed yet
@@ -58,7 +56,6 @@ class StateOracle final : public Oracle {
   FindingLog* const log_;
   std::vector<Slot> slots_;                       // by index, from 1
   absl::btree_map<NodeId, LogPosition> cursors_;  // since the last boot
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

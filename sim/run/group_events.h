@@ -7,11 +7,11 @@
 #ifndef WR_SIM_RUN_GROUP_EVENTS_H_
 #define WR_SIM_RUN_GROUP_EVENTS_H_
 
-#include <cstddef>
 #include <vector>
 
 #include "engine/base/types.h"
 #include "sim/core/world.h"
+#include "sim/oracle/by_node.h"
 
 namespace wringer::sim {
 
@@ -20,25 +20,20 @@ class GroupEvents final : public WorldObserver {
   // `observer` gets the events of `nodes` and those without a node. Observers
   // are called in order of addition.
   void Add(const std::vector<NodeId>& nodes, WorldObserver* observer) {
-    AddTo(kNoNode, observer);
-    for (const NodeId node : nodes) AddTo(node, observer);
+    observers_[kNoNode].push_back(observer);
+    for (const NodeId node : nodes) observers_[node].push_back(observer);
   }
 
   void AfterEvent(const EventRecord& event) override {
-    const std::size_t node = event.node.value();
-    if (node >= observers_.size()) return;
-    for (WorldObserver* observer : observers_[node]) {
+    const auto* const observers = observers_.Find(event.node);
+    if (observers == nullptr) return;
+    for (WorldObserver* observer : *observers) {
       observer->AfterEvent(event);
     }
   }
 
  private:
-  void AddTo(NodeId node, WorldObserver* observer) {
-    if (node.value() >= observers_.size()) observers_.resize(node.value() + 1);
-    observers_[node.value()].push_back(observer);
-  }
-
-  std::vector<std::vector<WorldObserver*>> observers_;  // by node number
+  ByNode<std::vector<WorldObserver*>> observers_;
 };
 
 }  // namespace wringer::sim

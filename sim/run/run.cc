@@ -14,8 +14,6 @@
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/translate.h"
 #include "sim/fault/fault_plan.h"
-#include "sim/oracle/disk_witness.h"
-#include "sim/oracle/group_witness.h"
 #include "sim/run/curve_recorder.h"
 #include "sim/run/detector_agreement.h"
 #include "sim/run/final_look.h"
@@ -211,20 +209,16 @@ absl::Status Runner::SetUp() {
 
 void Runner::AddWitness(RunWitness* witness) {
   witness->Attach(&world_, [this](NodeId id) { return Look(id); });
-  if (auto* const of_disks = dynamic_cast<DiskWitness*>(witness)) {
-    of_disks->AttachDisks([this](NodeId id) {
-      SimNode* const node = cluster_->FindProcess(id);
-      return node == nullptr ? nullptr : &node->disk();
-    });
-  }
+  witness->AttachDisks([this](NodeId id) {
+    SimNode* const node = cluster_->FindProcess(id);
+    return node == nullptr ? nullptr : &node->disk();
+  });
   cluster_->AddObserver(witness);
-  if (auto* const of_groups = dynamic_cast<GroupWitness*>(witness)) {
-    const shard::Table table = TableOf(scenario_);
-    for (const client::GroupNodes& group : GroupsOf(scenario_)) {
-      Oracle* const observer = of_groups->AttachGroup(
-          {group.group, group.nodes, KeysOf(table, group.group)});
-      if (observer != nullptr) cluster_->AddObserver(observer, group.group);
-    }
+  const shard::Table table = TableOf(scenario_);
+  for (const client::GroupNodes& group : GroupsOf(scenario_)) {
+    Oracle* const observer = witness->AttachGroup(
+        {group.group, group.nodes, KeysOf(table, group.group)});
+    if (observer != nullptr) cluster_->AddObserver(observer, group.group);
   }
   world_.AddObserver(witness);
   cluster_->network().AddWatcher(witness);
@@ -665,17 +659,15 @@ void Runner::CollectMetrics() {
   metrics.operations.unknown += cluster_->recorder().open();
   metrics.network = cluster_->network().stats();
   for (const auto& oracles : oracles_) {
-    metrics.promises_checked += oracles->promises().promises_checked();
+    metrics.promises_checked += oracles->promises().checked();
     metrics.shadows_checked += oracles->promises().shadows_checked();
-    metrics.entries_checked += oracles->states().entries_checked();
+    metrics.entries_checked += oracles->states().checked();
   }
   for (const auto& node : cluster_->nodes()) {
     NodeMetrics one;
     one.node = node->id();
-    one.boots = node->runtime().incarnation().value();
     if (node->up()) {
       for (const auto& replica : node->replicas()) {
-        one.checkpoints += replica->counters().checkpoints;
         // In other states the engine may not be open.
         if (replica->Inspect().state == replica::ReplicaState::kServing) {
           one.stalled += replica->engine_stats().stalled;

@@ -88,8 +88,6 @@ enum class RunEnd : std::uint8_t {
 
 struct NodeMetrics {
   NodeId node;
-  std::uint64_t boots = 0;
-  std::uint64_t checkpoints = 0;  // since the last boot
   // How long writes waited for background work of the storage engine, since the
   // last boot.
   Nanos stalled = 0;

@@ -57,13 +57,7 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
       events_(events),
       group_(group),
       findings_(world),
-      promises_(
-          OraclePromisesOf(scenario), [this](NodeId id) { return Look(id); },
-          [this](NodeId id, LogPosition log, MetaVersion meta,
-                 const std::vector<LogIndex>& known) {
-            return MissingAfterPowerLoss(id, log, meta, known);
-          },
-          &findings_),
+      promises_(OraclePromisesOf(scenario), this, &findings_),
       states_(OraclePromisesOf(scenario), &findings_),
       lineage_(OraclePromisesOf(scenario).witness),
       onces_(&lineage_, &findings_),
@@ -76,13 +70,9 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
             return cluster->FindProcess(id)->node_disk().HidesLosses();
           },
           &findings_),
-      leases_(
-          OraclePromisesOf(scenario).shared_leases,
-          [this](NodeId id) { return LeaseLeft(id); }, &findings_),
+      leases_(OraclePromisesOf(scenario).shared_leases, this, &findings_),
       configs_(&findings_),
-      votes_(
-          ElectionPromisesOf(scenario),
-          [this](NodeId id) { return BallotOf(id); }, &findings_),
+      votes_(ElectionPromisesOf(scenario), this, &findings_),
       group_states_(kGroupPromises, &findings_),
       group_logs_(kGroupPromises, &findings_),
       group_leaders_(kGroupPromises, &findings_) {
@@ -116,10 +106,9 @@ void RunOracles::AfterEvent(const EventRecord& event) {
 bool RunOracles::ShowToElections(NodeId node, const replica::Replica* replica) {
   const Elections& elections = IsReplica(node) ? elections_ : group_elections_;
   if (elections.losses == nullptr) return true;
-  if (node.value() >= shown_.size()) shown_.resize(node.value() + 1);
   const std::pair now(replica, replica != nullptr ? replica->changes() : 0);
-  if (shown_[node.value()] == now) return elections.amnesias->waits();
-  shown_[node.value()] = now;
+  if (shown_[node] == now) return elections.amnesias->waits();
+  shown_[node] = now;
   if (replica == nullptr || replica->status() == nullptr) return true;
   const log_store::LogStore& log = replica->log();
   elections.losses->OnLog(node, log.durable().log, log.proven());
@@ -139,8 +128,8 @@ void RunOracles::WatchReplicas() {
     Observe(&leader_logs_);
     Observe(&onces_);
     claims_ = std::make_unique<ClaimOracle>(
-        group_.nodes, DesignOf(scenario_).CopiesOfQuorumWrites(scenario_),
-        [this](NodeId id) { return Look(id); }, &findings_);
+        group_.nodes, DesignOf(scenario_).CopiesOfQuorumWrites(scenario_), this,
+        &findings_);
     Observe(claims_.get());
     ObserveEvents(claims_.get());
     WatchAdmissions();
@@ -150,8 +139,8 @@ void RunOracles::WatchReplicas() {
 
 void RunOracles::WatchAdmissions() {
   if (!OraclePromisesOf(scenario_).in_sync_holds_all) return;
-  admissions_ = std::make_unique<AdmissionOracle>(
-      group_.nodes, [this](NodeId id) { return Look(id); }, &findings_);
+  admissions_ =
+      std::make_unique<AdmissionOracle>(group_.nodes, this, &findings_);
   Observe(admissions_.get());
   cluster_->AddViewObserver(admissions_.get());
 }
@@ -306,24 +295,16 @@ RunOracles::Elections RunOracles::NewElections(
   const OraclePromises promises = ElectionPromisesOf(scenario_);
   Elections elections;
   elections.losses = std::make_unique<SilentLosses>(
-      [this](NodeId id) { return Look(id); },
-      [this](NodeId id) { cluster_->TellSilentLoss(id); });
+      this, [this](NodeId id) { cluster_->TellSilentLoss(id); });
   elections.commits = std::make_unique<CommitOracle>(
-      promises, nodes,
-      [this](NodeId id) {
-        return CommitOracle::Elector{StatusOf(id), ElectionOf(id)};
-      },
-      elections.losses.get(), &findings_);
+      promises, nodes, this, elections.losses.get(), &findings_);
   elections.majorities = std::make_unique<MajorityOracle>(
-      promises, nodes, [this](NodeId id) { return StatusOf(id); },
-      [this](NodeId id) { return Look(id); }, &findings_,
+      promises, nodes, this, &findings_,
       nodes == group_.nodes ? world_ : nullptr);
-  elections.amnesias = std::make_unique<AmnesiaOracle>(
-      promises, [this](NodeId id) { return ElectionOf(id).votes_from; },
-      &findings_);
+  elections.amnesias =
+      std::make_unique<AmnesiaOracle>(promises, this, &findings_);
   elections.memberships = std::make_unique<MembershipOracle>(
-      promises, first_voters, [this](NodeId id) { return ElectionOf(id).log; },
-      &findings_);
+      promises, first_voters, this, &findings_);
   watchers->insert(watchers->end(),
                    {elections.commits.get(), elections.majorities.get(),
                     elections.amnesias.get(), elections.memberships.get()});
@@ -348,13 +329,13 @@ const replication::Status* RunOracles::StatusOf(NodeId id) const {
 }
 
 replication::ElectionView RunOracles::ElectionOf(NodeId id) const {
-  return StatusOf(id) == nullptr ? replication::ElectionView{}
-                                 : ReplicaOn(id)->election();
+  const replica::Replica* const replica = ReplicaOn(id);
+  if (replica == nullptr || replica->status() == nullptr) return {};
+  return replica->election();
 }
 
-VoteOracle::Ballot RunOracles::BallotOf(NodeId id) const {
-  const replica::Replica& replica = *ReplicaOn(id);
-  return {replica.election().hard_state, replica.durable_meta()};
+MetaVersion RunOracles::DurableMetaOf(NodeId id) const {
+  return ReplicaOn(id)->durable_meta();
 }
 
 Nanos RunOracles::LeaseLeft(NodeId id) const {

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "sim/cluster/cluster.h"
 #include "sim/core/world.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/config_oracle.h"
 #include "sim/oracle/damage_oracle.h"
 #include "sim/oracle/election/amnesia_oracle.h"
@@ -47,7 +48,7 @@
 
 namespace wringer::sim {
 
-class RunOracles final : private WorldObserver {
+class RunOracles final : public ReplicaProbe, private WorldObserver {
  public:
   // The oracles get their events from `events`. REQUIRES: all arguments outlive
   // this object. Exception: destroy the nodes of the cluster first, because
@@ -124,17 +125,16 @@ class RunOracles final : private WorldObserver {
   // Returns the node's replica of this group; for a config node, its replica of
   // the config group. Null if there is none.
   const replica::Replica* ReplicaOn(NodeId id) const;
-  std::optional<replica::ReplicaView> Look(NodeId id) const;
-  const replication::Status* StatusOf(NodeId id) const;
-  replication::ElectionView ElectionOf(NodeId id) const;
-  VoteOracle::Ballot BallotOf(NodeId id) const;
-  Nanos LeaseLeft(NodeId id) const;
+  std::optional<replica::ReplicaView> Look(NodeId id) const override;
+  const replication::Status* StatusOf(NodeId id) const override;
+  replication::ElectionView ElectionOf(NodeId id) const override;
+  MetaVersion DurableMetaOf(NodeId id) const override;
+  Nanos LeaseLeft(NodeId id) const override;
+  std::string MissingAfterPowerLoss(
+      NodeId id, LogPosition log, MetaVersion meta,
+      const std::vector<LogIndex>& known) const override;
   // kNoNode if no replica has that name.
   NodeId NodeOf(Slice name) const;
-  // See PromiseOracle::Shadow.
-  std::string MissingAfterPowerLoss(NodeId id, LogPosition log,
-                                    MetaVersion meta,
-                                    const std::vector<LogIndex>& known) const;
 
   const Scenario& scenario_;
   Cluster* const cluster_;
@@ -171,9 +171,9 @@ class RunOracles final : private WorldObserver {
   std::vector<StatusWatcher*> group_watchers_;   // watch the config group
   Elections elections_;                          // raft
   Elections group_elections_;                    // for the config group
-  // By node: the replica that the election oracles last saw, and its
-  // Replica::changes at that time.
-  std::vector<std::pair<const replica::Replica*, std::uint64_t>> shown_;
+  // The replica that the election oracles last saw, and its Replica::changes at
+  // that time.
+  ByNode<std::pair<const replica::Replica*, std::uint64_t>> shown_;
 };
 
 }  // namespace wringer::sim

@@ -224,7 +224,6 @@ void Recorder::Returned(const client::Completion& completion) {
   counts_.ok += outcome == reports::Outcome::kOk;
   counts_.failed += outcome == reports::Outcome::kFail;
   counts_.unknown += outcome == reports::Outcome::kUnknown;
-  counts_.cas_refused += done.kind == reports::OpKind::kCas && done.Observes();
   if (done.WriteAcknowledged()) {
     ++counts_.writes_ok;
     counts_.bytes_written += value_bytes;

@@ -52,7 +52,7 @@ void AmnesiaOracle::OnDeath(const DeathNotice& death) {
 void AmnesiaOracle::CheckVotes(NodeId node) {
   const auto it = lost_.find(node);
   if (it == lost_.end()) return;
-  const std::optional<LogPosition> from = votes_from_(node);
+  const std::optional<LogPosition> from = probe_->ElectionOf(node).votes_from;
   if (!from) return;
   ++checked_;
   std::erase_if(it->second, [&](const TermRuns& acknowledged) {

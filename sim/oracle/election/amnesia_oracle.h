@@ -17,10 +17,7 @@
 #ifndef WR_SIM_ORACLE_ELECTION_AMNESIA_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_AMNESIA_ORACLE_H_
 
-#include <functional>
 #include <map>
-#include <optional>
-#include <utility>
 #include <vector>
 
 #include "sim/oracle/log/term_runs.h"
@@ -30,14 +27,10 @@ namespace wringer::sim {
 
 class AmnesiaOracle final : public Oracle, public StatusWatcher {
  public:
-  // Returns the shortest log that the node would vote for now; nullopt if the
-  // node is down or would vote for no candidate.
-  using VotesFrom = std::function<std::optional<LogPosition>(NodeId)>;
-
-  AmnesiaOracle(const OraclePromises& promises, VotesFrom votes_from,
+  AmnesiaOracle(const OraclePromises& promises, const ReplicaProbe* probe,
                 FindingLog* log)
       : holds_(promises.synced && promises.applied_is_final),
-        votes_from_(std::move(votes_from)),
+        probe_(probe),
         log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
@@ -54,8 +47,6 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
 
   // Whether a node has lost its disk and its votes must still be checked.
   bool waits() const { return !lost_.empty(); }
-  // Number of checked votes of nodes that had lost a disk.
-  std::uint64_t checked() const { return checked_; }
 
  private:
   void CheckVotes(NodeId node);
@@ -66,13 +57,12 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   };
 
   const bool holds_;
-  const VotesFrom votes_from_;
+  const ReplicaProbe* const probe_;
   FindingLog* const log_;
   std::map<NodeId, Memory> now_;
   // For each node that lost its disk: the acknowledged part of its lost logs.
   std::map<NodeId, std::vector<TermRuns>> lost_;
   TermRuns committed_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -33,7 +33,7 @@ bool Holds(const replication::LogView& log, const LogPosition& position) {
 void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
   if (!holds_) return;
   if (status != nullptr && status->commit > committed_.index) {
-    const replication::LogView& log = *look_(node).election.log;
+    const replication::LogView& log = *probe_->ElectionOf(node).log;
     committed_ = {log.TermAt(status->commit), status->commit};
     committed_by_ = node;
     changed_ = true;
@@ -54,7 +54,7 @@ bool CommitOracle::WasLost(NodeId node,
     return false;
   }
   if (!LostSilently()) return false;
-  const replication::LogView& log = *look_(node).election.log;
+  const replication::LogView& log = *probe_->ElectionOf(node).log;
   return log.TermAt(status.commit) == status.term;
 }
 
@@ -69,7 +69,7 @@ bool CommitOracle::LostSilently() const {
 void CommitOracle::Check() {
   ++checked_;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    electors_[i] = look_(nodes_[i]);
+    electors_[i] = {probe_->StatusOf(nodes_[i]), probe_->ElectionOf(nodes_[i])};
   }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Elector& candidate = electors_[i];

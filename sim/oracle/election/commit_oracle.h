@@ -20,7 +20,6 @@
 #define WR_SIM_ORACLE_ELECTION_COMMIT_ORACLE_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,19 +33,14 @@ namespace wringer::sim {
 
 class CommitOracle final : public Oracle, public StatusWatcher {
  public:
-  struct Elector {
-    const replication::Status* status = nullptr;  // null: down, or booting
-    replication::ElectionView election;
-  };
-  using Look = std::function<Elector(NodeId)>;
-
   // `nodes`: the voting group. `losses` must get each event before this oracle.
   CommitOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
-               Look look, const SilentLosses* losses, FindingLog* log)
+               const ReplicaProbe* probe, const SilentLosses* losses,
+               FindingLog* log)
       : holds_(promises.synced),
         nodes_(std::move(nodes)),
         electors_(nodes_.size()),
-        look_(std::move(look)),
+        probe_(probe),
         losses_(losses),
         log_(log) {}
 
@@ -54,9 +48,12 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   void OnRole(const replica::RoleChanged&) override { changed_ = true; }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
-  std::uint64_t checked() const { return checked_; }
-
  private:
+  struct Elector {
+    const replication::Status* status = nullptr;  // null: down, or booting
+    replication::ElectionView election;
+  };
+
   bool WasLost(NodeId node, const replication::Status& status) const;
   bool LostSilently() const;
   void Check();
@@ -85,13 +82,12 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   const std::vector<NodeId> nodes_;  // ascending
   // Parallel to nodes_; valid while Check runs.
   std::vector<Elector> electors_;
-  const Look look_;
+  const ReplicaProbe* const probe_;
   const SilentLosses* const losses_;
   FindingLog* const log_;
   LogPosition committed_;  // the greatest commit position of any replica
   NodeId committed_by_;
   bool changed_ = false;  // a role or replica changed in the current event
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

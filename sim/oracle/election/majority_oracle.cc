@@ -16,7 +16,7 @@ void MajorityOracle::OnRole(const replica::RoleChanged& role) {
   // Entries that were committed before the election were counted by an earlier
   // leader.
   const auto [it, fresh] = leaders_.try_emplace(role.node);
-  const replication::Status* const status = status_of_(role.node);
+  const replication::Status* const status = probe_->StatusOf(role.node);
   if (fresh && status != nullptr) it->second.commit = status->commit;
 }
 
@@ -40,7 +40,7 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
                            Leader* leader) {
   ++checked_;
   const LogIndex index = status.commit;
-  const LogPosition entry{logs_.TermAt(node, index), index};
+  const LogPosition entry{TermAt(node, index), index};
   Voters& voters = leader->voters;
   Voters before;
   if (voters.now.empty() || voters.version != status.voters_version) {
@@ -50,8 +50,8 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
   const auto counted = [&] {
     return Majority(voters, entry) || Majority(before, entry);
   };
-  logs_.LookAt(node);  // a leader sends no acknowledgement to itself
-  if (!counted()) logs_.LookAround();
+  LookAt(node);  // a leader sends no acknowledgement to itself
+  if (!counted()) LookAround();
   if (counted()) {
     if (witness_ != kNoNode) CheckWitness(node, entry, leader);
     return;
@@ -59,7 +59,7 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
   std::string holders;
   for (const auto* set : {&voters.now, &voters.next}) {
     for (const NodeId voter : *set) {
-      if (!logs_.Holds(voter, entry)) continue;
+      if (!Holds(voter, entry)) continue;
       absl::StrAppend(&holders, holders.empty() ? "" : ", ", NodeName(voter));
     }
   }
@@ -80,14 +80,14 @@ void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
   while (!open.empty() && open.front().last < entry.index) open.pop_front();
   if (open.empty() || WitnessNeeded() > open.front().needed) return;
   if (world_->scenario_now() - open.front().at > kNew) return;
-  logs_.LookAround();
-  const LogPosition before{logs_.TermAt(node, leader->commit), leader->commit};
+  LookAround();
+  const LogPosition before{TermAt(node, leader->commit), leader->commit};
   std::size_t holders = 0;
   for (const NodeId voter : leader->voters.now) {
     if (voter == witness_) continue;
-    if (logs_.Holds(voter, entry)) {
+    if (Holds(voter, entry)) {
       ++holders;
-    } else if (!logs_.Holds(voter, before)) {
+    } else if (!Holds(voter, before)) {
       return;
     }
   }
@@ -106,7 +106,7 @@ bool MajorityOracle::Majority(const Voters& voters, LogPosition entry) const {
   for (const auto* set : {&voters.now, &voters.next}) {
     const auto held =
         std::count_if(set->begin(), set->end(),
-                      [&](NodeId voter) { return logs_.Holds(voter, entry); });
+                      [&](NodeId voter) { return Holds(voter, entry); });
     if (!set->empty() && std::size_t(held) < set->size() / 2 + 1) return false;
   }
   return true;

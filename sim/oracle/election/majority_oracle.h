@@ -21,7 +21,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -33,41 +32,23 @@
 
 namespace wringer::sim {
 
-class MajorityOracle final : public Oracle, public StatusWatcher {
+class MajorityOracle final : public HeldLogs, public StatusWatcher {
  public:
-  // Null if the node is down or booting.
-  using LookAtStatus = std::function<const replication::Status*(NodeId)>;
-
   // `nodes`: the voting group. `world` is needed if one of them is a witness.
   MajorityOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
-                 LookAtStatus status_of, HeldLogs::Look look, FindingLog* log,
+                 const ReplicaProbe* probe, FindingLog* log,
                  const World* world = nullptr)
-      : holds_(promises.synced),
+      : HeldLogs(std::move(nodes), probe),
+        holds_(promises.synced),
         witness_(world == nullptr ? kNoNode : promises.witness),
         world_(world),
-        status_of_(std::move(status_of)),
-        log_(log),
-        logs_(std::move(nodes), std::move(look)) {}
+        log_(log) {}
 
   void OnRole(const replica::RoleChanged& role) override;
   void OnDeath(const DeathNotice& death) override {
     leaders_.erase(death.node);
   }
-  void OnAppended(const replica::EntriesAppended& appended) override {
-    logs_.Appended(appended);
-  }
-  void OnPromise(const replica::PromisingMessageSent& sent) override {
-    logs_.Held(sent.node, sent.promise->log);
-  }
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
-    logs_.Installed(installed);
-  }
-  void OnServing(const replica::ReplicaView& view) override {
-    logs_.Held(view);
-  }
   void AfterEvent(NodeId node, const replication::Status* status) override;
-
-  std::uint64_t checked() const { return checked_; }
 
  private:
   // `next` is empty, except in a joint configuration.
@@ -99,11 +80,8 @@ class MajorityOracle final : public Oracle, public StatusWatcher {
   const bool holds_;
   const NodeId witness_;
   const World* const world_;
-  const LookAtStatus status_of_;
   FindingLog* const log_;
-  HeldLogs logs_;
   std::map<NodeId, Leader> leaders_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

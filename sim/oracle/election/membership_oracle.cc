@@ -97,15 +97,15 @@ void MembershipOracle::AfterEvent(NodeId node,
   if (!holds_ || status == nullptr) return;
   committed_ = std::max(committed_, status->commit);
   if (status->role == replication::Role::kStarting) return;
-  if (node.value() >= seen_.size()) seen_.resize(node.value() + 1);
-  Seen& seen = seen_[node.value()];
+  Seen& seen = seen_[node];
   if (seen.last == status->last &&
       seen.voters_version == status->voters_version) {
     return;
   }
   ++checked_;
   seen = {status->last, status->voters_version};
-  const Voters& voters = changes_.empty() ? first_ : VotersBy(*log_of_(node));
+  const Voters& voters =
+      changes_.empty() ? first_ : VotersBy(*probe_->ElectionOf(node).log);
   // A node that rejoins starts with the current members, not with first_.
   if (&voters == &first_ && returned_.contains(node)) return;
   if (voters.now == status->voters && voters.next == status->voters_next) {

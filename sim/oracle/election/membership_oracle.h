@@ -15,36 +15,30 @@
 #define WR_SIM_ORACLE_ELECTION_MEMBERSHIP_ORACLE_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
 class MembershipOracle final : public Oracle, public StatusWatcher {
  public:
-  // Returns the log that the node's replication model uses. REQUIRES: the node
-  // is up.
-  using LogOf = std::function<const replication::LogView*(NodeId)>;
-
   // `nodes`: the initial voters, ascending.
   MembershipOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
-                   LogOf log_of, FindingLog* log)
+                   const ReplicaProbe* probe, FindingLog* log)
       : holds_(promises.synced && promises.one_leader),
         first_{std::move(nodes), {}, true},
-        log_of_(std::move(log_of)),
+        probe_(probe),
         log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
   void AfterEvent(NodeId node, const replication::Status* status) override;
-
-  std::uint64_t checked() const { return checked_; }
 
  private:
   struct Voters {
@@ -64,13 +58,12 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
 
   const bool holds_;
   const Voters first_;
-  const LogOf log_of_;
+  const ReplicaProbe* const probe_;
   FindingLog* const log_;
   std::map<std::pair<LogIndex, Term>, Voters> changes_;
-  std::vector<Seen> seen_;     // by node number
+  ByNode<Seen> seen_;
   std::set<NodeId> returned_;  // nodes that deleted a replica
   LogIndex committed_;         // the greatest commit index of any replica
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

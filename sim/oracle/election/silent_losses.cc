@@ -5,25 +5,25 @@
 namespace wringer::sim {
 
 void SilentLosses::OnLog(NodeId node, LogPosition durable, LogPosition proven) {
-  Disk& disk = DiskOf(node);
+  Disk& disk = disks_[node];
   disk.durable = durable;
   disk.proven = proven > disk.maybe_undetected ? proven : LogPosition{};
 }
 
 void SilentLosses::OnDiskDamaged(NodeId node) {
-  Disk& disk = DiskOf(node);
+  Disk& disk = disks_[node];
   if (disk.damaged) {
     disk.maybe_undetected = std::max(disk.maybe_undetected, disk.proven);
     disk.proven = {};
   }
   disk.damaged = true;
-  const std::optional<replica::ReplicaView> view = look_(node);
+  const std::optional<replica::ReplicaView> view = probe_->Look(node);
   disk.damaged_in_boot |=
       view && view->state == replica::ReplicaState::kBooting;
 }
 
 void SilentLosses::OnServing(const replica::ReplicaView& view) {
-  Disk& disk = DiskOf(view.id);
+  Disk& disk = disks_[view.id];
   const LogPosition found = std::max(view.log_last, view.log_base);
   // The loss is silent even if the node has reported damage to earlier entries,
   // because it does not know that it had promised later ones.
@@ -36,20 +36,20 @@ void SilentLosses::OnServing(const replica::ReplicaView& view) {
 }
 
 void SilentLosses::OnDeath(const DeathNotice& death) {
-  Disk& disk = DiskOf(death.node);
+  Disk& disk = disks_[death.node];
   if (death.disk_wiped) disk = Disk();
   disk.damaged_in_boot = false;
 }
 
 LogPosition SilentLosses::Of(NodeId node) const {
-  return node.value() < disks_.size() ? disks_[node.value()].lost
-                                      : LogPosition{};
+  const Disk* const disk = disks_.Find(node);
+  return disk != nullptr ? disk->lost : LogPosition{};
 }
 
 std::vector<NodeId> SilentLosses::Nodes() const {
   std::vector<NodeId> nodes;
-  for (std::uint32_t i = 0; i < disks_.size(); ++i) {
-    if (disks_[i].lost != LogPosition()) nodes.emplace_back(i);
+  for (std::uint32_t i = 0; i < disks_.values().size(); ++i) {
+    if (disks_.values()[i].lost != LogPosition()) nodes.emplace_back(i);
   }
   return nodes;
 }

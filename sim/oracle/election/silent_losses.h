@@ -14,22 +14,19 @@
 #define WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 
 #include <functional>
-#include <optional>
 #include <utility>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
 class SilentLosses final : public Oracle {
  public:
-  // Returns the state of a node between events; nullopt if it is down.
-  using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
-
   // `on_loss` is called with the node for each loss, and must not be empty.
-  SilentLosses(Look look, std::function<void(NodeId)> on_loss)
-      : look_(std::move(look)), on_loss_(std::move(on_loss)) {}
+  SilentLosses(const ReplicaProbe* probe, std::function<void(NodeId)> on_loss)
+      : probe_(probe), on_loss_(std::move(on_loss)) {}
 
   void OnServing(const replica::ReplicaView& view) override;
   void OnDeath(const DeathNotice& death) override;
@@ -59,14 +56,9 @@ class SilentLosses final : public Oracle {
     LogPosition lost;
   };
 
-  Disk& DiskOf(NodeId node) {
-    if (node.value() >= disks_.size()) disks_.resize(node.value() + 1);
-    return disks_[node.value()];
-  }
-
-  const Look look_;
+  const ReplicaProbe* const probe_;
   const std::function<void(NodeId)> on_loss_;
-  std::vector<Disk> disks_;  // by node number
+  ByNode<Disk> disks_;
 };
 
 }  // namespace wringer::sim

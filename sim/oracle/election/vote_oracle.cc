@@ -21,17 +21,17 @@ void VoteOracle::Check(NodeId node, const replication::Status* status) {
     elected_.reset();
     return;
   }
-  Voter& voter = Of(node);
+  Voter& voter = voters_[node];
   if (voter.term != status->term || voter.candidate != status->voted_for) {
     Note(node, *status);
   }
-  if (voter.writing) NoteDurable(ballot_of_(node).durable, &voter);
+  if (voter.writing) NoteDurable(probe_->DurableMetaOf(node), &voter);
   if (elected_ == node) CheckElected(node, *status);
   elected_.reset();
 }
 
 void VoteOracle::Note(NodeId node, const replication::Status& status) {
-  Voter& voter = Of(node);
+  Voter& voter = voters_[node];
   voter.term = status.term;
   voter.candidate = status.voted_for;
   if (status.voted_for == kNoNode) return;
@@ -46,7 +46,7 @@ void VoteOracle::Note(NodeId node, const replication::Status& status) {
   }
   if (voter.votes.size() == kVotesKept) voter.votes.erase(voter.votes.begin());
   voter.votes.push_back(
-      {status.term, status.voted_for, ballot_of_(node).hard_state});
+      {status.term, status.voted_for, probe_->ElectionOf(node).hard_state});
   voter.writing = true;
 }
 
@@ -76,19 +76,19 @@ void VoteOracle::CheckElected(NodeId leader,
 }
 
 bool VoteOracle::VotedFor(NodeId voter, Term term, NodeId candidate) {
-  const std::vector<Vote>& votes = Of(voter).votes;
+  const std::vector<Vote>& votes = voters_[voter].votes;
   return std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
     return vote.durable && vote.term == term && vote.candidate == candidate;
   });
 }
 
 void VoteOracle::Release(NodeId node) {
-  for (Vote& vote : Of(node).votes) vote.binding = false;
+  for (Vote& vote : voters_[node].votes) vote.binding = false;
 }
 
 // A vote that was not durable was never sent.
 void VoteOracle::OnDeath(const DeathNotice& death) {
-  Voter& voter = Of(death.node);
+  Voter& voter = voters_[death.node];
   std::erase_if(voter.votes, [](const Vote& vote) { return !vote.durable; });
   voter.term = Term();
   voter.candidate = kNoNode;

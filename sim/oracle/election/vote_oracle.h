@@ -10,30 +10,19 @@
 #ifndef WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 
-#include <cstdint>
-#include <functional>
 #include <optional>
-#include <utility>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
 class VoteOracle final : public Oracle, public StatusWatcher {
  public:
-  struct Ballot {
-    // The version of the hard state that holds the node's current term and
-    // vote.
-    MetaVersion hard_state;
-    MetaVersion durable;
-  };
-  // REQUIRES: the node has a status.
-  using LookAtBallot = std::function<Ballot(NodeId)>;
-
-  VoteOracle(const OraclePromises& promises, LookAtBallot ballot_of,
+  VoteOracle(const OraclePromises& promises, const ReplicaProbe* probe,
              FindingLog* log)
-      : holds_(promises.synced), ballot_of_(std::move(ballot_of)), log_(log) {}
+      : holds_(promises.synced), probe_(probe), log_(log) {}
 
   void OnRole(const replica::RoleChanged& role) override;
   void OnDeath(const DeathNotice& death) override;
@@ -42,8 +31,6 @@ class VoteOracle final : public Oracle, public StatusWatcher {
     if (!holds_ || (status != nullptr && NothingNew(node, *status))) return;
     Check(node, status);
   }
-
-  std::uint64_t elections_checked() const { return checked_; }
 
  private:
   struct Vote {
@@ -60,16 +47,12 @@ class VoteOracle final : public Oracle, public StatusWatcher {
     bool writing = false;     // one of the votes is not durable yet
   };
 
-  Voter& Of(NodeId node) {
-    if (node.value() >= voters_.size()) voters_.resize(node.value() + 1);
-    return voters_[node.value()];
-  }
   // Fast path: most events change neither a vote nor a leader.
   bool NothingNew(NodeId node, const replication::Status& status) const {
-    if (elected_.has_value() || node.value() >= voters_.size()) return false;
-    const Voter& voter = voters_[node.value()];
-    return !voter.writing && voter.term == status.term &&
-           voter.candidate == status.voted_for;
+    const Voter* const voter = voters_.Find(node);
+    if (elected_.has_value() || voter == nullptr) return false;
+    return !voter->writing && voter->term == status.term &&
+           voter->candidate == status.voted_for;
   }
   void Check(NodeId node, const replication::Status* status);
   void Note(NodeId node, const replication::Status& status);
@@ -81,11 +64,10 @@ class VoteOracle final : public Oracle, public StatusWatcher {
   bool VotedFor(NodeId voter, Term term, NodeId candidate);
 
   const bool holds_;
-  const LookAtBallot ballot_of_;
+  const ReplicaProbe* const probe_;
   FindingLog* const log_;
-  std::vector<Voter> voters_;      // by node number
+  ByNode<Voter> voters_;
   std::optional<NodeId> elected_;  // elected in the current event
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

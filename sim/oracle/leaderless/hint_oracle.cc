@@ -11,11 +11,6 @@ using replication::StoreSpace;
 using replication::Version;
 using wire::WriteLevelKind;
 
-HintOracle::Life& HintOracle::LifeOf(NodeId node) {
-  if (node.value() >= lives_.size()) lives_.resize(node.value() + 1);
-  return lives_[node.value()];
-}
-
 bool HintOracle::EverHeld(NodeId node, Slice key,
                           const Version& version) const {
   const auto at = ever_.find(Place(node, std::string(key)));
@@ -90,7 +85,7 @@ void HintOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
 }
 
 void HintOracle::OnDeath(const DeathNotice& death) {
-  Life& life = LifeOf(death.node);
+  Life& life = lives_[death.node];
   life.before = mirror_->ItemsOf(death.node);
   life.died = true;
   life.damaged |=
@@ -104,7 +99,7 @@ void HintOracle::OnDeath(const DeathNotice& death) {
 }
 
 void HintOracle::OnServing(const replica::ReplicaView& view) {
-  Life& life = LifeOf(view.id);
+  Life& life = lives_[view.id];
   const bool forgot = life.may_forget && view.replication != nullptr &&
                       view.replication->forgot;
   const bool held = life.died && !life.damaged && !forgot;

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 
@@ -44,10 +45,10 @@ class HintOracle final : public Oracle {
   // cannot tell damage from a torn tail, so the store may come back
   // incomplete.
   void OnDiskDamaged(NodeId node) override {
-    LifeOf(node).damaged |= !promises_.synced;
-    LifeOf(node).may_forget = true;
+    lives_[node].damaged |= !promises_.synced;
+    lives_[node].may_forget = true;
   }
-  void OnSilentLoss(NodeId node) override { LifeOf(node).damaged = true; }
+  void OnSilentLoss(NodeId node) override { lives_[node].damaged = true; }
   void OnServing(const replica::ReplicaView& view) override;
 
  private:
@@ -63,7 +64,6 @@ class HintOracle final : public Oracle {
     Nanos since = 0;
   };
 
-  Life& LifeOf(NodeId node);
   void OnHint(const replica::StoreChanged& change);
   bool EverHeld(NodeId node, Slice key,
                 const replication::Version& version) const;
@@ -78,7 +78,7 @@ class HintOracle final : public Oracle {
   absl::btree_map<Place, replication::Version> ever_;
   // The hints that each node keeps, by owner and key.
   absl::btree_map<std::pair<NodeId, Place>, Hint> hints_;
-  std::vector<Life> lives_;  // by node number
+  ByNode<Life> lives_;
 };
 
 }  // namespace wringer::sim

@@ -39,8 +39,6 @@ class RebuildOracle final : public Oracle {
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId) override { expected_.clear(); }
 
-  std::uint64_t checked() const { return checked_; }
-
  private:
   struct Expected {
     replication::Version version;
@@ -58,7 +56,6 @@ class RebuildOracle final : public Oracle {
   NodeId rebuilding_ = kNoNode;  // the last node that lost its disk
   // The oldest version that `rebuilding_` may return, by key.
   absl::btree_map<std::string, Expected> expected_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

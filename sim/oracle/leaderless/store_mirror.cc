@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/algorithm/container.h"
+
 namespace wringer::sim {
 
 using replication::StoreSpace;
 using replication::Version;
-
-StoreMirror::Store& StoreMirror::At(NodeId node) {
-  if (node.value() >= stores_.size()) stores_.resize(node.value() + 1);
-  return stores_[node.value()];
-}
 
 StoreMirror::KeyState& StoreMirror::Key(Slice key) {
   const auto at = keys_.find(key);
@@ -19,21 +16,18 @@ StoreMirror::KeyState& StoreMirror::Key(Slice key) {
   KeyState& state = keys_[std::string(key)];
   state.owners = owners_of_(key);
   state.behind.resize(state.owners.size());
-  for (const NodeId owner : state.owners) {
-    if (owner.value() >= behind_.size()) behind_.resize(owner.value() + 1);
-  }
   return state;
 }
 
 void StoreMirror::OnBoot(NodeId node, Incarnation) {
   Items gone;
-  gone.swap(At(node).items);
-  At(node).hints.clear();
+  gone.swap(stores_[node].items);
+  stores_[node].hints.clear();
   for (const auto& [key, held] : gone) Compare(key);
 }
 
 void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
-  Store& store = At(change.node);
+  Store& store = stores_[change.node];
   std::string key(change.key);
   if (change.space == StoreSpace::kHint) {
     HintKey place(change.owner, std::move(key));
@@ -96,7 +90,7 @@ void StoreMirror::Compare(Slice key) {
     apart |= behind;
     if (behind == state.behind[i]) continue;
     state.behind[i] = behind;
-    std::size_t& keys = behind_[state.owners[i].value()];
+    std::size_t& keys = behind_[state.owners[i]];
     behind ? ++keys : --keys;
   }
   if (apart && !state.apart) ++apart_;
@@ -105,8 +99,9 @@ void StoreMirror::Compare(Slice key) {
 }
 
 const StoreMirror::Held* StoreMirror::Find(NodeId node, Slice key) const {
-  if (node.value() >= stores_.size()) return nullptr;
-  const Items& items = stores_[node.value()].items;
+  const Store* const store = stores_.Find(node);
+  if (store == nullptr) return nullptr;
+  const Items& items = store->items;
   const auto at = items.find(key);
   return at == items.end() ? nullptr : &at->second;
 }
@@ -122,8 +117,9 @@ bool StoreMirror::Delivered(const Store& store,
 }
 
 bool StoreMirror::HintsDelivered() const {
-  return std::all_of(stores_.begin(), stores_.end(),
-                     [this](const Store& s) { return Delivered(s, nullptr); });
+  return absl::c_all_of(stores_.values(), [this](const Store& s) {
+    return Delivered(s, nullptr);
+  });
 }
 
 bool StoreMirror::AgreeAmong(const std::set<NodeId>& nodes) const {
@@ -138,8 +134,8 @@ bool StoreMirror::AgreeAmong(const std::set<NodeId>& nodes) const {
     }
   }
   return std::all_of(nodes.begin(), nodes.end(), [&](NodeId node) {
-    return node.value() >= stores_.size() ||
-           Delivered(stores_[node.value()], &nodes);
+    const Store* const store = stores_.Find(node);
+    return store == nullptr || Delivered(*store, &nodes);
   });
 }
 

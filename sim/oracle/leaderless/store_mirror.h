@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -44,7 +45,8 @@ class StoreMirror final : public Oracle {
   // Counts the keys that `node` owns and for which another owner holds a newer
   // version.
   std::size_t KeysBehind(NodeId node) const {
-    return node.value() < behind_.size() ? behind_[node.value()] : 0;
+    const std::size_t* const keys = behind_.Find(node);
+    return keys != nullptr ? *keys : 0;
   }
   // How often an owner received a newer version of a key, all nodes added up.
   // Grows while repair makes progress, and stops once the owners agree.
@@ -61,7 +63,7 @@ class StoreMirror final : public Oracle {
   const std::vector<NodeId>& Owners(Slice key) { return Key(key).owners; }
   // Null if the node holds no version of the key.
   const Held* Find(NodeId node, Slice key) const;
-  const Items& ItemsOf(NodeId node) { return At(node).items; }
+  const Items& ItemsOf(NodeId node) { return stores_[node].items; }
 
  private:
   struct KeyState {
@@ -76,18 +78,17 @@ class StoreMirror final : public Oracle {
     Hints hints;
   };
 
-  Store& At(NodeId node);
   KeyState& Key(Slice key);
   bool Delivered(const Store& store, const std::set<NodeId>* owners) const;
   // Updates which owners of `key` hold its newest version.
   void Compare(Slice key);
 
   const OwnersOf owners_of_;
-  std::vector<Store> stores_;  // by node number
+  ByNode<Store> stores_;
   absl::btree_map<std::string, KeyState> keys_;
   std::uint64_t newer_versions_ = 0;
   std::size_t apart_ = 0;  // keys whose owners hold different versions
-  std::vector<std::size_t> behind_;             // by node number
+  ByNode<std::size_t> behind_;
   std::vector<replication::Version> versions_;  // only used by Compare
 };
 

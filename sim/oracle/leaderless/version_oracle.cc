@@ -9,13 +9,13 @@ namespace wringer::sim {
 void VersionOracle::OnStoreChanged(const replica::StoreChanged& change) {
   if (change.held == nullptr) return;
   if (change.space != replication::StoreSpace::kData) return;
-  Clock& clock = Of(change.node);
+  Clock& clock = clocks_[change.node];
   clock.heard = std::max(clock.heard, change.held->version.time);
 }
 
 void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
   if (status == nullptr) return;
-  Clock& clock = Of(node);
+  Clock& clock = clocks_[node];
   if (status->numbered != clock.numbered) {
     ++checked_;
     clock.numbered = status->numbered;
@@ -31,7 +31,7 @@ void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
 }
 
 void VersionOracle::OnDeath(const DeathNotice& death) {
-  Clock& clock = Of(death.node);
+  Clock& clock = clocks_[death.node];
   clock.numbered = 0;
   if (death.disk_wiped || (death.MayLackUnsynced() && !promises_.synced)) {
     clock = Clock();

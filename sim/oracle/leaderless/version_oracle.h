@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -23,10 +24,8 @@ class VersionOracle final : public Oracle, public StatusWatcher {
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnDeath(const DeathNotice& death) override;
-  void OnDiskDamaged(NodeId node) override { Of(node) = Clock(); }
+  void OnDiskDamaged(NodeId node) override { clocks_[node] = Clock(); }
   void AfterEvent(NodeId node, const replication::Status* status) override;
-
-  std::uint64_t versions_checked() const { return checked_; }
 
  private:
   struct Clock {
@@ -36,15 +35,9 @@ class VersionOracle final : public Oracle, public StatusWatcher {
     std::uint64_t numbered = 0;  // last version assigned since the boot
   };
 
-  Clock& Of(NodeId node) {
-    if (node.value() >= clocks_.size()) clocks_.resize(node.value() + 1);
-    return clocks_[node.value()];
-  }
-
   const OraclePromises promises_;
   FindingLog* const log_;
-  std::vector<Clock> clocks_;  // by node number
-  std::uint64_t checked_ = 0;
+  ByNode<Clock> clocks_;
 };
 
 }  // namespace wringer::sim

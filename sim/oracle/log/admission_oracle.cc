@@ -26,9 +26,9 @@ void AdmissionOracle::OnView(const replica::ViewInstalled& installed) {
 
 void AdmissionOracle::CheckAdmitted(NodeId backup, Epoch epoch) {
   ++checked_;
-  if (logs_.Holds(backup, acknowledged_)) return;
-  logs_.LookAt(backup);
-  if (logs_.Holds(backup, acknowledged_)) return;
+  if (Holds(backup, acknowledged_)) return;
+  LookAt(backup);
+  if (Holds(backup, acknowledged_)) return;
   log_->Add(backup, "admission",
             absl::StrCat("is in sync as of epoch ", epoch.value(),
                          " and never held ", PositionText(acknowledged_),

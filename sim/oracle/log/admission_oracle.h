@@ -9,7 +9,6 @@
 #ifndef WR_SIM_ORACLE_LOG_ADMISSION_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_ADMISSION_ORACLE_H_
 
-#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -18,38 +17,22 @@
 
 namespace wringer::sim {
 
-class AdmissionOracle final : public Oracle {
+class AdmissionOracle final : public HeldLogs {
  public:
   // `replicas` in ascending order.
-  AdmissionOracle(std::vector<NodeId> replicas, HeldLogs::Look look,
+  AdmissionOracle(std::vector<NodeId> replicas, const ReplicaProbe* probe,
                   FindingLog* log)
-      : log_(log), logs_(std::move(replicas), std::move(look)) {}
+      : HeldLogs(std::move(replicas), probe), log_(log) {}
 
-  void OnAppended(const replica::EntriesAppended& appended) override {
-    logs_.Appended(appended);
-  }
-  void OnPromise(const replica::PromisingMessageSent& sent) override {
-    logs_.Held(sent.node, sent.promise->log);
-  }
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
-    logs_.Installed(installed);
-  }
-  void OnServing(const replica::ReplicaView& view) override {
-    logs_.Held(view);
-  }
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void OnView(const replica::ViewInstalled& installed) override;
-
-  std::uint64_t admissions_checked() const { return checked_; }
 
  private:
   void CheckAdmitted(NodeId backup, Epoch epoch);
 
   FindingLog* const log_;
-  HeldLogs logs_;
   replication::ClusterView view_;  // of the greatest epoch
   LogPosition acknowledged_;       // the greatest acknowledged position
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

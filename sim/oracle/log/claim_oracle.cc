@@ -17,30 +17,18 @@ std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level) const {
   }
 }
 
-void ClaimOracle::OnPromise(const replica::PromisingMessageSent& sent) {
-  logs_.Held(sent.node, sent.promise->log);
-}
-
-void ClaimOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
-  logs_.Installed(installed);
-}
-
-void ClaimOracle::OnServing(const replica::ReplicaView& view) {
-  logs_.Held(view);
-}
-
 void ClaimOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   const std::size_t claimed = Claimed(answer.given);
   if (claimed == 0) return;
   ++checked_;
-  if (logs_.Copies(answer.position) >= claimed) return;
+  if (Copies(answer.position) >= claimed) return;
   doubtful_.push_back({answer.node, answer.position, claimed});
 }
 
 void ClaimOracle::CheckDoubtful() {
-  logs_.LookAround();
+  LookAround();
   for (const Claim& claim : doubtful_) {
-    const std::size_t copies = logs_.Copies(claim.entry);
+    const std::size_t copies = Copies(claim.entry);
     if (copies >= claim.copies) continue;
     log_->Add(claim.node, "claim",
               absl::StrCat("acknowledged log entry ", claim.entry.index.value(),

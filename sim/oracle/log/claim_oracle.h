@@ -12,7 +12,6 @@
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 
-#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -21,28 +20,18 @@
 
 namespace wringer::sim {
 
-class ClaimOracle final : public Oracle, public WorldObserver {
+class ClaimOracle final : public HeldLogs, public WorldObserver {
  public:
   // `quorum`: the number of copies that the level `quorum` means; 0: do not
   // check that level.
   ClaimOracle(std::vector<NodeId> replicas, std::size_t quorum,
-              HeldLogs::Look look, FindingLog* log)
-      : quorum_(quorum),
-        log_(log),
-        logs_(std::move(replicas), std::move(look)) {}
+              const ReplicaProbe* probe, FindingLog* log)
+      : HeldLogs(std::move(replicas), probe), quorum_(quorum), log_(log) {}
 
-  void OnAppended(const replica::EntriesAppended& appended) override {
-    logs_.Appended(appended);
-  }
-  void OnPromise(const replica::PromisingMessageSent& promise) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
-  void OnServing(const replica::ReplicaView& view) override;
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void AfterEvent(const EventRecord&) override {
     if (!doubtful_.empty()) CheckDoubtful();
   }
-
-  std::uint64_t claims_checked() const { return checked_; }
 
  private:
   struct Claim {
@@ -56,10 +45,8 @@ class ClaimOracle final : public Oracle, public WorldObserver {
 
   const std::size_t quorum_;
   FindingLog* const log_;
-  HeldLogs logs_;
   // Claims of the current event for which too few copies are known so far.
   std::vector<Claim> doubtful_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

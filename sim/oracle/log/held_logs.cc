@@ -4,7 +4,7 @@
 
 namespace wringer::sim {
 
-void HeldLogs::Appended(const replica::EntriesAppended& appended) {
+void HeldLogs::OnAppended(const replica::EntriesAppended& appended) {
   Copy* const copy = Find(appended.node);
   if (copy == nullptr) return;
   copy->log.TruncateAfter(appended.entries->front().index.prev());
@@ -46,7 +46,7 @@ void HeldLogs::Held(const replica::ReplicaView& view) {
   copy->covered = std::max(copy->covered, view.log_base.index);
 }
 
-void HeldLogs::Installed(const replica::SnapshotInstalledAt& installed) {
+void HeldLogs::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   Copy* const copy = Find(installed.node);
   if (copy == nullptr) return;
   copy->log.Restart(installed.position);

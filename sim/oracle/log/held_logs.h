@@ -8,8 +8,6 @@
 #define WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 
 #include <cstddef>
-#include <functional>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -19,37 +17,42 @@
 
 namespace wringer::sim {
 
-class HeldLogs {
+// The base class of the oracles that count copies.
+class HeldLogs : public Oracle {
  public:
-  // Returns the state of a replica between events; nullopt if it is down.
-  using Look = std::function<std::optional<replica::ReplicaView>(NodeId)>;
-
   // `replicas` in ascending order.
-  HeldLogs(std::vector<NodeId> replicas, Look look)
-      : replicas_(std::move(replicas)), look_(std::move(look)) {
+  HeldLogs(std::vector<NodeId> replicas, const ReplicaProbe* probe)
+      : probe_(probe), replicas_(std::move(replicas)) {
     if (!replicas_.empty()) copies_.resize(replicas_.back().value() + 1);
   }
 
   // The replica has appended entries; they need not be durable yet.
-  void Appended(const replica::EntriesAppended& appended);
+  void OnAppended(const replica::EntriesAppended& appended) final;
+  void OnPromise(const replica::PromisingMessageSent& sent) final {
+    Held(sent.node, sent.promise->log);
+  }
+  void OnServing(const replica::ReplicaView& view) final { Held(view); }
   // Records that the node's log is durable up to `upto`.
   void Held(NodeId node, LogPosition upto);
   void Held(const replica::ReplicaView& view);
   // A snapshot replaced the log. The entries that it covers count as held.
-  void Installed(const replica::SnapshotInstalledAt& installed);
+  void OnInstalled(const replica::SnapshotInstalledAt& installed) final;
   // Reads the durable position of every replica, because a replica may hold
   // entries that it has not acknowledged yet.
   void LookAround() {
     for (const NodeId replica : replicas_) LookAt(replica);
   }
   void LookAt(NodeId replica) {
-    if (const auto view = look_(replica)) Held(*view);
+    if (const auto view = probe_->Look(replica)) Held(*view);
   }
 
   bool Holds(NodeId node, LogPosition entry) const;
   std::size_t Copies(LogPosition entry) const;
   // Term of the entry that the replica's log has at `index`; 0 if not known.
   Term TermAt(NodeId node, LogIndex index) const;
+
+ protected:
+  const ReplicaProbe* const probe_;
 
  private:
   struct Copy {
@@ -64,7 +67,6 @@ class HeldLogs {
   }
 
   const std::vector<NodeId> replicas_;
-  const Look look_;
   std::vector<Copy> copies_;  // by node number
 };
 

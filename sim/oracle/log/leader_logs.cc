@@ -3,7 +3,7 @@
 namespace wringer::sim {
 
 void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
-  Log& log = Of(appended.node);
+  Log& log = logs_[appended.node];
   // A leader may append while it boots. The recovered log ends before the first
   // appended entry.
   if (log.boots) {
@@ -21,14 +21,14 @@ void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
 }
 
 void LeaderLogs::OnServing(const replica::ReplicaView& view) {
-  Log& log = Of(view.id);
+  Log& log = logs_[view.id];
   log.boots = false;
   log.entries.TruncateAfter(view.log_last.index);
 }
 
 // A replica reports that it leads after it has appended the first entry.
 void LeaderLogs::OnRole(const replica::RoleChanged& role) {
-  const Log& log = Of(role.node);
+  const Log& log = logs_[role.node];
   const bool begins =
       role.role == replication::Role::kLeader && role.term == log.newest;
   if (begins) terms_[role.term] = log.before_newest;

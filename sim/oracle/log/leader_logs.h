@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/log/term_runs.h"
 #include "sim/oracle/oracle.h"
 
@@ -22,15 +23,15 @@ namespace wringer::sim {
 
 class LeaderLogs final : public Oracle {
  public:
-  void OnBoot(NodeId node, Incarnation) override { Of(node).boots = true; }
+  void OnBoot(NodeId node, Incarnation) override { logs_[node].boots = true; }
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
-    Of(installed.node).entries.Restart(installed.position);
+    logs_[installed.node].entries.Restart(installed.position);
   }
   void OnServing(const replica::ReplicaView& view) override;
   void OnRole(const replica::RoleChanged& role) override;
   void OnDeath(const DeathNotice& death) override {
-    if (death.disk_wiped) Of(death.node).entries.Restart({});
+    if (death.disk_wiped) logs_[death.node].entries.Restart({});
   }
 
   // Whether the entry was in the log of the leader of `term` when that term
@@ -47,12 +48,7 @@ class LeaderLogs final : public Oracle {
     TermRuns before_newest;
   };
 
-  Log& Of(NodeId node) {
-    if (node.value() >= logs_.size()) logs_.resize(node.value() + 1);
-    return logs_[node.value()];
-  }
-
-  std::vector<Log> logs_;  // by node number
+  ByNode<Log> logs_;
   // For each term, the log of its leader when the term began.
   absl::btree_map<Term, TermRuns> terms_;
 };

@@ -32,8 +32,6 @@ class LogOracle final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const DeathNotice& death) override;
 
-  std::uint64_t entries_checked() const { return checked_; }
-
  private:
   struct Seen {
     Term term;
@@ -50,7 +48,6 @@ class LogOracle final : public Oracle {
   FindingLog* const log_;
   // By index, from 1: one item for each term that had an entry there.
   std::vector<absl::InlinedVector<Seen, 1>> seen_;
-  std::uint64_t checked_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
@@ -13,7 +14,7 @@ constexpr NodeId kPrimary{1};
 constexpr NodeId kBackup{2};
 constexpr NodeId kLate{3};
 
-class AdmissionOracleTest : public testing::Test {
+class AdmissionOracleTest : public testing::Test, public FakeProbe {
  protected:
   AdmissionOracleTest() : world_({.seed = 1}), log_(&world_) {
     Grant(1, kPrimary, {kPrimary, kBackup});
@@ -46,8 +47,7 @@ class AdmissionOracleTest : public testing::Test {
 
   World world_;
   FindingLog log_;
-  AdmissionOracle oracle_{
-      {kPrimary, kBackup, kLate}, [](NodeId) { return std::nullopt; }, &log_};
+  AdmissionOracle oracle_{{kPrimary, kBackup, kLate}, this, &log_};
 };
 
 TEST_F(AdmissionOracleTest, ABackupThatHasCaughtUpIsAdmitted) {
@@ -55,7 +55,7 @@ TEST_F(AdmissionOracleTest, ABackupThatHasCaughtUpIsAdmitted) {
   Holds(kLate, 1, 5);
   Grant(2, kPrimary, {kPrimary, kBackup, kLate});
   EXPECT_EQ(Rule(), "");
-  EXPECT_EQ(oracle_.admissions_checked(), 1u);
+  EXPECT_EQ(oracle_.checked(), 1u);
 }
 
 TEST_F(AdmissionOracleTest, ABackupThatLacksAnAcknowledgedWriteIsNot) {
@@ -77,7 +77,7 @@ TEST_F(AdmissionOracleTest, WhoWasInSyncBeforeIsNotAdmittedAgain) {
   Grant(2, kPrimary, {kPrimary, kBackup});
   Grant(3, kBackup, {kPrimary, kBackup});
   Grant(3, kBackup, {kPrimary, kBackup});  // from another member
-  EXPECT_EQ(oracle_.admissions_checked(), 0u);
+  EXPECT_EQ(oracle_.checked(), 0u);
 }
 
 }  // namespace

@@ -11,9 +11,18 @@ namespace {
 
 using wire::WriteLevelKind;
 
-class ClaimOracleTest : public testing::Test {
+class ClaimOracleTest : public testing::Test, public FakeProbe {
  protected:
   ClaimOracleTest() : world_({.seed = 1}), log_(&world_) {}
+
+  std::optional<replica::ReplicaView> Look(NodeId id) const override {
+    const auto at = durable_.find(id);
+    if (at == durable_.end()) return std::nullopt;
+    replica::ReplicaView view;
+    view.id = id;
+    view.durable.log = {Term(1), at->second};
+    return view;
+  }
 
   void Promises(NodeId node, std::uint64_t upto) {
     const replication::Promise promise{{Term(1), LogIndex(upto)}, {}, {}};
@@ -39,17 +48,7 @@ class ClaimOracleTest : public testing::Test {
   World world_;
   FindingLog log_;
   std::map<NodeId, LogIndex> durable_;  // of the replicas that are up
-  ClaimOracle oracle_{{kN1, kN2, kN3},
-                      2,
-                      [this](NodeId id) -> std::optional<replica::ReplicaView> {
-                        const auto at = durable_.find(id);
-                        if (at == durable_.end()) return std::nullopt;
-                        replica::ReplicaView view;
-                        view.id = id;
-                        view.durable.log = {Term(1), at->second};
-                        return view;
-                      },
-                      &log_};
+  ClaimOracle oracle_{{kN1, kN2, kN3}, 2, this, &log_};
 };
 
 TEST_F(ClaimOracleTest, ANumberOfCopiesIsChecked) {
@@ -60,7 +59,7 @@ TEST_F(ClaimOracleTest, ANumberOfCopiesIsChecked) {
   EXPECT_EQ(Rule(), "");
   Answers(6, WriteLevelKind::kCopies, 2);
   EXPECT_EQ(Rule(), "claim");
-  EXPECT_EQ(oracle_.claims_checked(), 3u);
+  EXPECT_EQ(oracle_.checked(), 3u);
 }
 
 TEST_F(ClaimOracleTest, TheCopiesOfAQuorumAreChecked) {
@@ -103,7 +102,7 @@ TEST_F(ClaimOracleTest, ASnapshotCountsAsACopyAndOtherNodesDoNot) {
 TEST_F(ClaimOracleTest, AWriteThatClaimsNoOtherCopyNeedsNone) {
   Answers(6, WriteLevelKind::kLocal);
   EXPECT_EQ(Rule(), "");
-  EXPECT_EQ(oracle_.claims_checked(), 0u);
+  EXPECT_EQ(oracle_.checked(), 0u);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
@@ -15,18 +16,18 @@ LogPosition Entry(std::uint64_t term, std::uint64_t index) {
   return {Term(term), LogIndex(index)};
 }
 
-class HeldLogsTest : public testing::Test {
+class HeldLogsTest : public testing::Test, public FakeProbe {
  protected:
   void Append(NodeId node, const std::vector<LogPosition>& positions) {
     std::vector<replication::LogEntry> entries;
     for (const LogPosition& at : positions) {
       entries.push_back({.term = at.term, .index = at.index, .payload = {}});
     }
-    logs_.Appended(
+    logs_.OnAppended(
         {.node = node, .incarnation = {}, .before = {}, .entries = &entries});
   }
 
-  HeldLogs logs_{{kFirst, kSecond}, [](NodeId) { return std::nullopt; }};
+  HeldLogs logs_{{kFirst, kSecond}, this};
 };
 
 TEST_F(HeldLogsTest, AnEntryCountsOnceItIsDurable) {
@@ -65,7 +66,7 @@ TEST_F(HeldLogsTest, EntriesOfFormerTermsAreHeldWithTheFirstOneBehindThem) {
 }
 
 TEST_F(HeldLogsTest, ASnapshotCoversWhatIsBeforeIt) {
-  logs_.Installed(
+  logs_.OnInstalled(
       {.node = kSecond, .incarnation = {}, .position = Entry(4, 9)});
   EXPECT_TRUE(logs_.Holds(kSecond, Entry(2, 5)));
   EXPECT_TRUE(logs_.Holds(kSecond, Entry(4, 9)));

@@ -3,13 +3,16 @@
 #include <map>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
 
-class LeaseOracleTest : public testing::Test {
+class LeaseOracleTest : public testing::Test, public FakeProbe {
  protected:
   LeaseOracleTest() : world_({.seed = 1}), log_(&world_) {}
+
+  Nanos LeaseLeft(NodeId id) const override { return left_[id]; }
   void Event(std::uint32_t node) {
     EventRecord event;
     event.node = NodeId(node);
@@ -18,8 +21,8 @@ class LeaseOracleTest : public testing::Test {
 
   World world_;
   FindingLog log_;
-  std::map<NodeId, Nanos> left_;
-  LeaseOracle oracle_{false, [this](NodeId id) { return left_[id]; }, &log_};
+  mutable std::map<NodeId, Nanos> left_;
+  LeaseOracle oracle_{false, this, &log_};
 };
 
 TEST_F(LeaseOracleTest, OneLeaseAfterAnotherIsFine) {
@@ -66,7 +69,7 @@ TEST_F(LeaseOracleTest, AnAppointmentDuringAnotherLeaseIsFound) {
 
 // In a chain every member holds one.
 TEST_F(LeaseOracleTest, AMemberThatLeavesAChainWithALeaseIsFound) {
-  LeaseOracle chain(true, [this](NodeId id) { return left_[id]; }, &log_);
+  LeaseOracle chain(true, this, &log_);
   for (const std::uint32_t node : {1u, 2u, 3u}) {
     left_[NodeId(node)] = 5;
     EventRecord event;

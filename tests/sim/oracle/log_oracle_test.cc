@@ -52,7 +52,7 @@ TEST_F(LogOracleTest, OneEntryManyTimesIsFine) {
   Append(kN2, 0, 1, {{1, "a"}});
   Append(kN2, 1, 2, {{1, "b"}});
   EXPECT_EQ(Found(), V{});
-  EXPECT_EQ(oracle_->entries_checked(), 4u);
+  EXPECT_EQ(oracle_->checked(), 4u);
 }
 
 TEST_F(LogOracleTest, AnotherTermAtAnIndexIsAnotherEntry) {

@@ -3,9 +3,13 @@
 #define WR_TESTS_SIM_ORACLE_ORACLE_TESTING_H_
 
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "engine/base/types.h"
 #include "engine/replication/replicator.h"
+#include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
@@ -21,6 +25,21 @@ inline LogPosition At(std::uint64_t term, std::uint64_t index) {
 inline constexpr NodeId kOwners[] = {kN1, kN2, kN3};
 inline const replication::Version kOld{5, kN1, OpId(50)};
 inline const replication::Version kNew{9, kN1, OpId(90)};
+
+// Every replica is down. A test overrides what its oracle reads.
+class FakeProbe : public ReplicaProbe {
+ public:
+  std::optional<replica::ReplicaView> Look(NodeId) const override { return {}; }
+  const replication::Status* StatusOf(NodeId) const override { return nullptr; }
+  replication::ElectionView ElectionOf(NodeId) const override { return {}; }
+  MetaVersion DurableMetaOf(NodeId) const override { return {}; }
+  Nanos LeaseLeft(NodeId) const override { return 0; }
+  std::string MissingAfterPowerLoss(
+      NodeId, LogPosition, MetaVersion,
+      const std::vector<LogIndex>&) const override {
+    return "";
+  }
+};
 
 }  // namespace wringer::sim
 

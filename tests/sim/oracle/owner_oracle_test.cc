@@ -45,7 +45,7 @@ TEST_F(OwnerOracleTest, ARangeThatIsFrozenFirstHasOneOwnerAtATime) {
   table_.Assign("a", kB, ShardEpoch(1));
   oracle_.OnTable(table_);
   EXPECT_EQ(log_.total(), 0u);
-  EXPECT_EQ(oracle_.changes_checked(), 2u);
+  EXPECT_EQ(oracle_.checked(), 2u);
 }
 
 TEST_F(OwnerOracleTest, ARangeThatIsGrantedBeforeItIsFrozenHasTwoOwners) {

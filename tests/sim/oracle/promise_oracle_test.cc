@@ -6,7 +6,7 @@
 namespace wringer::sim {
 namespace {
 
-class PromiseOracleTest : public testing::Test {
+class PromiseOracleTest : public testing::Test, public FakeProbe {
  protected:
   PromiseOracleTest() : world_({.seed = 1}), log_(&world_) {
     view_.id = kN1;
@@ -16,15 +16,18 @@ class PromiseOracleTest : public testing::Test {
   PromiseOracle Make(bool synced) {
     OraclePromises promises;
     promises.synced = synced;
-    return PromiseOracle(
-        promises, [this](NodeId) { return std::optional(view_); },
-        [this](NodeId, LogPosition log, MetaVersion,
-               const std::vector<LogIndex>& known) {
-          sought_ = log;
-          known_ = known;
-          return missing_;
-        },
-        &log_);
+    return PromiseOracle(promises, this, &log_);
+  }
+
+  std::optional<replica::ReplicaView> Look(NodeId) const override {
+    return view_;
+  }
+  std::string MissingAfterPowerLoss(
+      NodeId, LogPosition log, MetaVersion,
+      const std::vector<LogIndex>& known) const override {
+    sought_ = log;
+    known_ = known;
+    return missing_;
   }
 
   void Promise(PromiseOracle* oracle, std::uint64_t term, std::uint64_t index,
@@ -75,8 +78,8 @@ class PromiseOracleTest : public testing::Test {
   FindingLog log_;
   replica::ReplicaView view_;
   std::string missing_;
-  LogPosition sought_;           // what the last shadow recovery had to find
-  std::vector<LogIndex> known_;  // the damage that it was told of
+  mutable LogPosition sought_;  // what the last shadow recovery had to find
+  mutable std::vector<LogIndex> known_;  // the damage that it was told of
 };
 
 TEST_F(PromiseOracleTest, APromiseOfWhatIsDurableIsFine) {
@@ -85,7 +88,7 @@ TEST_F(PromiseOracleTest, APromiseOfWhatIsDurableIsFine) {
   Promise(&oracle, 1, 5);
   EndOfEvent(&oracle);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle.promises_checked(), 1u);
+  EXPECT_EQ(oracle.checked(), 1u);
 }
 
 TEST_F(PromiseOracleTest, APromiseBeforeItIsDurableIsFound) {

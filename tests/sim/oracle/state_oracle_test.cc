@@ -43,7 +43,7 @@ TEST_F(StateOracleTest, EqualLogsAndStatesAreFine) {
     Apply(node, 1, 2, 20, 200);
   }
   EXPECT_EQ(Rules(), V{});
-  EXPECT_EQ(oracle_->entries_checked(), 4u);
+  EXPECT_EQ(oracle_->checked(), 4u);
 }
 
 TEST_F(StateOracleTest, OtherContentsAtOneIndexAreFound) {

@@ -109,7 +109,6 @@ TEST(Recorder, ARefusedCompareSawSomethingElseAndChangedNothing) {
   EXPECT_TRUE(op.Observes());
   EXPECT_EQ(op.observed_tag, 4u);
   EXPECT_EQ(op.witness.sub, reports::Witness::kAfterAll);
-  EXPECT_EQ(b.recorder.counts().cas_refused, 1u);
   EXPECT_TRUE(b.listener.acked.empty());
 }
 

@@ -9,14 +9,18 @@
 namespace wringer::sim {
 namespace {
 
-class AmnesiaOracleTest : public testing::Test {
+class AmnesiaOracleTest : public testing::Test, public FakeProbe {
  protected:
   explicit AmnesiaOracleTest(bool synced = true)
       : world_({.seed = 1}),
         log_(&world_),
-        oracle_(
-            {.synced = synced, .applied_is_final = true},
-            [this](NodeId) { return votes_from_; }, &log_) {}
+        oracle_({.synced = synced, .applied_is_final = true}, this, &log_) {}
+
+  replication::ElectionView ElectionOf(NodeId) const override {
+    replication::ElectionView election;
+    election.votes_from = votes_from_;
+    return election;
+  }
 
   void Appends(std::initializer_list<LogPosition> positions) {
     std::vector<replication::LogEntry> entries;

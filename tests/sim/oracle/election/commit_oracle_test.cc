@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
@@ -18,30 +19,32 @@ struct Replica {
   LogPosition proven;
 };
 
-class CommitOracleTest : public testing::Test {
+class CommitOracleTest : public testing::Test, public FakeProbe {
  protected:
   explicit CommitOracleTest(bool synced = true)
       : world_({.seed = 1}),
         log_(&world_),
-        losses_([this](NodeId id) { return View(id); }, [](NodeId) {}),
-        oracle_(
-            {.synced = synced}, kNodes, [this](NodeId id) { return Look(id); },
-            &losses_, &log_) {
+        losses_(this, [](NodeId) {}),
+        oracle_({.synced = synced}, kNodes, this, &losses_, &log_) {
     for (const NodeId node : kNodes) replicas_[node].status.voters = kNodes;
   }
 
-  CommitOracle::Elector Look(NodeId id) {
-    const Replica& replica = replicas_[id];
-    if (!replica.up) return {};
-    CommitOracle::Elector elector;
-    elector.status = &replica.status;
-    elector.election.log = &replica.log;
-    elector.election.may_lead = replica.may_lead;
-    if (replica.votes) elector.election.votes_from = replica.log.last();
-    return elector;
+  const replication::Status* StatusOf(NodeId id) const override {
+    const Replica& replica = replicas_.at(id);
+    return replica.up ? &replica.status : nullptr;
   }
-  std::optional<replica::ReplicaView> View(NodeId id) {
-    const Replica& replica = replicas_[id];
+
+  replication::ElectionView ElectionOf(NodeId id) const override {
+    const Replica& replica = replicas_.at(id);
+    if (!replica.up) return {};
+    replication::ElectionView election;
+    election.log = &replica.log;
+    election.may_lead = replica.may_lead;
+    if (replica.votes) election.votes_from = replica.log.last();
+    return election;
+  }
+  std::optional<replica::ReplicaView> Look(NodeId id) const override {
+    const Replica& replica = replicas_.at(id);
     if (!replica.up) return std::nullopt;
     replica::ReplicaView view;
     view.id = id;
@@ -66,14 +69,14 @@ class CommitOracleTest : public testing::Test {
     Event(node);
   }
   void Event(std::uint32_t node) {
-    const auto view = View(NodeId(node));
+    const auto view = Look(NodeId(node));
     if (view) losses_.OnLog(view->id, view->durable.log, view->log_proven);
-    oracle_.AfterEvent(NodeId(node), Look(NodeId(node)).status);
+    oracle_.AfterEvent(NodeId(node), StatusOf(NodeId(node)));
   }
   // The node restarts with this log.
   void Reboot(std::uint32_t node, std::initializer_list<std::uint64_t> terms) {
     Log(node, terms);
-    const replica::ReplicaView view = *View(NodeId(node));
+    const replica::ReplicaView view = *Look(NodeId(node));
     losses_.OnServing(view);
     oracle_.OnServing(view);
     Event(node);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
@@ -15,22 +16,24 @@ std::vector<NodeId> Nodes(std::initializer_list<std::uint32_t> numbers) {
   return nodes;
 }
 
-class MajorityOracleTest : public testing::Test {
+class MajorityOracleTest : public testing::Test, public FakeProbe {
  protected:
   explicit MajorityOracleTest(bool synced = true, NodeId witness = kNoNode)
       : world_({.seed = 1}),
         log_(&world_),
-        oracle_(
-            {.synced = synced, .witness = witness}, Nodes({1, 2, 3, 4, 5}),
-            [this](NodeId) { return &status_; },
-            [this](NodeId id) -> std::optional<replica::ReplicaView> {
-              replica::ReplicaView view;
-              view.id = id;
-              view.durable.log.index = durable_[id];
-              return view;
-            },
-            &log_, &world_) {
+        oracle_({.synced = synced, .witness = witness}, Nodes({1, 2, 3, 4, 5}),
+                this, &log_, &world_) {
     Voters({1, 2, 3});
+  }
+
+  const replication::Status* StatusOf(NodeId) const override {
+    return &status_;
+  }
+  std::optional<replica::ReplicaView> Look(NodeId id) const override {
+    replica::ReplicaView view;
+    view.id = id;
+    view.durable.log.index = durable_[id];
+    return view;
   }
 
   void Voters(std::initializer_list<std::uint32_t> now,
@@ -64,7 +67,7 @@ class MajorityOracleTest : public testing::Test {
 
   bool leader_is_durable_ = true;
   replication::Status status_;
-  std::map<NodeId, LogIndex> durable_;
+  mutable std::map<NodeId, LogIndex> durable_;
   World world_;
   FindingLog log_;
   MajorityOracle oracle_;

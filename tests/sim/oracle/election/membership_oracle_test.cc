@@ -7,6 +7,7 @@
 #include "engine/replication/log_view.h"
 #include "engine/replication/raft/membership.h"
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
@@ -15,11 +16,17 @@ using NodeList = std::vector<NodeId>;
 
 constexpr NodeId kFirst{1};
 
-class MembershipOracleTest : public testing::Test {
+class MembershipOracleTest : public testing::Test, public FakeProbe {
  protected:
   MembershipOracleTest() : world_({.seed = 1}), log_(&world_) {
     status_.role = replication::Role::kFollower;
     Count(all_);
+  }
+
+  replication::ElectionView ElectionOf(NodeId) const override {
+    replication::ElectionView election;
+    election.log = &held_;
+    return election;
   }
 
   void Append(std::uint64_t term, std::uint64_t index, const NodeList& voters,
@@ -58,8 +65,7 @@ class MembershipOracleTest : public testing::Test {
   FindingLog log_;
   replication::LogView held_;
   replication::Status status_;
-  MembershipOracle oracle_{OraclePromises(), all_,
-                           [this](NodeId) { return &held_; }, &log_};
+  MembershipOracle oracle_{OraclePromises(), all_, this, &log_};
 };
 
 TEST_F(MembershipOracleTest, AChangeIsInForceWhenItIsAppended) {

@@ -3,17 +3,25 @@
 #include <map>
 
 #include "gtest/gtest.h"
+#include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {
 namespace {
 
-class VoteOracleTest : public testing::Test {
+class VoteOracleTest : public testing::Test, public FakeProbe {
  protected:
   VoteOracleTest() : world_({.seed = 1}), log_(&world_) {
     for (std::uint32_t n = 1; n <= 3; ++n) {
       nodes_[NodeId(n)].voters = {NodeId(1), NodeId(2), NodeId(3)};
     }
   }
+
+  replication::ElectionView ElectionOf(NodeId id) const override {
+    replication::ElectionView election;
+    election.hard_state = hard_state_[id];
+    return election;
+  }
+  MetaVersion DurableMetaOf(NodeId id) const override { return durable_[id]; }
 
   void Event(std::uint32_t node) {
     oracle_.AfterEvent(NodeId(node), &nodes_[NodeId(node)]);
@@ -47,13 +55,9 @@ class VoteOracleTest : public testing::Test {
   World world_;
   FindingLog log_;
   std::map<NodeId, replication::Status> nodes_;
-  std::map<NodeId, MetaVersion> hard_state_;
-  std::map<NodeId, MetaVersion> durable_;
-  VoteOracle oracle_{{},
-                     [this](NodeId id) {
-                       return VoteOracle::Ballot{hard_state_[id], durable_[id]};
-                     },
-                     &log_};
+  mutable std::map<NodeId, MetaVersion> hard_state_;
+  mutable std::map<NodeId, MetaVersion> durable_;
+  VoteOracle oracle_{{}, this, &log_};
 };
 
 TEST_F(VoteOracleTest, AMajorityOfDurableVotesIsAnElection) {
@@ -63,7 +67,7 @@ TEST_F(VoteOracleTest, AMajorityOfDurableVotesIsAnElection) {
   }
   Leads(1);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle_.elections_checked(), 1u);
+  EXPECT_EQ(oracle_.checked(), 1u);
 }
 
 TEST_F(VoteOracleTest, AVoteThatIsNotDurableDoesNotCount) {

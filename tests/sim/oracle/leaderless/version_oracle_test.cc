@@ -42,7 +42,7 @@ TEST_F(VersionOracleTest, NumbersThatGrowAreFine) {
   Numbers(5);  // the version is not greater, so it is not a new one
   Numbers(9);
   EXPECT_EQ(log_.total(), 0u);
-  EXPECT_EQ(oracle_.versions_checked(), 2u);
+  EXPECT_EQ(oracle_.checked(), 2u);
 }
 
 TEST_F(VersionOracleTest, AClockThatGoesBackIsFound) {
