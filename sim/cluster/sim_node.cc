@@ -9,7 +9,6 @@
 #include "engine/base/hash.h"
 #include "engine/replica/audit/state_audit.h"
 #include "engine/replica/state/stored_value.h"
-#include "sim/cluster/traced_files.h"
 #include "sim/cluster/watched_files.h"
 #include "sim/disk/crash_states.h"
 #include "sim/disk/world_binding.h"
@@ -47,13 +46,15 @@ void SimNode::Boot() {
   runtime_.Boot();
   bus_ = std::make_unique<SimBus>(parts_.network, &runtime_);
   files_ = MakeFileSystem(disk_.get(), &runtime_);
+  FileWatch watch{.hook = {}, .world = parts_.world};
   if (parts_.on_disk_event) {
-    files_ = WatchFiles(std::move(files_),
-                        [hook = parts_.on_disk_event,
-                         self = id()](FaultEvent event) { hook(event, self); });
+    watch.hook = [this](FaultEvent event) {
+      parts_.on_disk_event(event, id());
+    };
   }
-  if (parts_.trace->on(env::Component::kDisk)) {
-    files_ = TraceFiles(std::move(files_), parts_.trace, parts_.world);
+  if (parts_.trace->on(env::Component::kDisk)) watch.trace = parts_.trace;
+  if (watch.hook || watch.trace != nullptr) {
+    files_ = WatchFiles(std::move(files_), std::move(watch));
   }
   env_ = env::Env{.self = id(),
                   .clock = &runtime_,

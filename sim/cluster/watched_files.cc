@@ -1,82 +1,130 @@
 #include "sim/cluster/watched_files.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
 namespace wringer::sim {
 namespace {
 
-using Hook = std::function<void(FaultEvent event)>;
+// The event that an operation causes if it succeeds.
+using DiskEvent = std::optional<FaultEvent>;
+constexpr DiskEvent kChanges = FaultEvent::kDiskChange;
+constexpr DiskEvent kWrites = FaultEvent::kDiskWrite;
+constexpr DiskEvent kSyncs = FaultEvent::kDiskSync;
+constexpr DiskEvent kOnlyReads = std::nullopt;
 
-absl::Status Told(absl::Status status, const Hook& hook,
-                  FaultEvent event = FaultEvent::kDiskChange) {
-  if (!status.ok()) return status;
-  if (event != FaultEvent::kDiskChange) hook(event);
-  hook(FaultEvent::kDiskChange);
+void CallHook(const FileWatch& watch, DiskEvent event) {
+  if (!watch.hook || !event) return;
+  if (event != kChanges) watch.hook(*event);
+  watch.hook(FaultEvent::kDiskChange);
+}
+
+// Makes the call and reports its result. `word` and `what` are the text for the
+// trace. Reports nothing if the node dies during the call.
+template <typename Call, typename... Parts>
+absl::Status Watched(const FileWatch& watch, DiskEvent event, Call call,
+                     Slice word, const Parts&... what) {
+  const Nanos began = watch.world->now();
+  const absl::Status status = call();
+  if (status.ok()) CallHook(watch, event);
+  if (watch.trace == nullptr) return status;
+  const Nanos took = watch.world->now() - began;
+  std::string text = absl::StrCat(what...);
+  if (took > 0) absl::StrAppend(&text, ", ", took / kMicrosecond, " us");
+  if (!status.ok()) absl::StrAppend(&text, ", failed: ", status.ToString());
+  watch.trace->Log(env::Component::kDisk, word, text);
   return status;
 }
 
 class WatchedFile final : public env::File {
  public:
-  WatchedFile(std::unique_ptr<env::File> file, const Hook* hook)
-      : file_(std::move(file)), hook_(hook) {}
+  WatchedFile(std::unique_ptr<env::File> file, Slice path,
+              const FileWatch& watch)
+      : file_(std::move(file)), path_(path), watch_(watch) {}
 
   absl::Status ReadAt(std::uint64_t offset, std::size_t n,
                       std::string* out) override {
-    return file_->ReadAt(offset, n, out);
+    const auto call = [&] { return file_->ReadAt(offset, n, out); };
+    return Watched(watch_, kOnlyReads, call, "disk.read", path_, " ", n,
+                   " B at ", offset);
   }
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
-    return Told(file_->WriteAt(offset, bytes), *hook_, FaultEvent::kDiskWrite);
+    const auto call = [&] { return file_->WriteAt(offset, bytes); };
+    return Watched(watch_, kWrites, call, "disk.write", path_, " ",
+                   bytes.size(), " B at ", offset);
   }
   absl::Status WriteAtomically(std::uint64_t offset, Slice bytes) override {
-    return Told(file_->WriteAtomically(offset, bytes), *hook_,
-                FaultEvent::kDiskWrite);
+    const auto call = [&] { return file_->WriteAtomically(offset, bytes); };
+    return Watched(watch_, kWrites, call, "disk.write", path_, " ",
+                   bytes.size(), " B at ", offset);
   }
   absl::Status Truncate(std::uint64_t size) override {
-    return Told(file_->Truncate(size), *hook_);
+    const auto call = [&] { return file_->Truncate(size); };
+    return Watched(watch_, kChanges, call, "disk.truncate", path_, " to ", size,
+                   " B");
   }
   absl::Status Allocate(std::uint64_t size) override {
-    return Told(file_->Allocate(size), *hook_);
+    const auto call = [&] { return file_->Allocate(size); };
+    return Watched(watch_, kChanges, call, "disk.allocate", path_, " to ", size,
+                   " B");
   }
   absl::Status Sync() override {
-    return Told(file_->Sync(), *hook_, FaultEvent::kDiskSync);
+    const auto call = [&] { return file_->Sync(); };
+    return Watched(watch_, kSyncs, call, "disk.sync", path_);
   }
   absl::Status DataSync() override {
-    return Told(file_->DataSync(), *hook_, FaultEvent::kDiskSync);
+    const auto call = [&] { return file_->DataSync(); };
+    return Watched(watch_, kSyncs, call, "disk.sync", path_);
   }
   std::uint64_t Size() const override { return file_->Size(); }
   void Advise(env::Advice advice) override { file_->Advise(advice); }
 
  private:
   std::unique_ptr<env::File> file_;
-  const Hook* hook_;
+  const std::string path_;
+  const FileWatch& watch_;
 };
 
 class WatchedFiles final : public env::FileSystem {
  public:
-  WatchedFiles(std::unique_ptr<env::FileSystem> files, Hook hook)
-      : files_(std::move(files)), hook_(std::move(hook)) {}
+  WatchedFiles(std::unique_ptr<env::FileSystem> files, FileWatch watch)
+      : files_(std::move(files)), watch_(std::move(watch)) {}
 
   absl::StatusOr<std::unique_ptr<env::File>> Open(
       Slice path, const env::OpenOptions& options) override {
-    auto file = files_->Open(path, options);
-    if (!file.ok()) return file.status();
-    if (options.create || options.truncate) hook_(FaultEvent::kDiskChange);
+    std::unique_ptr<env::File> file;
+    const auto call = [&] {
+      auto result = files_->Open(path, options);
+      if (result.ok()) file = *std::move(result);
+      return result.status();
+    };
+    const absl::Status opened = Watched(
+        watch_, options.create || options.truncate ? kChanges : kOnlyReads,
+        call, options.create ? "disk.create" : "disk.open", path);
+    if (!opened.ok()) return opened;
     return std::unique_ptr<env::File>(
-        std::make_unique<WatchedFile>(std::move(*file), &hook_));
+        std::make_unique<WatchedFile>(std::move(file), path, watch_));
   }
   absl::Status Remove(Slice path) override {
-    return Told(files_->Remove(path), hook_);
+    const auto call = [&] { return files_->Remove(path); };
+    return Watched(watch_, kChanges, call, "disk.remove", path);
   }
   absl::Status Rename(Slice from, Slice to) override {
-    return Told(files_->Rename(from, to), hook_);
+    const auto call = [&] { return files_->Rename(from, to); };
+    return Watched(watch_, kChanges, call, "disk.rename", from, " to ", to);
   }
   absl::Status Link(Slice from, Slice to) override {
-    return Told(files_->Link(from, to), hook_);
+    const auto call = [&] { return files_->Link(from, to); };
+    return Watched(watch_, kChanges, call, "disk.link", from, " as ", to);
   }
   absl::Status MakeDirectory(Slice path) override {
-    return Told(files_->MakeDirectory(path), hook_);
+    const absl::Status made = files_->MakeDirectory(path);
+    if (made.ok()) CallHook(watch_, kChanges);
+    return made;
   }
   absl::StatusOr<std::vector<std::string>> List(Slice path) override {
     return files_->List(path);
@@ -85,21 +133,22 @@ class WatchedFiles final : public env::FileSystem {
     return files_->Stat(path);
   }
   absl::Status SyncDirectory(Slice path) override {
-    return Told(files_->SyncDirectory(path), hook_, FaultEvent::kDiskSync);
+    const auto call = [&] { return files_->SyncDirectory(path); };
+    return Watched(watch_, kSyncs, call, "disk.sync", path);
   }
   std::uint64_t FreeBytes() const override { return files_->FreeBytes(); }
   env::DeviceInfo Device() const override { return files_->Device(); }
 
  private:
   std::unique_ptr<env::FileSystem> files_;
-  Hook hook_;
+  const FileWatch watch_;
 };
 
 }  // namespace
 
 std::unique_ptr<env::FileSystem> WatchFiles(
-    std::unique_ptr<env::FileSystem> files, Hook hook) {
-  return std::make_unique<WatchedFiles>(std::move(files), std::move(hook));
+    std::unique_ptr<env::FileSystem> files, FileWatch watch) {
+  return std::make_unique<WatchedFiles>(std::move(files), std::move(watch));
 }
 
 }  // namespace wringer::sim

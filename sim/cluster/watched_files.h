@@ -1,6 +1,13 @@
-// Returns a file system that calls `hook` after each successful change: a
-// write, a sync, or a new name or size. It is used only if the scenario has a
-// `disk-write`, `disk-sync` or `disk-change` fault trigger.
+// A file system that reports the file operations of a node, in two ways. It is
+// installed only if one of them is needed, so it does not slow down other runs.
+//
+// It calls a hook after each successful change: a write, a sync, or a new name
+// or size. The fault triggers `disk-write`, `disk-sync` and `disk-change` need
+// this.
+//
+// It traces each operation, with its duration and error (`--log disk`):
+//
+//   0.013217668 n1  disk  disk.write  /log/00000001.wal 512 B at 4096, 9 us
 #ifndef WR_SIM_CLUSTER_WATCHED_FILES_H_
 #define WR_SIM_CLUSTER_WATCHED_FILES_H_
 
@@ -8,14 +15,22 @@
 #include <memory>
 
 #include "engine/env/file_system.h"
+#include "engine/env/trace.h"
+#include "sim/core/world.h"
 #include "sim/scenario/fault_spec.h"
 
 namespace wringer::sim {
 
-// Takes ownership of `files`. `hook` must not yield.
+// `trace` and `world` must outlive the file system.
+struct FileWatch {
+  std::function<void(FaultEvent event)> hook;  // may be empty; must not yield
+  env::Trace* trace = nullptr;                 // null: no trace
+  const World* world = nullptr;
+};
+
+// Takes ownership of `files`.
 std::unique_ptr<env::FileSystem> WatchFiles(
-    std::unique_ptr<env::FileSystem> files,
-    std::function<void(FaultEvent event)> hook);
+    std::unique_ptr<env::FileSystem> files, FileWatch watch);
 
 }  // namespace wringer::sim
 
