@@ -29,6 +29,7 @@
 #include "sim/crashcheck/program/smallest_loss.h"
 #include "sim/crashcheck/program/state_folder.h"
 #include "sim/crashcheck/program/verifier.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/sandbox.h"
 #include "sim/crashcheck/tracer/script_lines.h"
 #include "sim/crashcheck/tracer/stack_reader.h"
@@ -246,15 +247,15 @@ class ProgramCheck {
         .count();
   }
 
+  ShellCommand InFolder(const std::string& command) const {
+    return {command, home_->folder(), environment_, options_.host_network};
+  }
+
   // Runs a command in the folder as it is now, without the tracer.
   // It is killed after `seconds`; 0: never.
   absl::Status RunPlainly(Slice option, const std::string& command,
                           int seconds) {
-    SandboxOptions sandbox;
-    sandbox.command = command;
-    sandbox.folder = home_->folder();
-    sandbox.environment = environment_;
-    sandbox.host_network = options_.host_network;
+    SandboxOptions sandbox{InFolder(command)};
     sandbox.output = ::memfd_create("output", MFD_CLOEXEC);
     WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
     const bool late = seconds > 0 && !EndsWithin(process, seconds);
@@ -279,17 +280,13 @@ class ProgramCheck {
   // last line of output.
   absl::Status Trace(const std::string& command, const FailingCalls& failing,
                      Recording* recording, std::string* said) {
-    TraceOptions trace;
-    trace.command = command;
-    trace.folder = home_->folder();
+    TraceOptions trace{InFolder(command)};
     trace.acks = home_->acks();
-    trace.environment = environment_;
     for (auto& variable : WriteLineModules(home_->path() + "/lines")) {
       trace.environment.push_back(std::move(variable));
     }
     trace.output = ::memfd_create("output", MFD_CLOEXEC);
     if (command == options_.run) trace.printed_acks = options_.printed_acks;
-    trace.host_network = options_.host_network;
     trace.failing = failing;
     // A program may try for ever to write to a full disk.
     const bool fails = failing.kind != FailingCalls::Kind::kNone;
@@ -683,24 +680,16 @@ class ProgramCheck {
   }
 
   void WriteAcks(const std::string& promises) {
-    const int file =
-        ::open(home_->acks().c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC);
-    (void)!::write(file, promises.data(), promises.size());
-    ::close(file);
+    WriteText(home_->acks(), promises, O_TRUNC).IgnoreError();
   }
 
   absl::Status AskRealFileSystem(const std::string& file_system) {
     EmptyFolder(home_->folder());
-    RealRun run;
-    run.setup = options_.setup;
-    run.run = options_.run;
-    run.environment = environment_;
-    run.folder = home_->folder();
+    TraceOptions run{InFolder(options_.run)};
     run.acks = home_->acks();
     run.printed_acks = options_.printed_acks;
-    run.host_network = options_.host_network;
     WR_ASSIGN_OR_RETURN(const std::vector<RealCrash> crashes,
-                        CutRealPower(file_system, run));
+                        CutRealPower(file_system, options_.setup, run));
     RealResult real;
     real.file_system = file_system;
     real.crashes = crashes.size();

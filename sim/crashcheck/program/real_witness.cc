@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/saved_case.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/sandbox.h"
 #include "sim/crashcheck/tracer/tracer.h"
 
@@ -62,7 +63,7 @@ absl::Status Command(const std::string& line) {
 
 class RealDevice {
  public:
-  RealDevice(const std::string& file_system, const RealRun& run)
+  RealDevice(const std::string& file_system, const TraceOptions& run)
       : file_system_(file_system),
         run_(run),
         home_(std::filesystem::path(run.folder).parent_path().string()),
@@ -138,20 +139,17 @@ class RealDevice {
   }
 
   const std::string file_system_;
-  const RealRun& run_;
+  const TraceOptions& run_;
   const std::string home_;
   const std::string device_;
   const std::string mounted_;
   std::vector<std::pair<std::string, std::string>> copies_;  // with promises
 };
 
-absl::Status RunSetup(const RealRun& run) {
-  if (run.setup.empty()) return absl::OkStatus();
-  SandboxOptions sandbox;
-  sandbox.command = run.setup;
-  sandbox.folder = run.folder;
-  sandbox.environment = run.environment;
-  sandbox.host_network = run.host_network;
+absl::Status RunSetup(const std::string& setup, const ShellCommand& run) {
+  if (setup.empty()) return absl::OkStatus();
+  SandboxOptions sandbox{run};
+  sandbox.command = setup;
   WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
   int status = 0;
   ::waitpid(process, &status, 0);
@@ -166,7 +164,8 @@ bool IsRealFileSystem(const std::string& name) {
 }
 
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
-    const std::string& file_system, const RealRun& run) {
+    const std::string& file_system, const std::string& setup,
+    const TraceOptions& run) {
   const OwnMounts mounts;
   if (!mounts.good()) {
     return absl::FailedPreconditionError(
@@ -174,17 +173,11 @@ absl::StatusOr<std::vector<RealCrash>> CutRealPower(
   }
   RealDevice device(file_system, run);
   WR_RETURN_IF_ERROR(device.Prepare());
-  WR_RETURN_IF_ERROR(RunSetup(run));
+  WR_RETURN_IF_ERROR(RunSetup(setup, run));
   (void)!::truncate(run.acks.c_str(), 0);
   ::sync();
-  TraceOptions trace;
-  trace.command = run.run;
-  trace.folder = run.folder;
-  trace.acks = run.acks;
-  trace.environment = run.environment;
-  trace.printed_acks = run.printed_acks;
+  TraceOptions trace = run;
   trace.output = ::memfd_create("output", MFD_CLOEXEC);
-  trace.host_network = run.host_network;
   trace.on_promise = [&] {
     if (device.copies() < kCopiesMax) device.CutPower();
   };

@@ -9,25 +9,15 @@
 
 #include <cstddef>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/verifier.h"
+#include "sim/crashcheck/tracer/tracer.h"
 
 namespace wringer::sim {
-
-struct RealRun {
-  std::string setup;
-  std::string run;
-  std::vector<std::pair<std::string, std::string>> environment;
-  std::string folder;  // an empty folder in which the program runs
-  std::string acks;
-  std::string printed_acks;  // ProgramCheckOptions::printed_acks
-  bool host_network = false;
-};
 
 // One power loss on a real file system.
 struct RealCrash {
@@ -38,11 +28,13 @@ struct RealCrash {
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
+// Runs `setup` and then `run`, whose folder must be empty.
 // Returns two states for each promise, at most 16 in total. If the program
 // makes no promises, its exit counts as one. Returns kFailedPrecondition
 // without root, loop devices or the program mkfs.
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
-    const std::string& file_system, const RealRun& run);
+    const std::string& file_system, const std::string& setup,
+    const TraceOptions& run);
 
 }  // namespace wringer::sim
 

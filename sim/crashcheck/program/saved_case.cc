@@ -5,8 +5,6 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -17,24 +15,9 @@
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/program/state_folder.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
+#include "sim/crashcheck/tracer/host_io.h"
 
 namespace wringer::sim {
-namespace {
-
-absl::Status WriteText(const std::string& path, Slice text) {
-  std::ofstream file(path, std::ios::binary);
-  file << text;
-  file.close();
-  return file ? absl::OkStatus()
-              : absl::UnavailableError(absl::StrCat("cannot write ", path));
-}
-
-}  // namespace
-
-std::string ReadText(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 absl::StatusOr<DurableImage> ReadState(const std::string& folder) {
   Recording recording;

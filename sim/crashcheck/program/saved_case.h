@@ -25,9 +25,6 @@ struct SavedCase {
   std::string from;
 };
 
-// Returns "" if the file cannot be read.
-std::string ReadText(const std::string& path);
-
 // The present contents of a real folder.
 absl::StatusOr<DurableImage> ReadState(const std::string& folder);
 

@@ -14,6 +14,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/recording.h"
 
 namespace wringer::sim {
@@ -98,21 +99,6 @@ absl::Status WriteFile(const DurableImage& state, const std::string& path,
 
 // ----------------------------------------------------------------- compare
 
-std::string ReadWholeFile(const std::string& path) {
-  std::string text;
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return text;
-  struct stat stat{};
-  if (::fstat(file, &stat) == 0) text.resize(std::size_t(stat.st_size));
-  std::size_t done = 0;
-  for (ssize_t n = 1; n > 0 && done < text.size(); done += std::size_t(n)) {
-    n = ::pread(file, text.data() + done, text.size() - done, off_t(done));
-    if (n < 0) break;
-  }
-  ::close(file);
-  return text;
-}
-
 std::string CompareFile(const DurableImage& state, const std::string& path,
                         const std::string& full, const struct stat& stat) {
   const FileAttributes known = AttributesOf(state, path, Type::kFile);
@@ -129,7 +115,7 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
     return absl::StrCat(path, " has another mode");
   }
   if (known.type != Type::kFile) return "";
-  const std::string real = ReadWholeFile(full);
+  const std::string real = ReadText(full);
   const std::string replayed = state.Read(path).value();
   if (real == replayed) return "";
   const auto differs = absl::c_mismatch(real, replayed);

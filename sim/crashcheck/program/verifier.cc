@@ -25,6 +25,7 @@
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/state_folder.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/sandbox.h"
 
 namespace wringer::sim {
@@ -105,13 +106,9 @@ std::string FillHome(const VerifierOptions& options, const DurableImage& state,
       state, folder,
       MountOverlay(home, options.base_folder) ? options.base : DurableImage());
   if (!written.ok()) return std::string(written.message());
-  const std::string acks = home + "/acks";
-  const int file = ::open(acks.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0666);
-  const bool good = ::write(file, promises.data(), promises.size()) ==
-                    ssize_t(promises.size());
-  ::close(file);
+  const absl::Status promised = WriteText(home + "/acks", promises);
   if (HasNamespaces()) MakeOwnTmp(home);
-  return good ? "" : absl::StrCat("cannot write ", acks);
+  return std::string(promised.message());
 }
 
 std::uint64_t KeyOf(const DurableImage& state, const std::string& promises) {
@@ -160,12 +157,9 @@ absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
   run.id = id;
   run.output = ::memfd_create("output", MFD_CLOEXEC);
   run.deadline = NowMs() + 1000 * std::int64_t{options_.seconds_max};
-  SandboxOptions sandbox;
-  sandbox.command = options_.command;
-  sandbox.folder = options_.home + "/folder";
-  sandbox.environment = options_.environment;
+  SandboxOptions sandbox{{options_.command, options_.home + "/folder",
+                          options_.environment, options_.host_network}};
   sandbox.output = run.output;
-  sandbox.host_network = options_.host_network;
   sandbox.prepare = [&] { return FillHome(options_, state, promises); };
   WR_ASSIGN_OR_RETURN(run.process, StartInSandbox(sandbox));
   run.handle = int(::syscall(SYS_pidfd_open, run.process, 0));

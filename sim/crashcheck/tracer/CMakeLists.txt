@@ -4,6 +4,7 @@ wringer_library(
     call_failures.cc
     call_reader.cc
     folder_mirror.cc
+    host_io.cc
     outside_files.cc
     printed_acks.cc
     recording.cc

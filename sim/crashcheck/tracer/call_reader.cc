@@ -19,6 +19,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/script_lines.h"
 
 namespace wringer::sim {
@@ -28,34 +29,29 @@ using Kind = FileOperation::Kind;
 
 // Reads a string from the memory of the traced process. No read crosses a page
 // boundary, because the next page may be unmapped.
-std::string ReadText(pid_t thread, std::uint64_t address) {
+std::string ReadString(pid_t thread, std::uint64_t address) {
   std::string text;
   while (address != 0 && text.size() < PATH_MAX) {
     char buffer[256];
     const std::size_t step = std::min(sizeof buffer, 4096 - address % 4096);
-    const iovec here{buffer, step};
-    const iovec there{reinterpret_cast<void*>(address), step};
-    const ssize_t n = ::process_vm_readv(thread, &here, 1, &there, 1, 0);
-    if (n <= 0) break;
-    const void* end = std::memchr(buffer, 0, std::size_t(n));
+    const std::size_t n = ReadMemory(thread, address, buffer, step);
+    if (n == 0) break;
+    const void* end = std::memchr(buffer, 0, n);
     if (end != nullptr) {
       const std::size_t length =
           std::size_t(static_cast<const char*>(end) - buffer);
       return text.append(buffer, length);
     }
-    text.append(buffer, std::size_t(n));
-    address += std::uint64_t(n);
+    text.append(buffer, n);
+    address += n;
   }
   return text;
 }
 
 std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
   std::uint64_t value = 0;
-  const iovec here{&value, sizeof value};
-  const iovec there{reinterpret_cast<void*>(address), sizeof value};
-  return ::process_vm_readv(thread, &here, 1, &there, 1, 0) == sizeof value
-             ? value
-             : 0;
+  const std::size_t n = ReadMemory(thread, address, &value, sizeof value);
+  return n == sizeof value ? value : 0;
 }
 
 // Returns the socket path that a bind() call creates, or "" if the address is
@@ -63,28 +59,14 @@ std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
 std::string SocketPath(const TracedCall& call) {
   const auto& a = call.arguments;
   sa_family_t family = 0;
-  const iovec here{&family, sizeof family};
-  const iovec there{reinterpret_cast<void*>(a[1]), sizeof family};
-  ::process_vm_readv(call.thread, &here, 1, &there, 1, 0);
+  ReadMemory(call.thread, a[1], &family, sizeof family);
   if (family != AF_UNIX) return "";
-  return ReadText(call.thread, a[1] + sizeof family)
+  return ReadString(call.thread, a[1] + sizeof family)
       .substr(0, socklen_t(a[2]) - sizeof family);
 }
 
 std::string DescriptorPath(pid_t thread, std::uint64_t descriptor) {
   return absl::StrCat("/proc/", thread, "/fd/", int(descriptor));
-}
-
-std::string ReadSmallFile(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return "";
-  std::string text;
-  char buffer[4096];
-  for (ssize_t n; (n = ::read(file, buffer, sizeof buffer)) > 0;) {
-    text.append(buffer, std::size_t(n));
-  }
-  ::close(file);
-  return text;
 }
 
 constexpr std::uint64_t kHere = std::uint64_t(AT_FDCWD);
@@ -188,7 +170,7 @@ std::string CallReader::ProcPath(pid_t thread, std::uint64_t at,
 
 CallReader::Place CallReader::PlaceOf(pid_t thread, std::uint64_t at,
                                       std::uint64_t path) {
-  return PlaceOfText(thread, at, ReadText(thread, path));
+  return PlaceOfText(thread, at, ReadString(thread, path));
 }
 
 CallReader::Place CallReader::PlaceOfText(pid_t thread, std::uint64_t at,
@@ -210,7 +192,7 @@ MirrorFile* CallReader::FileAt(pid_t thread, std::uint64_t at,
                                std::uint64_t path, bool follow) {
   struct stat stat;
   const std::string full =
-      ProcPath(thread, at, path == 0 ? "" : ReadText(thread, path));
+      ProcPath(thread, at, path == 0 ? "" : ReadString(thread, path));
   const int flags = follow || path == 0 ? 0 : AT_SYMLINK_NOFOLLOW;
   return ::fstatat(AT_FDCWD, full.c_str(), &stat, flags) == 0
              ? mirror_->Find(KeyOf(stat))
@@ -219,8 +201,8 @@ MirrorFile* CallReader::FileAt(pid_t thread, std::uint64_t at,
 
 CallReader::Position CallReader::PositionOf(pid_t thread,
                                             std::uint64_t descriptor) {
-  const std::string text = ReadSmallFile(
-      absl::StrCat("/proc/", thread, "/fdinfo/", int(descriptor)));
+  const std::string text =
+      ReadText(absl::StrCat("/proc/", thread, "/fdinfo/", int(descriptor)));
   Position position;
   std::uint64_t offset = 0;
   unsigned flags = 0;
@@ -235,8 +217,7 @@ CallReader::Position CallReader::PositionOf(pid_t thread,
 // /proc/PID/maps: "7f00-7f10 rw-s 00000000 fe:00 1234  /path".
 MirrorFile* CallReader::FileMappedAt(pid_t thread, std::uint64_t address,
                                      std::uint64_t* offset) {
-  const std::string maps =
-      ReadSmallFile(absl::StrCat("/proc/", thread, "/maps"));
+  const std::string maps = ReadText(absl::StrCat("/proc/", thread, "/maps"));
   for (std::size_t at = 0; at < maps.size(); at = maps.find('\n', at) + 1) {
     std::uint64_t low = 0;
     std::uint64_t high = 0;
@@ -301,8 +282,8 @@ void CallReader::BeginOutside(const TracedCall& call, std::uint64_t descriptor,
 // (script_lines.h).
 void CallReader::NoteLine(const TracedCall& call) {
   const std::uint64_t text = call.arguments[1];
-  const std::string path = ReadText(call.thread, text);
-  std::string line = ReadText(call.thread, text + path.size() + 1);
+  const std::string path = ReadString(call.thread, text);
+  std::string line = ReadString(call.thread, text + path.size() + 1);
   line.resize(std::min<std::size_t>(
       line.size(),
       call.arguments[2] -
@@ -322,7 +303,7 @@ std::string CallReader::TakeLine(const TracedCall& call) {
     at = at && call.number != without;
   }
 #endif
-  const auto found = lines_.find(ReadText(call.thread, a[at ? 1 : 0]));
+  const auto found = lines_.find(ReadString(call.thread, a[at ? 1 : 0]));
   if (found == lines_.end()) return "";
   std::string line = std::move(found->second);
   lines_.erase(found);
@@ -334,7 +315,7 @@ void CallReader::BeginOfSync(TracedCall* call) {
   const std::vector<MirrorFile*> mapped = mirror_->ReadOnlyMappings();
   if (!mapped.empty()) {
     const std::string maps =
-        ReadSmallFile(absl::StrCat("/proc/", call->thread, "/maps"));
+        ReadText(absl::StrCat("/proc/", call->thread, "/maps"));
     for (MirrorFile* file : mapped) {
       // "7f00-7f10 rw-s 00000000 fe:00 1234  /path"
       const std::string inode = absl::StrCat(" ", file->key.second, " ");
@@ -444,12 +425,12 @@ bool CallReader::MayWait(const TracedCall& call) {
 #ifdef SYS_open
     case SYS_open:
     case SYS_creat:
-      path = ProcPath(call.thread, kHere, ReadText(call.thread, a[0]));
+      path = ProcPath(call.thread, kHere, ReadString(call.thread, a[0]));
       break;
 #endif
     case SYS_openat:
     case SYS_openat2:
-      path = ProcPath(call.thread, a[0], ReadText(call.thread, a[1]));
+      path = ProcPath(call.thread, a[0], ReadString(call.thread, a[1]));
       break;
     default:
       return false;

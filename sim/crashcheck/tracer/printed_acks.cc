@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/slice.h"
+#include "sim/crashcheck/tracer/host_io.h"
 
 namespace wringer::sim {
 
@@ -54,9 +55,7 @@ bool PrintedAcks::Judge(const std::string& line) {
                       : line.substr(std::size_t(group.rm_so),
                                     std::size_t(group.rm_eo - group.rm_so)),
       "\n");
-  const int file = ::open(acks_.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
-  (void)!::write(file, promise.data(), promise.size());
-  ::close(file);
+  WriteText(acks_, promise, O_APPEND).IgnoreError();
   return true;
 }
 

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/syscall_filter.h"
 
 namespace wringer::sim {
@@ -50,13 +51,6 @@ unsigned long Flags() {
   return flags;
 }
 
-void WriteText(const char* path, const std::string& text) {
-  const int file = ::open(path, O_WRONLY | O_CLOEXEC);
-  if (file < 0) return;
-  (void)!::write(file, text.data(), text.size());
-  ::close(file);
-}
-
 // A new network has only a loopback device, which is down.
 void StartLoopback() {
   const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -69,9 +63,11 @@ void StartLoopback() {
 
 void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   if ((flags & CLONE_NEWUSER) != 0) {
-    WriteText("/proc/self/setgroups", "deny");
-    WriteText("/proc/self/uid_map", absl::StrCat(user, " ", user, " 1"));
-    WriteText("/proc/self/gid_map", absl::StrCat(group, " ", group, " 1"));
+    WriteText("/proc/self/setgroups", "deny", 0).IgnoreError();
+    WriteText("/proc/self/uid_map", absl::StrCat(user, " ", user, " 1"), 0)
+        .IgnoreError();
+    WriteText("/proc/self/gid_map", absl::StrCat(group, " ", group, " 1"), 0)
+        .IgnoreError();
   }
   ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr);
   ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
@@ -138,6 +134,12 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
 }
 
 }  // namespace
+
+std::string QuotedForShell(const std::string& word) {
+  std::string out = "'";
+  for (const char c : word) out += c == '\'' ? "'\\''" : std::string(1, c);
+  return out + "'";
+}
 
 bool HasNamespaces() { return Flags() != 0; }
 

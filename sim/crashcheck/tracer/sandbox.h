@@ -16,17 +16,20 @@
 
 namespace wringer::sim {
 
-struct SandboxOptions {
+struct ShellCommand {
   std::string command;  // for /bin/sh
   std::string folder;   // where it runs
   std::vector<std::pair<std::string, std::string>> environment;  // additions
-  int output = -1;  // stdout and stderr; -1: /dev/null
   bool host_network = false;
+};
+
+struct SandboxOptions : ShellCommand {
+  int output = -1;  // stdout and stderr; -1: /dev/null
   // Called in the new process, inside its mount namespace, before the command
   // starts. Returns an error message, or "" on success.
-  std::function<std::string()> prepare;
+  std::function<std::string()> prepare{};
   // The seccomp filter for a traced command; empty if it is not traced.
-  std::vector<sock_filter> filter;
+  std::vector<sock_filter> filter{};
   // The command starts when a byte can be read from this descriptor. -1: start
   // at once.
   int gate = -1;
@@ -35,6 +38,9 @@ struct SandboxOptions {
 
 // The exit code of the process if the command could not be started.
 inline constexpr int kPrepareFailed = 125;
+
+// Returns `word` in quotes, so that /bin/sh takes it as one literal word.
+std::string QuotedForShell(const std::string& word);
 
 // True if this process may create namespaces. Otherwise commands run without
 // namespaces, one at a time, and only the command's process group is killed at

@@ -1,7 +1,6 @@
 #include "sim/crashcheck/tracer/stack_reader.h"
 
 #include <elf.h>
-#include <sys/uio.h>
 
 #include <algorithm>
 #include <cinttypes>
@@ -15,7 +14,10 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "sim/crashcheck/tracer/host_io.h"
+#include "sim/crashcheck/tracer/sandbox.h"
 
 namespace wringer::sim {
 namespace {
@@ -46,25 +48,15 @@ bool IsSystemLibrary(const std::string& path) {
          absl::StartsWith(path, "/usr/lib/aarch64-linux-gnu/");
 }
 
-std::size_t ReadMemory(pid_t thread, std::uint64_t address, void* to,
-                       std::size_t n) {
-  const iovec here{to, n};
-  const iovec there{reinterpret_cast<void*>(address), n};
-  return std::size_t(
-      std::max<ssize_t>(0, ::process_vm_readv(thread, &here, 1, &there, 1, 0)));
-}
-
 // The executable parts of the program and its own libraries, and where each
 // file begins in memory.
 class CodeMap {
  public:
   explicit CodeMap(pid_t thread) : thread_(thread) {
-    std::FILE* maps =
-        std::fopen(absl::StrCat("/proc/", thread, "/maps").c_str(), "re");
-    if (maps == nullptr) return;
-    char line[4608];
-    while (std::fgets(line, sizeof line, maps) != nullptr) Add(line);
-    std::fclose(maps);
+    const std::string maps = ReadText(absl::StrCat("/proc/", thread, "/maps"));
+    for (const Slice line : absl::StrSplit(maps, '\n')) {
+      Add(std::string(line).c_str());
+    }
   }
 
   const CodeRange* Find(std::uint64_t address) const {
@@ -95,7 +87,6 @@ class CodeMap {
       return;
     }
     range.file = line + path;
-    range.file.pop_back();  // the line break
     if (IsSystemLibrary(range.file)) return;
     if (starts_.empty() || starts_.back().file != range.file) {
       starts_.push_back(range);
@@ -121,12 +112,6 @@ bool FollowsCall(pid_t thread, std::uint64_t address) {
   std::memcpy(&code, before + 4, 4);
   return (code & 0xfc000000) == 0x94000000 || (code & 0xfffffc1f) == 0xd63f0000;
 #endif
-}
-
-std::string Quoted(const std::string& word) {
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? "'\\''" : std::string(1, c);
-  return out + "'";
 }
 
 // Go and Rust programs include their standard library, so addr2line also
@@ -170,7 +155,7 @@ void FindLines(const std::string& file,
                const std::vector<std::uint64_t>& addresses,
                SourceLines* lines) {
   std::string command =
-      absl::StrCat("addr2line -a -C -f -i -p -e ", Quoted(file));
+      absl::StrCat("addr2line -a -C -f -i -p -e ", QuotedForShell(file));
   for (const std::uint64_t address : addresses) {
     absl::StrAppend(&command, " 0x", absl::Hex(address));
   }

@@ -26,6 +26,7 @@
 #include "sim/crashcheck/tracer/call_failures.h"
 #include "sim/crashcheck/tracer/call_reader.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
+#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/sandbox.h"
 #include "sim/crashcheck/tracer/stack_reader.h"
 #include "sim/crashcheck/tracer/syscall_filter.h"
@@ -47,12 +48,8 @@ std::uint64_t RaiseFileLimit() {
 }
 
 std::string CommandLineOf(pid_t thread) {
-  const int file = ::open(absl::StrCat("/proc/", thread, "/cmdline").c_str(),
-                          O_RDONLY | O_CLOEXEC);
-  char text[kCommandMax];
-  const ssize_t n = file < 0 ? 0 : ::read(file, text, sizeof text);
-  if (file >= 0) ::close(file);
-  std::string line(text, std::size_t(std::max<ssize_t>(n, 0)));
+  std::string line = ReadText(absl::StrCat("/proc/", thread, "/cmdline"))
+                         .substr(0, kCommandMax);
   while (!line.empty() && line.back() == '\0') line.pop_back();
   absl::c_replace(line, '\0', ' ');
   absl::c_replace(line, '\n', ' ');
@@ -192,15 +189,11 @@ class Tracer {
     if (::pipe2(gate, O_CLOEXEC) != 0) {
       return absl::InternalError(absl::StrCat("pipe: ", std::strerror(errno)));
     }
-    SandboxOptions sandbox;
-    sandbox.command = options_.command;
-    sandbox.folder = options_.folder;
-    sandbox.environment = options_.environment;
+    SandboxOptions sandbox{options_};
     // Promises must be seen when they are printed, not when a buffer is full.
     if (printed_ != nullptr)
       sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
     sandbox.output = options_.output;
-    sandbox.host_network = options_.host_network;
     sandbox.filter = MakeSyscallFilter();
     sandbox.gate = gate[0];
     sandbox.open_files = open_files;

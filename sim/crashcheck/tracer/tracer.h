@@ -8,28 +8,24 @@
 
 #include <functional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "sim/crashcheck/tracer/call_failures.h"
 #include "sim/crashcheck/tracer/recording.h"
+#include "sim/crashcheck/tracer/sandbox.h"
 
 namespace wringer::sim {
 
-struct TraceOptions {
-  std::string command;  // for /bin/sh
-  std::string folder;   // the recorded folder; the command runs in it
-  std::string acks;     // each line that is written to this file is a promise
-  std::string printed_acks;  // PrintedAcks::Make; empty: none. Needs `output`
-  std::vector<std::pair<std::string, std::string>> environment;
+// The folder of the command is the one that is recorded.
+struct TraceOptions : ShellCommand {
+  std::string acks{};  // each line that is written to this file is a promise
+  std::string printed_acks{};  // PrintedAcks::Make; empty: none. Needs `output`
   int output = -1;  // descriptor for stdout and stderr of the command
-  bool host_network = false;
-  FailingCalls failing;
+  FailingCalls failing{};
   int seconds_max = 0;  // timeout for the command; 0: none
   // Called after each promise, while the process that made it is stopped. May
   // be empty.
-  std::function<void()> on_promise;
+  std::function<void()> on_promise{};
 };
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not
