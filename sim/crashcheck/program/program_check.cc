@@ -456,8 +456,9 @@ class ProgramCheck {
     finding->lost = loss.story.lost;
     finding->kept = loss.story.kept;
     finding->steps = StepsBefore(run.recording, loss);
-    finding->saved = {loss.state, run.promises[loss.promises], options_.verify,
-                      options_.from};
+    finding->saved = {
+        loss.state,    run.promises[loss.promises], options_.verify,
+        options_.from, verifier_->seconds_max(),    options_.host_network};
     finding->advice = run.advice;
     if (!run.advice.empty()) return absl::OkStatus();
     return TestCure(run, loss, finding);
@@ -582,7 +583,9 @@ class ProgramCheck {
         WithTimes(run_.recording, crash.operation, crash.state),
         run_.promises[crash.promises],
         absl::StrCat("(", options_.verify, ") && (", options_.run, ")"),
-        options_.from};
+        options_.from,
+        seconds_max_,
+        options_.host_network};
     result_.findings.push_back(std::move(finding));
     return absl::OkStatus();
   }

@@ -52,8 +52,12 @@ class OwnMounts {
   const bool good_;
 };
 
-// All arguments are built in this file, so they need no shell quoting.
-absl::Status Command(const std::string& line) {
+// The `paths` are quoted, because they begin with $TMPDIR.
+absl::Status Command(std::string line,
+                     const std::vector<std::string>& paths = {}) {
+  for (const std::string& path : paths) {
+    absl::StrAppend(&line, " ", QuotedForShell(path));
+  }
   if (std::system((line + " > /dev/null 2>&1").c_str()) == 0) {
     return absl::OkStatus();
   }
@@ -79,14 +83,14 @@ class RealDevice {
     }
     // Without -b, a small ext4 gets smaller blocks than a real disk has.
     const std::string force =
-        file_system_ == "ext4" ? " -q -F -b 4096 " : " -q -f ";
+        file_system_ == "ext4" ? " -q -F -b 4096" : " -q -f";
     WR_RETURN_IF_ERROR(
-        Command(absl::StrCat("mkfs.", file_system_, force, device_)));
+        Command(absl::StrCat("mkfs.", file_system_, force), {device_}));
     ::mkdir(mounted_.c_str(), 0755);
     WR_RETURN_IF_ERROR(Mount(device_));
     const std::string tested = mounted_ + "/tested";
     ::mkdir(tested.c_str(), 0755);
-    return Command(absl::StrCat("mount --bind ", tested, " ", run_.folder));
+    return Command("mount --bind", {tested, run_.folder});
   }
 
   // Copies the disk twice, as a power loss would leave it: now, and after the
@@ -103,13 +107,13 @@ class RealDevice {
   }
 
   absl::StatusOr<std::vector<RealCrash>> Recover() {
-    WR_RETURN_IF_ERROR(Command("umount " + run_.folder));
-    WR_RETURN_IF_ERROR(Command("umount " + mounted_));
+    WR_RETURN_IF_ERROR(Command("umount", {run_.folder}));
+    WR_RETURN_IF_ERROR(Command("umount", {mounted_}));
     std::vector<RealCrash> crashes;
     for (const auto& [copy, promises] : copies_) {
       WR_RETURN_IF_ERROR(Mount(copy));
       auto state = ReadState(mounted_ + "/tested");
-      const absl::Status left = Command("umount " + mounted_);
+      const absl::Status left = Command("umount", {mounted_});
       ::unlink(copy.c_str());
       WR_RETURN_IF_ERROR(left);
       if (!state.ok()) return state.status();
@@ -124,7 +128,7 @@ class RealDevice {
  private:
   void Copy() {
     const std::string copy = absl::StrCat(device_, ".", copies_.size());
-    if (Command(absl::StrCat("cp --sparse=always ", device_, " ", copy)).ok()) {
+    if (Command("cp --sparse=always", {device_, copy}).ok()) {
       copies_.emplace_back(copy, ReadText(run_.acks));
     }
   }
@@ -135,7 +139,7 @@ class RealDevice {
     if (file_system_ == "btrfs") {
       Command("btrfs device scan --forget").IgnoreError();
     }
-    return Command(absl::StrCat("mount -o loop ", device, " ", mounted_));
+    return Command("mount -o loop", {device, mounted_});
   }
 
   const std::string file_system_;

@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/file_times.h"
@@ -41,6 +43,10 @@ absl::Status SaveCase(const SavedCase& saved, Slice readme,
   WR_RETURN_IF_ERROR(WriteText(folder + "/acks", saved.promises));
   WR_RETURN_IF_ERROR(WriteText(folder + "/verify", saved.verify));
   WR_RETURN_IF_ERROR(WriteText(folder + "/from", saved.from));
+  WR_RETURN_IF_ERROR(
+      WriteText(folder + "/limit", absl::StrCat(saved.seconds_max)));
+  WR_RETURN_IF_ERROR(
+      WriteText(folder + "/network", saved.host_network ? "host" : "own"));
   return WriteText(folder + "/README.txt", readme);
 }
 
@@ -57,8 +63,15 @@ absl::StatusOr<SavedCase> LoadCase(const std::string& folder) {
                      ": a finding has the folder state and the file verify"));
   }
   WR_ASSIGN_OR_RETURN(DurableImage state, ReadState(folder + "/state"));
-  return SavedCase{std::move(state), ReadText(folder + "/acks"),
-                   ReadText(folder + "/verify"), ReadText(folder + "/from")};
+  SavedCase saved{std::move(state), ReadText(folder + "/acks"),
+                  ReadText(folder + "/verify"), ReadText(folder + "/from")};
+  // A case that an older version saved lacks these two files.
+  int seconds = 0;
+  if (absl::SimpleAtoi(ReadText(folder + "/limit"), &seconds)) {
+    saved.seconds_max = seconds;
+  }
+  saved.host_network = absl::StartsWith(ReadText(folder + "/network"), "host");
+  return saved;
 }
 
 absl::StatusOr<CheckOutcome> RunCase(const SavedCase& saved) {
@@ -67,6 +80,8 @@ absl::StatusOr<CheckOutcome> RunCase(const SavedCase& saved) {
   options.command = saved.verify;
   options.home = home->path();
   options.environment = home->Environment(saved.from);
+  options.seconds_max = saved.seconds_max;
+  options.host_network = saved.host_network;
   return Verifier(options).Check(saved.state, saved.promises);
 }
 

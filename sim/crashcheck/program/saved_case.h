@@ -4,6 +4,8 @@
 //   acks        what had been promised until then
 //   verify      the command that fails
 //   from        where the user called wringer
+//   limit       the timeout of the command, in seconds
+//   network     "host" if the command used the network of this machine
 //   README.txt  what went wrong
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_SAVED_CASE_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_SAVED_CASE_H_
@@ -23,6 +25,8 @@ struct SavedCase {
   std::string promises;
   std::string verify;
   std::string from;
+  int seconds_max = VerifierOptions().seconds_max;
+  bool host_network = false;
 };
 
 // The present contents of a real folder.

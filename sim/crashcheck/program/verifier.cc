@@ -197,8 +197,9 @@ CheckOutcome Verifier::Finish(const Run& run, bool late) {
   CheckOutcome verdict;
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
   verdict.good = !late && code == 0;
-  verdict.broken = !late && code == kPrepareFailed;
   verdict.message = MessageOf(run.output);
+  verdict.broken = !late && code == kPrepareFailed &&
+                   absl::StartsWith(verdict.message, kNotStarted);
   if (late) {
     verdict.message = absl::StrCat("not finished after ", options_.seconds_max,
                                    " s (--verify-limit)");

@@ -54,6 +54,7 @@ class Verifier {
   void AllowSeconds(int seconds) {
     options_.seconds_max = std::max(options_.seconds_max, seconds);
   }
+  int seconds_max() const { return options_.seconds_max; }
   // Blocks until a check has ended. REQUIRES: running() > 0.
   std::pair<std::size_t, CheckOutcome> Wait();
   std::size_t running() const { return running_.size(); }

@@ -75,7 +75,7 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
 }
 
 [[noreturn]] void Fail(int output, const std::string& message) {
-  const std::string line = message + "\n";
+  const std::string line = absl::StrCat(kNotStarted, message, "\n");
   if (output >= 0) (void)!::write(output, line.data(), line.size());
   ::_exit(kPrepareFailed);
 }

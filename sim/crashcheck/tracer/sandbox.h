@@ -36,8 +36,11 @@ struct SandboxOptions : ShellCommand {
   std::uint64_t open_files = 0;  // limit of descriptors; 0: as in this process
 };
 
-// The exit code of the process if the command could not be started.
+// If the command could not be started, the process exits with kPrepareFailed,
+// and its output begins with kNotStarted. The code alone proves nothing,
+// because programs such as `timeout` and `docker run` use it too.
 inline constexpr int kPrepareFailed = 125;
+inline constexpr char kNotStarted[] = "cannot start the command: ";
 
 // Returns `word` in quotes, so that /bin/sh takes it as one literal word.
 std::string QuotedForShell(const std::string& word);

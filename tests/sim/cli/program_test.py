@@ -152,6 +152,26 @@ class Programs(house.InScratch):
                         env={"SHELL": "/bin/ls"})
         self.assertIn("state.json", shell.stdout, shell.stderr)
 
+    def test_a_replay_has_the_network_and_the_limit_of_its_test(self):
+        # The check hangs if the file is lost and the network is the host's.
+        verify = ('test ! -s "$WRINGER_ACKS" || test -s f || '
+                  f'test "$(readlink /proc/self/ns/net)" != '
+                  f'"{os.readlink("/proc/self/ns/net")}" || sleep 20')
+        done, text = self.check("echo x > f", verify, "--network",
+                                "--verify-limit", "1", "--file-system", "ext4",
+                                "--for", "2")
+        self.assertEqual(done.returncode, 1, text)
+        again = wringer("replay", self.latest("findings/1"))
+        self.assertRegex(again.stdout, r"not finished after (1|10) s")
+
+    def test_the_shell_does_not_run_a_part_of_tmpdir(self):
+        folder = self.path("a;touch $PLANTED;b")
+        os.mkdir(folder)
+        # Without root and loop devices the command fails, which is fine here.
+        self.check("echo x > f", "true", "--real", "ext4",
+                   env={"TMPDIR": folder, "PLANTED": self.path("planted")})
+        self.assertFalse(os.path.exists(self.path("planted")))
+
     def test_the_line_of_source_is_shown(self):
         source = self.write("save.c", SAVE_IN_C)
         program = self.path("save")

@@ -302,6 +302,17 @@ TEST_F(RealCommands, ASavedCaseFailsAgain) {
   EXPECT_FALSE(LoadCase(home_->folder()).ok());
 }
 
+TEST_F(RealCommands, ACheckMayFailWithTheExitCodeOfTheSandbox) {
+  const CheckOutcome failed =
+      Checks("echo lost; exit 125").Check({}, "").value();
+  EXPECT_FALSE(failed.good);
+  EXPECT_FALSE(failed.broken);
+  VerifierOptions homeless;
+  homeless.command = "true";
+  homeless.home = home_->path() + "/missing";
+  EXPECT_TRUE(Verifier(homeless).Check({}, "")->broken);
+}
+
 TEST(Homes, AreRemovedWhenTheirProcessWasKilled) {
   const auto home = Home::Make().value();
   const std::string abandoned = home->path() + "-abandoned";
