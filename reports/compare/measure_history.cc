@@ -80,8 +80,8 @@ void FillRegions(const History& history, std::int64_t from_ns,
     const bool counts = op.call_ns >= from_ns && op.call_ns < to_ns &&
                         op.outcome == Outcome::kOk && op.client > 0;
     if (!counts || regions == 0 || regions > kMost) continue;
-    latency[op.kind == OpKind::kGet][(op.client - 1) % regions].Add(
-        op.return_ns - op.call_ns);
+    latency[IsRead(op)][(op.client - 1) % regions].Add(op.return_ns -
+                                                       op.call_ns);
   }
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMost; ++i) {
@@ -106,7 +106,7 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   Stream writes;
   for (const Operation& op : history.ops()) {
     if (op.call_ns < from_ns || op.call_ns >= to_ns) continue;
-    (op.kind == OpKind::kGet ? reads : writes).Add(op, to_ns);
+    (IsRead(op) ? reads : writes).Add(op, to_ns);
   }
   for (const Transaction& txn : history.transactions()) {
     if (txn.call_ns < from_ns || txn.call_ns >= to_ns) continue;

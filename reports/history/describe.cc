@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
@@ -62,7 +63,7 @@ std::string VersionText(Tag tag) {
 }
 
 std::string KeyText(const History& history, KeyId key) {
-  return absl::Utf8SafeCHexEscape(history.key_name(key));
+  return PrintableText(absl::Utf8SafeCHexEscape(history.key_name(key)));
 }
 
 std::string ActionText(const History& history, const Operation& op) {

@@ -163,6 +163,11 @@ struct Operation {
 };
 static_assert(sizeof(Operation) == 112);
 
+// A delete that found no value is recorded as kGet, but counts as a write.
+inline bool IsRead(const Operation& op) {
+  return op.kind == OpKind::kGet && op.write_asked == WriteLevel::kNone;
+}
+
 // The keys of one shard that a scan read: [begin, end). An empty `end` means no
 // upper bound.
 struct ScannedKeys {

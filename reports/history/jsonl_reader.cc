@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/jsonl.h"
+#include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
@@ -65,6 +66,11 @@ class Fields {
     if (value == nullptr) return "";
     if (value->type != Json::Type::kString) Wrong(name, "a string");
     return value->text;
+  }
+
+  // A text that reports show to people; see PrintableText.
+  std::string Printable(Slice name, bool needed) {
+    return PrintableText(Text(name, needed));
   }
 
   bool Bool(Slice name, bool needed, bool otherwise) {
@@ -273,8 +279,8 @@ class Reader {
     Transaction txn;
     const Moment call = Begin("txn", fields, &txn);
     const Outcome outcome = txn.outcome;
-    txn.node = history_.InternName(fields->Text("node", false));
-    txn.error = history_.InternName(fields->Text("error", false));
+    txn.node = history_.InternName(fields->Printable("node", false));
+    txn.error = history_.InternName(fields->Printable("error", false));
     txn.groups = static_cast<std::uint32_t>(fields->Uint("groups", kAny32));
     txn.attempts = static_cast<std::uint32_t>(fields->Uint("attempts", kAny32));
     if (const auto sum = fields->Ns("sum", false, kNeverNs); sum != kNeverNs) {
@@ -318,7 +324,7 @@ class Reader {
 
   void Part(Fields* fields, Scan* scan) {
     ScanPart& part = scan->parts.emplace_back();
-    part.node = history_.InternName(fields->Text("node", true));
+    part.node = history_.InternName(fields->Printable("node", true));
     part.at = fields->Uint("at", kAny64);
     Each(fields, "keys", [&part](Fields* keys) {
       ScannedKeys& range = part.keys.emplace_back();
@@ -349,8 +355,8 @@ class Reader {
   }
 
   void Details(Fields* fields, Operation* op) {
-    op->node = history_.InternName(fields->Text("node", false));
-    op->error = history_.InternName(fields->Text("error", false));
+    op->node = history_.InternName(fields->Printable("node", false));
+    op->error = history_.InternName(fields->Printable("error", false));
     op->attempts =
         static_cast<std::uint8_t>(fields->Uint("attempts", 255, false, 1));
     if (const Json* level = fields->Take("level"); level != nullptr) {
@@ -393,13 +399,13 @@ class Reader {
 
   void Fault(Fields* fields) {
     FaultWindow fault;
-    fault.id = std::string(fields->Text("fault", true));
-    fault.kind = std::string(fields->Text("kind", true));
-    fault.target = std::string(fields->Text("target", true));
+    fault.id = fields->Printable("fault", true);
+    fault.kind = fields->Printable("kind", true);
+    fault.target = fields->Printable("target", true);
     fault.start_ns = fields->Ns("start", true, 0);
     fault.stop_ns = fields->Ns("stop", false, kNeverNs);
     fault.effective = fields->Bool("effective", true, false);
-    fault.effect = std::string(fields->Text("effect", false));
+    fault.effect = fields->Printable("effect", false);
     if (fault.stop_ns < fault.start_ns) fields->Fail("stops before it starts");
     history_.AddFault(std::move(fault));
   }
@@ -409,10 +415,10 @@ class Reader {
     if (!ParseNodeEvent(fields->Text("node_event", true), &event.kind)) {
       fields->Wrong("node_event", "up, down, paused, resumed or a role");
     }
-    event.node = history_.InternName(fields->Text("node", true));
+    event.node = history_.InternName(fields->Printable("node", true));
     event.ns = fields->Ns("ns", true, 0);
     event.term = fields->Uint("term", kAny64, false);
-    event.note = std::string(fields->Text("note", false));
+    event.note = fields->Printable("note", false);
     history_.AddNodeEvent(std::move(event));
   }
 
@@ -433,7 +439,7 @@ class Reader {
     if (nodes == nullptr) return;
     for (const Json& node : nodes->items) {
       if (node.type != Json::Type::kString) fields->Wrong("owners", "names");
-      owners.nodes.push_back(history_.InternName(node.text));
+      owners.nodes.push_back(history_.InternName(PrintableText(node.text)));
     }
     if (owners.nodes.empty()) fields->Wrong("owners", "a list of nodes");
     if (!fields->failed()) {
@@ -443,7 +449,7 @@ class Reader {
 
   void Replica(Fields* fields) {
     FinalReplica replica;
-    replica.node = history_.InternName(fields->Text("replica", true));
+    replica.node = history_.InternName(fields->Printable("replica", true));
     replica.applied = fields->Uint("applied", kAny64);
     replica.reachable = fields->Bool("reachable", true, true);
     replica.authoritative = fields->Bool("authoritative", true, false);
@@ -451,7 +457,7 @@ class Reader {
   }
 
   void Holds(Fields* fields) {
-    const NameId node = history_.InternName(fields->Text("holds", true));
+    const NameId node = history_.InternName(fields->Printable("holds", true));
     FinalEntry entry;
     entry.key = Key(fields);
     entry.tag = fields->Uint("tag", kAny64);

@@ -2,33 +2,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "reports/render/html_text.h"
 
 namespace wringer::reports {
 namespace {
 
 std::string Escaped(Slice text) {
-  std::string out;
-  for (const char c : text) {
-    const bool control = static_cast<unsigned char>(c) < 0x20;
-    switch (c) {
-      case '&':
-        out += "&amp;";
-        break;
-      case '<':
-        out += "&lt;";
-        break;
-      case '>':
-        out += "&gt;";
-        break;
-      case '"':
-        out += "&quot;";
-        break;
-      case '\n':
-        out += "&#10;";
-        break;
-      default:
-        out.push_back(control && c != '\t' ? '?' : c);
-    }
+  std::string out = absl::StrReplaceAll(
+      HtmlEscaped(text), {{"\n", "&#10;"}, {"\ufffe", "?"}, {"\uffff", "?"}});
+  for (char& c : out) {
+    if (static_cast<unsigned char>(c) < 0x20 && c != '\t') c = '?';
   }
   return out;
 }

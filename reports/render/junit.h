@@ -32,7 +32,8 @@ struct JUnitSuite {
   std::vector<JUnitCase> cases;
 };
 
-// Returns a whole document. Characters that XML forbids are written as "?".
+// Returns a whole document. Characters that XML forbids are written as "?",
+// and bytes that are not UTF-8 as U+FFFD.
 std::string JUnitXml(const JUnitSuite& suite);
 
 }  // namespace wringer::reports

@@ -300,7 +300,7 @@ Buckets BucketsOf(const History& history, std::int64_t end_ns,
       latency[at].Add(ended - call.call_ns);
     }
   };
-  for (const Operation& op : history.ops()) add(op, op.kind == OpKind::kGet);
+  for (const Operation& op : history.ops()) add(op, IsRead(op));
   for (const Scan& scan : history.scans()) add(scan, /*reads=*/true);
   for (const Transaction& txn : history.transactions()) {
     add(txn, /*reads=*/txn.ReadsOnly());

@@ -123,11 +123,6 @@ struct ServedStream {
   Service service;
 };
 
-// A delete that found no value is recorded as kGet, but counts as a write here.
-inline bool IsRead(const Operation& op) {
-  return op.kind == OpKind::kGet && op.write_asked == WriteLevel::kNone;
-}
-
 // The group that owns a key at a time.
 using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 

@@ -7,6 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "reports/compare/measure_history.h"
+#include "reports/report/from_history.h"
 #include "reports/report/node_lines.h"
 #include "tests/reports/sketch.h"
 
@@ -51,6 +53,20 @@ std::string LineOf(const std::string& text, const std::string& name) {
   const std::size_t from = text.find(absl::StrCat("  ", name, " "));
   if (from == std::string::npos) return "";
   return text.substr(from, text.find('\n', from) - from);
+}
+
+TEST(Curves, ADeleteOfAMissingKeyIsAWriteInEveryMeasure) {
+  Sketch s;
+  s.client = 1;
+  s[s.Get("k", kInitialTag, 1, 2)].write_asked = WriteLevel::kQuorum;
+  s.history.Seal();
+  const Buckets buckets = BucketsOf(s.history, kEnd, 1, 1);
+  EXPECT_EQ(buckets.list[0].writes, 1u);
+  EXPECT_EQ(buckets.list[0].reads, 0u);
+  MeasuredValues values{};
+  MeasureHistory(s.history, 0, kEnd, 1, &values);
+  EXPECT_GT(values[std::size_t(Measure::kWriteRegion1)], 0);
+  EXPECT_EQ(values[std::size_t(Measure::kReadP50)], kNoValue);
 }
 
 TEST(Curves, AnOutageIsAGapInTheLine) {

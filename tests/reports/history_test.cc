@@ -2,10 +2,12 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "reports/check/check_history.h"
 #include "reports/history/describe.h"
 #include "reports/history/jsonl.h"
+#include "reports/history/utf8.h"
 #include "reports/render/result_json.h"
 #include "tests/reports/failover.h"
 #include "tests/reports/sketch.h"
@@ -56,6 +58,28 @@ TEST(History, JsonlRoundTripsByteForByte) {
     EXPECT_EQ(WriteJsonl(*back), text);
     EXPECT_EQ(Judged(*back), Judged(history));
   }
+}
+
+TEST(History, TextsOfAFileCannotControlATerminal) {
+  const std::string clear = "\x1b[2J";
+  Sketch s;
+  const OpIndex put = s.Put("k\u009b\u202e", 1, 2);
+  s[put].node = s[put].error = s.history.InternName(clear);
+  FaultWindow fault;
+  fault.id = fault.kind = fault.target = fault.effect = clear;
+  s.history.AddFault(fault);
+  NodeEvent event;
+  event.node = s[put].node;
+  event.note = clear;
+  s.history.AddNodeEvent(event);
+  s.history.Seal();
+  const History back = ReadJsonl(WriteJsonl(s.history)).value();
+  const FaultWindow& read = back.faults()[0];
+  const std::string texts = absl::StrCat(
+      ActionText(back, back.op(put)), OutcomeText(back, back.op(put)),
+      back.name(back.op(put).error), read.id, read.kind, read.target,
+      read.effect, back.node_events()[0].note);
+  EXPECT_EQ(texts, PrintableText(texts));
 }
 
 TEST(History, ADeletionThatFoundNothingKeepsItsLevel) {

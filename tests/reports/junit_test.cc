@@ -60,6 +60,14 @@ TEST(JUnit, WhatXmlCannotSayIsEscapedOrReplaced) {
   EXPECT_TRUE(Has(xml, ">zero ? &amp; &lt;tag&gt;</failure>")) << xml;
 }
 
+TEST(JUnit, TheDocumentIsUtf8WhateverAProgramPrinted) {
+  JUnitSuite suite;
+  suite.cases = {Failed("a")};
+  suite.cases[0].failure_text = "\xff \uffff \u00e9";
+  const std::string xml = JUnitXml(suite);
+  EXPECT_TRUE(Has(xml, ">\ufffd ? \u00e9</failure>")) << xml;
+}
+
 TEST(JUnit, PropertiesStandWhereTheyBelong) {
   JUnitSuite suite;
   suite.properties = {{"build", "0.1.0"}};
