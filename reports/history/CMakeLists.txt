@@ -7,7 +7,6 @@ wringer_library(
     history.cc
     import_jepsen_edn.cc
     import_jepsen_log.cc
-    import_porcupine_kv.cc
     interner.cc
     jepsen_writer.cc
     json_reader.cc

@@ -37,11 +37,6 @@ struct JepsenEvent {
     }
   }
 
-  bool OfNemesis() const {
-    return process != nullptr && process->IsName() &&
-           process->text == "nemesis";
-  }
-
   const std::uint32_t line;
   const Edn* process = nullptr;
   const Edn* type = nullptr;
@@ -74,8 +69,8 @@ KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
   while (events.Next(&map)) {
     if (map.type != Edn::Type::kMap) return KeyPlace::kNone;
     const JepsenEvent event(map);
-    if (event.OfNemesis() || event.type == nullptr || event.f == nullptr ||
-        event.type->text != "invoke") {
+    if (IsNemesis(event.process) || event.type == nullptr ||
+        event.f == nullptr || event.type->text != "invoke") {
       continue;
     }
     if (event.key != nullptr) return KeyPlace::kMember;
@@ -107,23 +102,17 @@ class EdnImporter {
   }
 
   absl::Status Event(const Edn& map) {
-    if (map.type != Edn::Type::kMap) {
-      return LineError(map.line, "expected a map {:process ...}");
-    }
     const JepsenEvent event(map);
     if (event.process == nullptr) {
       return LineError(event.line, "no :process, which names the client");
     }
-    if (event.OfNemesis()) {
+    if (IsNemesis(event.process)) {
       Nemesis(event);
       return absl::OkStatus();
     }
-    EventType type;
-    if (event.type == nullptr || !event.type->IsName() ||
-        !ParseEventType(event.type->text, &type)) {
-      return LineError(event.line, ":type must be :invoke :ok :fail or :info");
-    }
-    return ClientEvent(event, type);
+    EventType type{};
+    const absl::Status read = ReadEventType(event.type, event.line, &type);
+    return read.ok() ? ClientEvent(event, type) : read;
   }
 
   ForeignHistory Finish() {
@@ -344,14 +333,9 @@ absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
                           : EdnText(value);
   }
   EdnImporter importer(options, FindKeyPlace(text, dialect, options.model));
-  EdnStream events(text, dialect);
-  Edn event;
-  while (events.Next(&event)) {
-    if (const absl::Status status = importer.Event(event); !status.ok()) {
-      return status;
-    }
-  }
-  if (!events.status().ok()) return events.status();
+  const absl::Status read = ForEachEvent(
+      text, dialect, [&](const Edn& map) { return importer.Event(map); });
+  if (!read.ok()) return read;
   return importer.Finish();
 }
 
@@ -365,6 +349,23 @@ absl::StatusOr<ForeignHistory> ImportJepsenEdn(Slice text,
 absl::StatusOr<ForeignHistory> ImportJepsenJson(Slice text,
                                                 const ImportOptions& options) {
   return ImportEvents(text, EdnDialect::kJson, options);
+}
+
+// Porcupine's key-value histories: the EDN of Jepsen with a :key, strings as
+// values, and no failures. An absent key reads as "".
+absl::StatusOr<ForeignHistory> ImportPorcupineKv(
+    Slice text, std::optional<std::string> initial) {
+  return ImportJepsenEdn(text, {.model = ForeignModel::kKv,
+                                .initial = std::move(initial),
+                                .nil_read_is_absent = true});
+}
+
+absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
+                                             const ImportOptions& options) {
+  if (format == "jepsen-edn") return ImportJepsenEdn(text, options);
+  if (format == "jepsen-json") return ImportJepsenJson(text, options);
+  if (format == "jepsen-log") return ImportJepsenLog(text, options);
+  return ImportPorcupineKv(text, options.initial);
 }
 
 Slice GuessFormat(Slice text) {

@@ -40,6 +40,44 @@ absl::Status LineError(std::uint32_t line, Slice problem) {
   return absl::InvalidArgumentError(absl::StrCat("line ", line, ": ", problem));
 }
 
+absl::Status ReadEventType(const Edn* member, std::uint32_t line,
+                           EventType* out) {
+  if (member != nullptr && member->IsName() &&
+      ParseEventType(member->text, out)) {
+    return absl::OkStatus();
+  }
+  return LineError(line, ":type must be :invoke :ok :fail or :info");
+}
+
+bool IsNemesis(const Edn* process) {
+  return process != nullptr && process->IsName() && process->text == "nemesis";
+}
+
+absl::Status ForEachEvent(Slice text, EdnDialect dialect,
+                          absl::FunctionRef<absl::Status(const Edn&)> handle) {
+  EdnStream events(text, dialect);
+  Edn event;
+  while (events.Next(&event)) {
+    if (event.type != Edn::Type::kMap) {
+      return LineError(event.line, "expected a map {:process ...}");
+    }
+    if (absl::Status status = handle(event); !status.ok()) return status;
+  }
+  return events.status();
+}
+
+absl::Status ForEachClientEvent(
+    Slice text, EdnDialect dialect,
+    absl::FunctionRef<absl::Status(const Edn&, EventType)> handle) {
+  return ForEachEvent(text, dialect, [&](const Edn& event) {
+    if (IsNemesis(event.Find("process"))) return absl::OkStatus();
+    EventType type{};
+    const absl::Status read =
+        ReadEventType(event.Find("type"), event.line, &type);
+    return read.ok() ? handle(event, type) : read;
+  });
+}
+
 absl::Status OpPairing::Add(EventType type, const ForeignOp& op,
                             std::int64_t ns, std::uint32_t line,
                             ForeignOp** finished) {

@@ -10,7 +10,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "reports/history/edn_reader.h"
 #include "reports/history/foreign.h"
 #include "reports/history/slice.h"
 
@@ -23,6 +25,21 @@ bool ParseEventType(Slice text, EventType* out);
 
 // InvalidArgument "line N: ...".
 absl::Status LineError(std::uint32_t line, Slice problem);
+
+// Reads the :type of an event; `member` is null if it is missing.
+absl::Status ReadEventType(const Edn* member, std::uint32_t line,
+                           EventType* out);
+// `process` is the :process of an event, or null.
+bool IsNemesis(const Edn* process);
+
+// Calls `handle` for each event of a file. Stops at the first error; an event
+// that is not a map is an error.
+absl::Status ForEachEvent(Slice text, EdnDialect dialect,
+                          absl::FunctionRef<absl::Status(const Edn&)> handle);
+// The same, but skips the events of the nemesis, and reads the :type.
+absl::Status ForEachClientEvent(
+    Slice text, EdnDialect dialect,
+    absl::FunctionRef<absl::Status(const Edn&, EventType)> handle);
 
 class OpPairing {
  public:

@@ -11,22 +11,8 @@ absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
   std::vector<ForeignCall> calls;
   std::map<std::string, std::size_t> open;  // by process
   std::uint64_t time = 0;
-  EdnStream events(text, dialect);
-  Edn event;
-  while (events.Next(&event)) {
-    if (event.type != Edn::Type::kMap) {
-      return LineError(event.line, "expected a map {:process ...}");
-    }
+  const auto add = [&](const Edn& event, EventType type) {
     const Edn* const process = event.Find("process");
-    if (process != nullptr && process->IsName() && process->text == "nemesis") {
-      continue;
-    }
-    const Edn* const type_text = event.Find("type");
-    EventType type;
-    if (type_text == nullptr || !type_text->IsName() ||
-        !ParseEventType(type_text->text, &type)) {
-      return LineError(event.line, ":type must be :invoke :ok :fail or :info");
-    }
     const Edn* const f = event.Find("f");
     if (f == nullptr || !f->IsName()) {
       return LineError(event.line, "no :f, which names the operation");
@@ -46,14 +32,16 @@ absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
     }
     ForeignCall& call = calls[open[who]];
     call.line = event.line;
-    if (type == EventType::kInvoke) continue;
+    if (type == EventType::kInvoke) return absl::OkStatus();
     open.erase(who);
-    if (type == EventType::kInfo) continue;
+    if (type == EventType::kInfo) return absl::OkStatus();
     call.ret = time;
     call.outcome = type == EventType::kOk ? Outcome::kOk : Outcome::kFail;
     if (type == EventType::kOk && value != nullptr) call.value = *value;
-  }
-  if (!events.status().ok()) return events.status();
+    return absl::OkStatus();
+  };
+  const absl::Status read = ForEachClientEvent(text, dialect, add);
+  if (!read.ok()) return read;
   return calls;
 }
 

@@ -21,20 +21,8 @@ class TxnImporter {
     history_.values.Intern("nil");
   }
 
-  absl::Status Event(const Edn& event) {
-    if (event.type != Edn::Type::kMap) {
-      return LineError(event.line, "expected a map {:process ...}");
-    }
+  absl::Status Event(const Edn& event, EventType type) {
     const Edn* const process = event.Find("process");
-    if (process != nullptr && process->IsName() && process->text == "nemesis") {
-      return absl::OkStatus();
-    }
-    EventType type;
-    const Edn* const type_text = event.Find("type");
-    if (type_text == nullptr || !type_text->IsName() ||
-        !ParseEventType(type_text->text, &type)) {
-      return LineError(event.line, ":type must be :invoke :ok :fail or :info");
-    }
     const Edn* const value = event.Find("value");
     ++time_;
     const std::uint32_t who = history_.processes.Intern(
@@ -166,14 +154,11 @@ class TxnImporter {
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
                                        bool lists) {
   TxnImporter importer(lists);
-  EdnStream events(text, dialect);
-  Edn event;
-  while (events.Next(&event)) {
-    if (const absl::Status status = importer.Event(event); !status.ok()) {
-      return status;
-    }
-  }
-  if (!events.status().ok()) return events.status();
+  const absl::Status read =
+      ForEachClientEvent(text, dialect, [&](const Edn& event, EventType type) {
+        return importer.Event(event, type);
+      });
+  if (!read.ok()) return read;
   return importer.Finish();
 }
 
