@@ -118,22 +118,20 @@ class AtMostOnceChecker {
     finding.witness_op = late;
     finding.victim_op = newest;
     Complete(history_, &finding);
-    finding.explanation.push_back(
-        absl::StrCat(ClientText(write), " sent ", ActionText(history_, write),
-                     " ", int{write.attempts}, " times; it was ",
-                     OutcomeText(history_, write), "."));
-    finding.explanation.push_back(
-        absl::StrCat(ClientText(newer), "'s ", ActionText(history_, newer),
-                     " came after it, and was seen at ",
-                     MomentText(history_.op(seen_by).return_ns), "."));
-    finding.explanation.push_back(
-        late == kNoOp
-            ? absl::StrCat("Yet at the end the store holds ",
-                           VersionText(write.op_id), " again.")
-            : absl::StrCat("Yet at ", MomentText(history_.op(late).return_ns),
-                           " the store, further on in its log, held ",
-                           VersionText(write.op_id), " again."));
-    finding.explanation.push_back(
+    finding.Say(ClientText(write), " sent ", ActionText(history_, write), " ",
+                int{write.attempts}, " times; it was ",
+                OutcomeText(history_, write), ".");
+    finding.Say(ClientText(newer), "'s ", ActionText(history_, newer),
+                " came after it, and was seen at ",
+                MomentText(history_.op(seen_by).return_ns), ".");
+    finding.Say(late == kNoOp
+                    ? absl::StrCat("Yet at the end the store holds ",
+                                   VersionText(write.op_id), " again.")
+                    : absl::StrCat("Yet at ",
+                                   MomentText(history_.op(late).return_ns),
+                                   " the store, further on in its log, held ",
+                                   VersionText(write.op_id), " again."));
+    finding.Say(
         "Rule broken: one request takes effect once, however often sent.");
     return finding;
   }

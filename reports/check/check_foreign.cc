@@ -184,9 +184,10 @@ class SearchStory {
     }
     switch (failure.refutation) {
       case Refutation::kNeverMade:
-        Say("It started as ", StatesText(model_, shrunk_.initial),
-            ", and nothing called before line ", Failed().ret_line,
-            " can have led to what ", Text(failure.failed_source), " saw.");
+        finding_.Say("It started as ", StatesText(model_, shrunk_.initial),
+                     ", and nothing called before line ", Failed().ret_line,
+                     " can have led to what ", Text(failure.failed_source),
+                     " saw.");
         break;
       case Refutation::kOvertaken:
         Overtaken(failure.proof);
@@ -198,17 +199,11 @@ class SearchStory {
         Searched();
         break;
     }
-    finding_.explanation.emplace_back(
-        "Rule broken: every operation takes effect at one moment between its "
-        "call and its answer (linearizability).");
+    finding_.Say(kLinearizableRule);
     return std::move(finding_);
   }
 
  private:
-  template <typename... Parts>
-  void Say(const Parts&... parts) {
-    finding_.explanation.push_back(absl::StrCat(parts...));
-  }
   const ForeignOp& Failed() const {
     return history_.ops[shrunk_.failure.failed_source];
   }
@@ -227,32 +222,36 @@ class SearchStory {
     const std::string newer =
         model_.StateText(model_.Makes(ActionOf(proof[1])));
     if (proof.size() > 2) {
-      Say(Text(proof[2]), " was the last that made it ", old, ".");
+      finding_.Say(Text(proof[2]), " was the last that made it ", old, ".");
     } else {
-      Say("It was ", old, " at the start, and nothing made it so again.");
+      finding_.Say("It was ", old,
+                   " at the start, and nothing made it so again.");
     }
-    Say(Text(proof[1]), " replaced that, and was answered before line ",
-        Failed().call_line, ".");
-    Say("So ", Text(proof[0]), " should have seen ", newer,
-        " or something newer.");
+    finding_.Say(Text(proof[1]),
+                 " replaced that, and was answered before line ",
+                 Failed().call_line, ".");
+    finding_.Say("So ", Text(proof[0]), " should have seen ", newer,
+                 " or something newer.");
   }
 
   void Missing(const std::vector<std::uint32_t>& proof) {
-    Say(Text(proof[1]), " was answered before line ", Failed().call_line,
-        ", and nothing can have replaced it since.");
-    Say("So ", Text(proof[0]), " should have seen it.");
+    finding_.Say(Text(proof[1]), " was answered before line ",
+                 Failed().call_line,
+                 ", and nothing can have replaced it since.");
+    finding_.Say("So ", Text(proof[0]), " should have seen it.");
   }
 
   void Searched() {
-    Say("Before ", shrunk_.ops.size() == 1 ? "it" : "these", " the state was ",
-        StatesText(model_, shrunk_.initial),
-        shrunk_.past_cut ? ", whatever order came before." : ".");
+    finding_.Say("Before ", shrunk_.ops.size() == 1 ? "it" : "these",
+                 " the state was ", StatesText(model_, shrunk_.initial),
+                 shrunk_.past_cut ? ", whatever order came before." : ".");
     if (!shrunk_.failure.states.empty()) {
-      Say("Just before the answer of line ", Failed().ret_line,
-          " it could only be ", StatesText(model_, shrunk_.failure.states),
-          ".");
+      finding_.Say("Just before the answer of line ", Failed().ret_line,
+                   " it could only be ",
+                   StatesText(model_, shrunk_.failure.states), ".");
     }
-    Say(Text(shrunk_.failure.failed_source),
+    finding_.Say(
+        Text(shrunk_.failure.failed_source),
         " fits none of these, whatever order the operations pending then are "
         "given.");
   }

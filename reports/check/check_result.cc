@@ -9,12 +9,6 @@
 namespace wringer::reports {
 namespace {
 
-// The time when the client got the answer or gave up, or else the time of the
-// call.
-std::int64_t EndNs(const Operation& op) {
-  return op.return_ns == kNeverNs ? op.call_ns : op.return_ns;
-}
-
 // Indexes of the faults that were active at some time in [start, end].
 std::vector<std::uint32_t> FaultsIn(const History& history, std::int64_t start,
                                     std::int64_t end) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "reports/history/history.h"
 
 namespace wringer::reports {
@@ -44,7 +45,17 @@ struct Finding {
   std::vector<std::string> explanation{};
   // Index in `explanation` of the sentence that gives the cause; 0 if none.
   std::size_t reason = 0;
+
+  // Adds a sentence to `explanation`.
+  template <typename... Parts>
+  void Say(const Parts&... parts) {
+    explanation.push_back(absl::StrCat(parts...));
+  }
 };
+
+inline constexpr char kLinearizableRule[] =
+    "Rule broken: every operation takes effect at one moment between its call "
+    "and its answer (linearizability).";
 
 struct CheckResult {
   static constexpr std::size_t kFindingsMost = 16;

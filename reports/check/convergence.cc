@@ -99,18 +99,16 @@ class ConvergenceChecker {
     }
     Complete(history_, &finding);
     finding.at_ns = final_.healed_ns;
-    finding.explanation.push_back(absl::StrCat(
-        "At the end ", Held(history_, first, entry), " of ", finding.key_text,
-        ", but ", Held(history_, other, theirs), "."));
+    finding.Say("At the end ", Held(history_, first, entry), " of ",
+                finding.key_text, ", but ", Held(history_, other, theirs), ".");
     for (const OpIndex op : finding.ops) {
       const Operation& write = history_.op(op);
-      finding.explanation.push_back(absl::StrCat(
-          VersionText(write.op_id), " is from ", ClientText(write), "'s ",
-          ActionText(history_, write), " at ", MomentText(write.call_ns), ", ",
-          OutcomeText(history_, write), "."));
+      finding.Say(VersionText(write.op_id), " is from ", ClientText(write),
+                  "'s ", ActionText(history_, write), " at ",
+                  MomentText(write.call_ns), ", ", OutcomeText(history_, write),
+                  ".");
     }
-    finding.explanation.push_back(
-        "Rule broken: when all faults are over, replicas agree.");
+    finding.Say("Rule broken: when all faults are over, replicas agree.");
     result_.Add(std::move(finding));
   }
 
@@ -122,15 +120,14 @@ class ConvergenceChecker {
     }
     Finding finding{.kind = "late-convergence", .at_ns = final_.healed_ns};
     finding.faults = LastFaults();
-    finding.explanation.push_back(
-        absl::StrCat("The load and all faults were over at ",
-                     MomentText(final_.healed_ns), "; ",
-                     never ? "the replicas were not seen to agree"
-                           : absl::StrCat("the replicas agreed at ",
-                                          MomentText(final_.converged_ns)),
-                     "."));
-    finding.explanation.push_back(absl::StrCat(
-        "Rule broken: they agree within ", DurationText(final_.limit_ns), "."));
+    finding.Say("The load and all faults were over at ",
+                MomentText(final_.healed_ns), "; ",
+                never ? "the replicas were not seen to agree"
+                      : absl::StrCat("the replicas agreed at ",
+                                     MomentText(final_.converged_ns)),
+                ".");
+    finding.Say("Rule broken: they agree within ",
+                DurationText(final_.limit_ns), ".");
     result_.Add(std::move(finding));
   }
 

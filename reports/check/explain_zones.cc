@@ -10,10 +10,6 @@
 namespace wringer::reports {
 namespace {
 
-constexpr char kOnce[] =
-    "Rule broken: every operation takes effect at one moment between its call "
-    "and its answer (linearizability).";
-
 class Explainer {
  public:
   Explainer(const HistoryIndex& index, KeyId key, OpSpan ops)
@@ -51,8 +47,9 @@ class Explainer {
   }
 
  private:
-  void Say(std::string sentence) {
-    finding_.explanation.push_back(std::move(sentence));
+  void SetOps(OpIndex witness, OpIndex victim) {
+    finding_.witness_op = witness;
+    finding_.victim_op = victim;
   }
 
   void Show(OpIndex op) {
@@ -81,98 +78,95 @@ class Explainer {
                         MomentText(op.return_ns));
   }
 
+  void Tell(OpIndex i, Slice before = "") {
+    finding_.Say(before, Called(i), "; ", Returned(i), ".");
+  }
+
   void NeverWritten(const Conflict& conflict) {
     finding_.kind = "phantom";
-    finding_.witness_op = conflict.a_late;
-    finding_.victim_op = conflict.a_write;
+    SetOps(conflict.a_late, conflict.a_write);
     Show(conflict.a_late);
     const Operation& op = history_.op(conflict.a_late);
     const Tag seen = op.Observes() ? op.observed_tag : op.expected_tag;
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
+    Tell(conflict.a_late);
     if (conflict.a_write == kNoOp) {
-      Say(absl::StrCat("No operation ever wrote ", VersionText(seen), "."));
+      finding_.Say("No operation ever wrote ", VersionText(seen), ".");
     } else {
       const Operation& made = history_.op(conflict.a_write);
       Show(conflict.a_write);
-      Say(absl::StrCat("But ", VersionText(seen), " is ", ClientText(made),
-                       "'s ", ActionText(history_, made), ", which ",
-                       made.key == op.key ? OutcomeText(history_, made)
-                                          : "wrote another key",
-                       " and cannot have written ", Key(), "."));
+      finding_.Say("But ", VersionText(seen), " is ", ClientText(made), "'s ",
+                   ActionText(history_, made), ", which ",
+                   made.key == op.key ? OutcomeText(history_, made)
+                                      : "wrote another key",
+                   " and cannot have written ", Key(), ".");
     }
-    Say("Rule broken: clients see only versions that were written.");
+    finding_.Say("Rule broken: clients see only versions that were written.");
   }
 
   void WrongValue(const Conflict& conflict) {
     finding_.kind = "phantom";
-    finding_.witness_op = conflict.a_late;
-    finding_.victim_op = conflict.a_write;
+    SetOps(conflict.a_late, conflict.a_write);
     Show(conflict.a_write);
     Show(conflict.a_late);
     const Operation& op = history_.op(conflict.a_late);
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
-    Say(absl::StrCat(
-        "The answer carries the tag of ", VersionText(op.observed_tag), " but ",
-        op.found ? "other bytes" : "no value", " (",
-        op.found ? absl::StrCat("digest ", absl::Hex(op.observed_digest))
-                 : "not found",
-        ") than that operation wrote."));
-    Say("Rule broken: a read returns the value that was written.");
+    Tell(conflict.a_late);
+    finding_.Say("The answer carries the tag of ", VersionText(op.observed_tag),
+                 " but ", op.found ? "other bytes" : "no value", " (",
+                 op.found
+                     ? absl::StrCat("digest ", absl::Hex(op.observed_digest))
+                     : "not found",
+                 ") than that operation wrote.");
+    finding_.Say("Rule broken: a read returns the value that was written.");
   }
 
   void FutureRead(const Conflict& conflict) {
     finding_.kind = "phantom";
-    finding_.witness_op = conflict.a_late;
-    finding_.victim_op = conflict.a_write;
+    SetOps(conflict.a_late, conflict.a_write);
     Show(conflict.a_late);
     Show(conflict.a_write);
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
-    Say(absl::StrCat("But only later ", Called(conflict.a_write), "."));
-    Say("Rule broken: no client sees a value before its write was called.");
+    Tell(conflict.a_late);
+    finding_.Say("But only later ", Called(conflict.a_write), ".");
+    finding_.Say(
+        "Rule broken: no client sees a value before its write was called.");
   }
 
   void WrongRefusal(const Conflict& conflict) {
     finding_.kind = "wrong-refusal";
-    finding_.witness_op = conflict.a_late;
-    finding_.victim_op = conflict.a_write;
+    SetOps(conflict.a_late, conflict.a_write);
     Show(conflict.a_late);
     Show(conflict.a_write);
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
-    Say("It was refused, although it saw the very version it expected.");
-    Say("Rule broken: a compare-and-set succeeds on the version it expects.");
+    Tell(conflict.a_late);
+    finding_.Say(
+        "It was refused, although it saw the very version it expected.");
+    finding_.Say(
+        "Rule broken: a compare-and-set succeeds on the version it expects.");
   }
 
   void LostUpdate(const Conflict& conflict) {
     finding_.kind = "lost-update";
-    finding_.witness_op = conflict.a_late;
-    finding_.victim_op = conflict.b_late;
+    SetOps(conflict.a_late, conflict.b_late);
     Show(conflict.a_write);
     Show(conflict.b_late);
     Show(conflict.a_late);
-    Say(absl::StrCat(Called(conflict.b_late), "; ", Returned(conflict.b_late),
-                     "."));
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
-    Say(absl::StrCat("Both replaced ",
-                     VersionText(history_.op(conflict.a_late).expected_tag),
-                     ", which was written only once: one update was lost."));
-    Say("Rule broken: a version is replaced by at most one compare-and-set.");
+    Tell(conflict.b_late);
+    Tell(conflict.a_late);
+    finding_.Say("Both replaced ",
+                 VersionText(history_.op(conflict.a_late).expected_tag),
+                 ", which was written only once: one update was lost.");
+    finding_.Say(
+        "Rule broken: a version is replaced by at most one compare-and-set.");
   }
 
   void CasCycle(const Conflict& conflict) {
     finding_.kind = "non-linearizable";
-    finding_.witness_op = conflict.a_late;
+    SetOps(conflict.a_late, kNoOp);
     Show(conflict.a_write);
     Show(conflict.a_late);
-    Say(absl::StrCat(Called(conflict.a_late), "; ", Returned(conflict.a_late),
-                     "."));
-    Say("The compare-and-sets that lead to the version it replaced start from "
+    Tell(conflict.a_late);
+    finding_.Say(
+        "The compare-and-sets that lead to the version it replaced start from "
         "its own result.");
-    Say(kOnce);
+    finding_.Say(kLinearizableRule);
   }
 
   // Simplifies the conflict for the reader. Replaces the first and last
@@ -244,43 +238,39 @@ class Explainer {
     finding_.kind = damage.kind;
     if (!damage.evidence.empty()) {
       finding_.reason = finding_.explanation.size();
-      Say(damage.evidence);
+      finding_.Say(damage.evidence);
     }
-    Say(kOnce);
+    finding_.Say(kLinearizableRule);
   }
 
   // Explains the contradiction: A came before B, and B came before A.
   void TellBefore(const Conflict& c) {
     if (c.a_first == kNoOp) {
-      Say(absl::StrCat("Before the first write, ", Key(), " had no value."));
+      finding_.Say("Before the first write, ", Key(), " had no value.");
     } else {
-      Say(absl::StrCat(Called(c.a_first), "; ", Returned(c.a_first), "."));
+      Tell(c.a_first);
     }
-    Say(absl::StrCat("After that ", Called(c.b_late), "; ", Returned(c.b_late),
-                     "."));
+    Tell(c.b_late, "After that ");
     if (c.b_first != c.b_late) {
-      Say(absl::StrCat(Called(c.b_first), "; ", Returned(c.b_first), "."));
+      Tell(c.b_first);
     }
-    Say(absl::StrCat("Yet after that ", Called(c.a_late), "; ",
-                     Returned(c.a_late), "."));
+    Tell(c.a_late, "Yet after that ");
     const Tag a = Version(c.a_late);
     const Tag b = Version(c.b_late);
-    Say(absl::StrCat(
+    finding_.Say(
         a == kInitialTag
             ? "Without a delete, the key always has a value from then on"
             : absl::StrCat(VersionText(a), " was written once"),
         a == kInitialTag ? "; so " : " and cannot come back; so ",
-        VersionText(b), ", in between, should have been seen."));
+        VersionText(b), ", in between, should have been seen.");
   }
 
   void TellChain(const Conflict& c) {
-    Say(absl::StrCat(
-        "Compare-and-sets lead from ", VersionText(Version(c.a_late)),
-        " on to ", VersionText(Version(c.b_first)),
-        ", so the former was replaced before the latter was written."));
-    Say(absl::StrCat(Called(c.b_first), "; ", Returned(c.b_first), "."));
-    Say(absl::StrCat("Yet after that ", Called(c.a_late), "; ",
-                     Returned(c.a_late), "."));
+    finding_.Say("Compare-and-sets lead from ", VersionText(Version(c.a_late)),
+                 " on to ", VersionText(Version(c.b_first)),
+                 ", so the former was replaced before the latter was written.");
+    Tell(c.b_first);
+    Tell(c.a_late, "Yet after that ");
   }
 
   const HistoryIndex& index_;

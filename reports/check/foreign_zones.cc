@@ -29,23 +29,24 @@ class ZoneStory {
     finding_.kind = "non-linearizable";
     switch (conflict.kind) {
       case ConflictKind::kNeverWritten:
-        Say(Text(conflict.a_late), " needs ", Seen(conflict.a_late),
-            ", which was never written; the register started as ",
-            Value(history_.initial), ".");
+        finding_.Say(Text(conflict.a_late), " needs ", Seen(conflict.a_late),
+                     ", which was never written; the register started as ",
+                     Value(history_.initial), ".");
         break;
       case ConflictKind::kFutureRead:
-        Say(Text(conflict.a_late), " was answered before ",
-            Text(conflict.a_write),
-            " was called, the only operation that wrote this value.");
+        finding_.Say(Text(conflict.a_late), " was answered before ",
+                     Text(conflict.a_write),
+                     " was called, the only operation that wrote this value.");
         break;
       case ConflictKind::kLostUpdate:
-        Say(Text(conflict.b_late), " and ", Text(conflict.a_late),
-            " both replaced ", Seen(conflict.a_late),
-            ", which was there only once.");
+        finding_.Say(Text(conflict.b_late), " and ", Text(conflict.a_late),
+                     " both replaced ", Seen(conflict.a_late),
+                     ", which was there only once.");
         Show(conflict.a_write);
         break;
       case ConflictKind::kCasCycle:
-        Say(Text(conflict.a_late), " and ", Text(conflict.a_write),
+        finding_.Say(
+            Text(conflict.a_late), " and ", Text(conflict.a_write),
             " each need the value that the other one wrote: a circle.");
         break;
       // kWrongRefusal needs a compare-and-set that failed. It cannot occur
@@ -58,18 +59,11 @@ class ZoneStory {
     }
     finding_.witness_op =
         Source(conflict.a_late != kNoOp ? conflict.a_late : conflict.b_first);
-    finding_.explanation.emplace_back(
-        "Rule broken: every operation takes effect at one moment between its "
-        "call and its answer (linearizability).");
+    finding_.Say(kLinearizableRule);
     return std::move(finding_);
   }
 
  private:
-  template <typename... Parts>
-  void Say(const Parts&... parts) {
-    finding_.explanation.push_back(absl::StrCat(parts...));
-  }
-
   OpIndex Source(OpIndex place) const {
     return place == kNoOp ? kNoOp : ops_[place];
   }
@@ -105,15 +99,16 @@ class ZoneStory {
     const bool first = c.a_write == kNoOp || Op(c.a_write).ret < newer.call;
     if (ChangesState(read) || !first || newer.ret >= read.call) return false;
     if (c.a_write == kNoOp) {
-      Say("The register started as ", Value(history_.initial), ".");
+      finding_.Say("The register started as ", Value(history_.initial), ".");
     } else {
-      Say(Text(c.a_write), " was the only one to write ", Value(read.value),
-          ".");
+      finding_.Say(Text(c.a_write), " was the only one to write ",
+                   Value(read.value), ".");
     }
-    Say(Text(c.b_write), " was called after that, and answered before line ",
-        read.call_line, ".");
-    Say("So ", Text(c.a_late), " should have seen ", Value(newer.value),
-        " or something newer.");
+    finding_.Say(Text(c.b_write),
+                 " was called after that, and answered before line ",
+                 read.call_line, ".");
+    finding_.Say("So ", Text(c.a_late), " should have seen ",
+                 Value(newer.value), " or something newer.");
     return true;
   }
 
@@ -123,18 +118,20 @@ class ZoneStory {
     Show(c.a_write);
     Show(c.b_write);
     if (c.chained) {
-      Say("A chain of compare-and-sets leads from ", a, " to ", b, ".");
+      finding_.Say("A chain of compare-and-sets leads from ", a, " to ", b,
+                   ".");
     } else if (c.a_first == kNoOp) {
-      Say("The register started as ", a, ", so ", a, " came before ", b, ".");
+      finding_.Say("The register started as ", a, ", so ", a, " came before ",
+                   b, ".");
     } else if (c.b_late != kNoOp) {
-      Say(Text(c.a_first), " was answered before ", Text(c.b_late),
-          " was called, so ", a, " came before ", b, ".");
+      finding_.Say(Text(c.a_first), " was answered before ", Text(c.b_late),
+                   " was called, so ", a, " came before ", b, ".");
     }
     if (c.b_first != kNoOp && c.a_late != kNoOp) {
-      Say(Text(c.b_first), " was answered before ", Text(c.a_late),
-          " was called, so ", b, " came before ", a, ".");
+      finding_.Say(Text(c.b_first), " was answered before ", Text(c.a_late),
+                   " was called, so ", b, " came before ", a, ".");
     }
-    Say("Each was written only once, so both cannot be.");
+    finding_.Say("Each was written only once, so both cannot be.");
   }
 
   const ForeignHistory& history_;

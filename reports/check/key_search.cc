@@ -106,23 +106,21 @@ Finding Explain(const HistoryIndex& index, KeyId key,
   finding.witness_op = failed;
   for (const SearchOp& shown : shrunk.ops) finding.ops.push_back(shown.source);
   Complete(history, &finding);
-  finding.explanation.push_back(absl::StrCat(
+  finding.Say(
       shrunk.past_cut ? "Whatever order the earlier operations are given, "
                       : "At the beginning ",
-      finding.key_text, " held ", StatesText(model, shrunk.initial), "."));
+      finding.key_text, " held ", StatesText(model, shrunk.initial), ".");
   const std::string answer =
       absl::StrCat("When ", ClientText(op), "'s ", ActionText(history, op),
                    " was answered at ", MomentText(op.return_ns), ", ");
-  finding.explanation.push_back(
+  finding.Say(
       shrunk.failure.refutation == Refutation::kNeverMade
           ? absl::StrCat(answer, "nothing can have led to what it saw.")
       : shrunk.failure.refutation == Refutation::kOvertaken
           ? absl::StrCat(answer, "what it saw had been replaced for good.")
           : absl::StrCat(answer, "it could only hold ",
                          StatesText(model, shrunk.failure.states), "."));
-  finding.explanation.push_back(
-      "Rule broken: every operation takes effect at one moment between its "
-      "call and its answer (linearizability).");
+  finding.Say(kLinearizableRule);
   return finding;
 }
 

@@ -280,12 +280,9 @@ class LostAckChecker {
     }
     Complete(history_, &finding);
     if (proof == kNoOp) ShownAtTheEnd(history_, &finding);
-    finding.explanation.push_back(
-        absl::StrCat(ClientText(write), "'s ", ActionText(history_, write),
-                     " was ", OutcomeText(history_, write), " at ",
-                     MomentText(write.return_ns), "."));
-    finding.explanation.push_back(Proof(write, proof));
-    finding.explanation.push_back(
+    finding.Say(AnsweredText(history_, write));
+    finding.Say(Proof(write, proof));
+    finding.Say(
         "Rule broken: what was acknowledged stays, until it is overwritten.");
     return finding;
   }

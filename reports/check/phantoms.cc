@@ -99,14 +99,12 @@ class PhantomChecker {
     if (finding.victim_op != kNoOp) finding.ops.push_back(finding.victim_op);
     Complete(history_, &finding);
     finding.at_ns = history_.final_state().healed_ns;
-    finding.explanation.push_back(
-        absl::StrCat("At the end ", history_.name(replica.node), " holds ",
-                     VersionText(entry.tag), " of ", finding.key_text, "."));
-    finding.explanation.push_back(
+    finding.Say("At the end ", history_.name(replica.node), " holds ",
+                VersionText(entry.tag), " of ", finding.key_text, ".");
+    finding.Say(
         made ? "Its bytes are not those that were written."
              : "No operation that can have taken effect wrote it to this key.");
-    finding.explanation.push_back(
-        "Rule broken: a replica holds only what was written.");
+    finding.Say("Rule broken: a replica holds only what was written.");
     result_.AddOfMany(std::move(finding));
   }
 

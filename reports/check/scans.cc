@@ -324,22 +324,20 @@ class ScanChecker {
     if (pair) AddOps(scan, pair->first->key, &finding);
     Complete(history_, &finding);
     finding.at_ns = scan.return_ns;
-    finding.explanation.push_back(absl::StrCat(
-        CallerOf(scan), " returned ", scan.rows.size(), " keys at ",
-        MomentText(scan.return_ns), "; ", history_.name(part.node),
-        " says that it read entry ", part.at, " of its log."));
+    finding.Say(CallerOf(scan), " returned ", scan.rows.size(), " keys at ",
+                MomentText(scan.return_ns), "; ", history_.name(part.node),
+                " says that it read entry ", part.at, " of its log.");
     if (pair) {
-      finding.explanation.push_back(absl::StrCat(
-          "It has ", SeenText(scan, pair->first->key), ", which entry ",
-          pair->first->spans[0].from, " wrote, and ",
-          SeenText(scan, pair->second->key),
-          ", which was replaced after entry ", pair->second->spans[0].to, "."));
+      finding.Say("It has ", SeenText(scan, pair->first->key), ", which entry ",
+                  pair->first->spans[0].from, " wrote, and ",
+                  SeenText(scan, pair->second->key),
+                  ", which was replaced after entry ",
+                  pair->second->spans[0].to, ".");
     } else if (bad != nullptr) {
-      finding.explanation.push_back(
-          absl::StrCat("It has ", SeenText(scan, bad->key),
-                       ", which is not from the same time as the other keys."));
+      finding.Say("It has ", SeenText(scan, bad->key),
+                  ", which is not from the same time as the other keys.");
     }
-    finding.explanation.push_back(
+    finding.Say(
         stale ? "Rule broken: a scan sees every write that was acknowledged "
                 "before it began."
               : "Rule broken: a scan shows each group at one point in time.");

@@ -231,19 +231,15 @@ class SessionChecker {
     finding.witness_op = read;
     finding.victim_op = step.version;
     Complete(history_, &finding);
-    finding.explanation.push_back(absl::StrCat(
-        ClientText(had), "'s ", ActionText(history_, had), " was ",
-        OutcomeText(history_, had), " at ", MomentText(had.return_ns), "."));
+    finding.Say(AnsweredText(history_, had));
     if (other != kNoOp) {
-      finding.explanation.push_back(absl::StrCat(ClientText(op),
-                                                 " had seen a later write of ",
-                                                 ClientText(had), " since."));
+      finding.Say(ClientText(op), " had seen a later write of ",
+                  ClientText(had), " since.");
     }
-    finding.explanation.push_back(
-        absl::StrCat("Yet ", ClientText(op), " called ",
-                     ActionText(history_, op), " at ", MomentText(op.call_ns),
-                     ", ", OutcomeText(history_, op), ": an older version."));
-    finding.explanation.push_back(kWords[g].rule);
+    finding.Say("Yet ", ClientText(op), " called ", ActionText(history_, op),
+                " at ", MomentText(op.call_ns), ", ", OutcomeText(history_, op),
+                ": an older version.");
+    finding.Say(kWords[g].rule);
     result.Add(std::move(finding));
   }
 

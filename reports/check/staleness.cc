@@ -158,9 +158,7 @@ Finding ExplainScan(const History& history, const ReadAge& age,
   Complete(history, &finding);
   finding.at_ns = age.scan->return_ns;
   finding.explanation = {
-      absl::StrCat(ClientText(write), "'s ", ActionText(history, write),
-                   " was ", OutcomeText(history, write), " at ",
-                   MomentText(write.return_ns), "."),
+      AnsweredText(history, write),
       absl::StrCat(DurationText(age.ns), " later client ", age.scan->client,
                    " called scan ", age.scan->op_id, ", which showed ",
                    finding.key_text, " as it was before that write."),
@@ -183,19 +181,17 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
   const Damage damage = Classify(index, age.read, age.missed);
   finding.kind = damage.kind;
   Complete(history, &finding);
-  finding.explanation.push_back(absl::StrCat(
-      ClientText(write), "'s ", ActionText(history, write), " was ",
-      OutcomeText(history, write), " at ", MomentText(write.return_ns), "."));
-  finding.explanation.push_back(absl::StrCat(
-      DurationText(age.ns), " later ", ClientText(read), " called ",
-      ActionText(history, read), "; it was ", OutcomeText(history, read),
-      " at ", MomentText(read.return_ns), "."));
-  finding.explanation.push_back(absl::StrCat(
-      "So the answer was at least ", DurationText(age.ns), " and ",
-      age.versions, age.versions == 1 ? " version" : " versions", " old."));
+  finding.Say(AnsweredText(history, write));
+  finding.Say(DurationText(age.ns), " later ", ClientText(read), " called ",
+              ActionText(history, read), "; it was ",
+              OutcomeText(history, read), " at ", MomentText(read.return_ns),
+              ".");
+  finding.Say("So the answer was at least ", DurationText(age.ns), " and ",
+              age.versions, age.versions == 1 ? " version" : " versions",
+              " old.");
   finding.reason = finding.explanation.size();
-  finding.explanation.push_back(damage.evidence);
-  finding.explanation.push_back(rule);
+  finding.Say(damage.evidence);
+  finding.Say(rule);
   return finding;
 }
 
@@ -289,14 +285,10 @@ CheckResult CheckStaleness(const HistoryIndex& index,
   result.method = "real-time order";
   result.coverage = result.steps = ages.size();
   for (const ReadAge& age : ages) {
-    const bool old = bound.ns && age.ns > *bound.ns;
-    const bool behind = bound.versions != 0 && age.versions > bound.versions;
-    if (!old && !behind) continue;
+    if (!bound.ns || age.ns <= *bound.ns) continue;
     AddFinding(index, age,
                absl::StrCat("Rule broken: answers are no older than ",
-                            old ? DurationText(*bound.ns)
-                                : absl::StrCat(bound.versions, " versions"),
-                            "."),
+                            DurationText(*bound.ns), "."),
                &result);
   }
   if (!ages.empty()) result.summary = Figures(ages);

@@ -42,8 +42,7 @@ CheckResult CheckRegular(const HistoryIndex& index,
                          const std::vector<ReadAge>& ages);
 
 struct StalenessBound {
-  std::optional<std::int64_t> ns{};  // unset: no bound on time
-  std::uint32_t versions = 0;        // 0: no bound on versions
+  std::optional<std::int64_t> ns{};  // unset: no bound
 };
 
 // Checks that no read is older than `bound`. Without a bound, the ages are only

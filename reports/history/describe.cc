@@ -104,6 +104,12 @@ std::string OutcomeText(const History& history, const Operation& op) {
   return text;
 }
 
+std::string AnsweredText(const History& history, const Operation& op) {
+  return absl::StrCat(ClientText(op), "'s ", ActionText(history, op), " was ",
+                      OutcomeText(history, op), " at ",
+                      MomentText(op.return_ns), ".");
+}
+
 std::string ClientText(const Operation& op) {
   return absl::StrCat("client ", op.client);
 }

@@ -22,6 +22,8 @@ std::string KeyText(const History& history, KeyId key);
 std::string ActionText(const History& history, const Operation& op);
 // "acknowledged by n2 (leader, term 4)", "answered by n4", "outcome unknown".
 std::string OutcomeText(const History& history, const Operation& op);
+// "client 3's put k17 = v902 was acknowledged by n2 at 7.412 s."
+std::string AnsweredText(const History& history, const Operation& op);
 // "client 3"
 std::string ClientText(const Operation& op);
 

@@ -163,6 +163,12 @@ struct Operation {
 };
 static_assert(sizeof(Operation) == 112);
 
+// The time when the client got the answer or gave up, or else the time of the
+// call.
+inline std::int64_t EndNs(const Operation& op) {
+  return op.return_ns == kNeverNs ? op.call_ns : op.return_ns;
+}
+
 // A delete that found no value is recorded as kGet, but counts as a write.
 inline bool IsRead(const Operation& op) {
   return op.kind == OpKind::kGet && op.write_asked == WriteLevel::kNone;

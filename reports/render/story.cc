@@ -81,10 +81,8 @@ class Story {
 
  private:
   void Op(const Operation& op) {
-    const std::int64_t end =
-        op.return_ns == kNeverNs ? op.call_ns : op.return_ns;
     start_ = rows_.empty() ? op.call_ns : std::min(start_, op.call_ns);
-    end_ = std::max(end_, end);
+    end_ = std::max(end_, EndNs(op));
     rows_.push_back({RowTime(op), 2, ClientText(op), ActionText(history_, op),
                      OutcomeText(history_, op)});
   }

@@ -76,8 +76,7 @@ class Timeline {
     for (const OpIndex i : finding_.ops) {
       const Operation& op = history_.op(i);
       start_ = std::min(start_, op.call_ns);
-      end_ = std::max({end_, op.call_ns,
-                       op.return_ns == kNeverNs ? op.call_ns : op.return_ns});
+      end_ = std::max({end_, op.call_ns, EndNs(op)});
     }
     const std::int64_t air = std::max<std::int64_t>(1, (end_ - start_) / 40);
     start_ -= std::min(start_, air);

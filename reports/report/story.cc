@@ -19,10 +19,6 @@ constexpr std::size_t kFaultsTold = 5;
 
 constexpr char kRuleBroken[] = "Rule broken: ";
 
-std::int64_t EndOf(const Operation& op) {
-  return op.return_ns == kNeverNs ? op.call_ns : op.return_ns;
-}
-
 std::string Seen(const Operation& op) {
   return op.found || op.observed_tag == kInitialTag
              ? VersionText(op.observed_tag)
@@ -129,7 +125,7 @@ class Describer {
     for (const OpIndex i : finding_.ops) {
       const Operation& op = history_.op(i);
       ReportStep step;
-      step.at_ns = EndOf(op);
+      step.at_ns = EndNs(op);
       step.text = Sentence(history_, op, report_.clients);
       step.detail = Answer(history_, op);
       step.operation = static_cast<std::int32_t>(i);
@@ -149,7 +145,7 @@ class Describer {
     }
     if (finding_.victim_op != kNoOp) {
       story_.subject = static_cast<std::int32_t>(finding_.victim_op);
-      subject_ns_ = EndOf(history_.op(finding_.victim_op));
+      subject_ns_ = EndNs(history_.op(finding_.victim_op));
     }
   }
 

@@ -73,10 +73,10 @@ class CollectionChecker {
     Finding finding{.kind = kind};
     if (call != nullptr) {
       finding.at_ns = call->line;
-      finding.explanation.push_back(absl::StrCat(TextOf(*call), "."));
+      finding.Say(TextOf(*call), ".");
     }
-    finding.explanation.push_back(std::move(what));
-    finding.explanation.push_back(absl::StrCat("Rule broken: ", rule, "."));
+    finding.Say(std::move(what));
+    finding.Say("Rule broken: ", rule, ".");
     result_.AddOfMany(std::move(finding));
   }
 

@@ -701,17 +701,16 @@ class ForeignTxnChecker {
 
   void AddNoOrder(Anomaly anomaly, const SerialOrder& order) {
     Finding finding{.kind = std::string(AnomalyName(anomaly))};
-    finding.explanation.push_back(
+    finding.Say(
         "The search found no order of the transactions. It came furthest with "
         "these left:");
     for (const std::uint32_t txn : order.left) {
-      finding.explanation.push_back(absl::StrCat(TextOf(txn), "."));
+      finding.Say(TextOf(txn), ".");
       finding.at_ns =
           std::max<std::int64_t>(finding.at_ns, history_.txns[txn].line);
     }
-    finding.explanation.push_back(absl::StrCat(
-        "So each order of the writes gives a cycle: ", AnomalyName(anomaly),
-        ", or a worse one."));
+    finding.Say("So each order of the writes gives a cycle: ",
+                AnomalyName(anomaly), ", or a worse one.");
     Add(anomaly, std::move(finding));
   }
 
@@ -723,11 +722,10 @@ class ForeignTxnChecker {
                std::string why) {
     Finding finding{.kind = std::string(AnomalyName(anomaly)), .key = step.key};
     finding.key_text = PrintableText(history_.keys.Text(step.key));
-    finding.explanation.push_back(absl::StrCat("T1: ", TextOf(txn), "."));
-    if (!why.empty()) finding.explanation.push_back(std::move(why));
-    finding.explanation.push_back(
-        absl::StrCat("Its read of ", finding.key_text, " shows ",
-                     AnomalyName(anomaly), ": ", AnomalyText(anomaly), "."));
+    finding.Say("T1: ", TextOf(txn), ".");
+    if (!why.empty()) finding.Say(std::move(why));
+    finding.Say("Its read of ", finding.key_text, " shows ",
+                AnomalyName(anomaly), ": ", AnomalyText(anomaly), ".");
     finding.at_ns = static_cast<std::int64_t>(history_.txns[txn].line);
     Add(anomaly, std::move(finding));
   }

@@ -280,8 +280,7 @@ class TransactionChecker {
                                              keys);
                     },
                 .key = [this](KeyId key) { return KeyText(history_, key); }});
-    finding.explanation.push_back(absl::StrCat("Rule broken: transactions are ",
-                                               TxnLevelName(level_), "."));
+    finding.Say("Rule broken: transactions are ", TxnLevelName(level_), ".");
     result_.AddOfMany(std::move(finding));
   }
 

@@ -595,8 +595,6 @@ TEST(Staleness, ABoundIsKeptOrBroken) {
   EXPECT_FALSE(Judge(Check::kStaleness, s.history, options).holds());
   options.staleness = {.ns = 0};
   EXPECT_FALSE(Judge(Check::kStaleness, s.history, options).holds());
-  options.staleness = {.versions = 1};
-  EXPECT_TRUE(Judge(Check::kStaleness, s.history, options).holds());
 }
 
 TEST(Regular, ConcurrentWritesMayBeSeenInAnyOrderButNotMissed) {

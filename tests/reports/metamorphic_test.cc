@@ -125,7 +125,7 @@ TEST(Metamorphic, ACorrectStoreIsLinearizableAndKeepsEveryPromise) {
   options.checks = {Check::kLinearizable, Check::kLostAcks, Check::kPhantoms,
                     Check::kAtMostOnce,   Check::kRegular,  Check::kStaleness,
                     Check::kSessions};
-  options.staleness = {.ns = 1, .versions = 1};
+  options.staleness = {.ns = 1};
   for (int round = 0; round < 300; ++round) {
     const History history = Correct(
         &rng, 1 + static_cast<std::uint32_t>(round % 9), 200, 1 + round % 4);
