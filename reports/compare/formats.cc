@@ -54,15 +54,12 @@ class JsonDocument {
     json_.Field("title", c_.title).Field("about", c_.about);
     json_.Field("command", c_.command);
     json_.Field("axes", c_.axes);
-    json_.Key("loads").Array();
-    for (const std::size_t axis : c_.loads) json_.String(c_.axes[axis]);
-    json_.End();
+    json_.List("loads", c_.loads,
+               [&](std::size_t axis) { return c_.axes[axis]; });
     json_.Field("baseline", c_.baseline);
-    json_.Key("needs").Array();
-    for (const Need& need : c_.needs) json_.String(need.text);
-    json_.End().Key("best").Array();
-    for (const Measure measure : c_.best) json_.String(Info(measure).id);
-    json_.End().Field("head", Headline(c_));
+    json_.List("needs", c_.needs, &Need::text);
+    json_.List("best", c_.best, [](Measure best) { return Info(best).id; });
+    json_.Field("head", Headline(c_));
     Answers();
     json_.Field("riskier", RiskierCells(c_));
     json_.Field("refused", RefusedCells(c_));
@@ -72,9 +69,7 @@ class JsonDocument {
     json_.Field("notes", FairnessOf(c_));
     json_.Field("guarantee_notes", GuaranteeNotes(c_));
     Columns();
-    json_.Key("front").Array();
-    for (const std::size_t cell : Front(c_)) json_.Uint(cell);
-    json_.End().Key("cells").Array();
+    json_.List("front", Front(c_)).Key("cells").Array();
     for (const ComparedCell& cell : c_.cells) Cell(cell);
     json_.End().End();
     return std::move(out_);
@@ -156,9 +151,8 @@ class JsonDocument {
     }
     json_.End().Key("digests").Array();
     for (const ComparedRun& run : cell.runs) json_.Hex(run.digest);
-    json_.End().Key("faults").Array();
-    for (const ComparedRun& run : cell.runs) json_.Uint(run.faults_effective);
-    json_.End().Key("defects").Object();
+    json_.End().List("faults", cell.runs, &ComparedRun::faults_effective);
+    json_.Key("defects").Object();
     for (const ComparedRun& run : cell.runs) {
       if (!run.defect.empty()) {
         json_.Field(absl::StrCat(run.seed), run.defect);

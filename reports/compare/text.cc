@@ -54,9 +54,9 @@ class TextPage {
     AddTable();
     AddDifferences();
     AddWorst();
-    AddYears();
-    AddTested();
-    AddNotes();
+    AddSection("In a year", c_.years);
+    AddSection("What was tested", c_.tested);
+    AddSection("Is it fair?", FairnessOf(c_));
     AddData();
     return std::move(out_);
   }
@@ -238,28 +238,12 @@ class TextPage {
     }
   }
 
-  void AddYears() {
-    if (c_.years.empty()) return;
-    Head("In a year");
-    for (const std::string& year : c_.years) {
-      absl::StrAppend(&out_, Wrapped(year, 2, width_));
-    }
-  }
-
-  void AddTested() {
-    if (c_.tested.empty()) return;
-    Head("What was tested");
-    for (const std::string& line : c_.tested) {
-      absl::StrAppend(&out_, Wrapped(line, 2, width_));
-    }
-  }
-
-  void AddNotes() {
-    const std::vector<std::string> notes = FairnessOf(c_);
-    if (notes.empty()) return;
-    Head("Is it fair?");
-    for (const std::string& note : notes) {
-      absl::StrAppend(&out_, Wrapped(note, 2, width_));
+  void AddSection(const std::string& head,
+                  const std::vector<std::string>& paragraphs) {
+    if (paragraphs.empty()) return;
+    Head(head);
+    for (const std::string& paragraph : paragraphs) {
+      absl::StrAppend(&out_, Wrapped(paragraph, 2, width_));
     }
   }
 

@@ -8,7 +8,9 @@
 #define WR_REPORTS_HISTORY_JSON_WRITER_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "reports/history/slice.h"
@@ -45,8 +47,24 @@ class JsonWriter {
   JsonWriter& Field(Slice name, std::uint64_t n) { return Key(name).Uint(n); }
   JsonWriter& Field(Slice name, bool value) { return Key(name).Bool(value); }
   JsonWriter& Field(Slice name, const std::vector<std::string>& texts) {
+    return List(name, texts);
+  }
+  // Key and array in one call. `get` returns a string or an integer for an
+  // item.
+  template <typename Items, typename Get = std::identity>
+  JsonWriter& List(Slice name, const Items& items, Get get = {}) {
     Key(name).Array();
-    for (const std::string& text : texts) String(text);
+    for (const auto& item : items) {
+      const auto& value = std::invoke(get, item);
+      using Value = std::remove_cvref_t<decltype(value)>;
+      if constexpr (!std::is_integral_v<Value>) {
+        String(value);
+      } else if constexpr (std::is_signed_v<Value>) {
+        Int(value);
+      } else {
+        Uint(value);
+      }
+    }
     return End();
   }
 

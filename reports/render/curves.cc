@@ -195,12 +195,6 @@ std::string NodesText(const RunReport& run, std::int64_t length_ns,
                       Line("disk", queue, style, queue_words, kQueueOfNote));
 }
 
-void WriteList(Slice name, const Values& values, JsonWriter* json) {
-  json->Key(name).Array();
-  for (const std::int64_t value : values) json->Int(value);
-  json->End();
-}
-
 void WriteNodes(const RunReport& run, std::int64_t length_ns,
                 JsonWriter* json) {
   const auto lag = LinesOf(run, &ReportNodeCurve::lag, length_ns, kPoints);
@@ -209,8 +203,8 @@ void WriteNodes(const RunReport& run, std::int64_t length_ns,
   json->Field("lag_unit", Slice(run.lag_unit)).Key("nodes").Array();
   for (std::size_t i = 0; i < lag.size(); ++i) {
     json->Object().Field("node", Slice(lag[i].name));
-    WriteList("lag", lag[i].values, json);
-    WriteList("disk_queue_thousandths", queue[i].values, json);
+    json->List("lag", lag[i].values);
+    json->List("disk_queue_thousandths", queue[i].values);
     json->End();
   }
   json->End();
@@ -234,21 +228,15 @@ void WriteCurves(const RunReport& run, const History& history,
                  JsonWriter* json) {
   const Buckets buckets = LoadOf(run, history, kPoints);
   json->Object().Field("bucket_ns", buckets.length_ns);
-  const auto list = [&](Slice name, const auto& value_of) {
-    json->Key(name).Array();
-    for (const ReportBucket& bucket : buckets.list) json->Int(value_of(bucket));
-    json->End();
-  };
   using B = ReportBucket;
-  list("reads", [](const B& b) { return std::int64_t{b.reads}; });
-  list("writes", [](const B& b) { return std::int64_t{b.writes}; });
-  list("failed", [](const B& b) { return std::int64_t{b.failed}; });
-  list("unknown", [](const B& b) { return std::int64_t{b.unknown}; });
-  list("failed_reads", [](const B& b) { return std::int64_t{b.failed_reads}; });
-  list("unknown_reads",
-       [](const B& b) { return std::int64_t{b.unknown_reads}; });
-  list("p50_ns", [](const B& b) { return b.p50_ns; });
-  list("p99_ns", [](const B& b) { return b.p99_ns; });
+  json->List("reads", buckets.list, &B::reads);
+  json->List("writes", buckets.list, &B::writes);
+  json->List("failed", buckets.list, &B::failed);
+  json->List("unknown", buckets.list, &B::unknown);
+  json->List("failed_reads", buckets.list, &B::failed_reads);
+  json->List("unknown_reads", buckets.list, &B::unknown_reads);
+  json->List("p50_ns", buckets.list, &B::p50_ns);
+  json->List("p99_ns", buckets.list, &B::p99_ns);
   json->Key("leaders").Array();
   for (const ReportLeader& leader :
        LeadersOf(history, EndOfLoad(run, history))) {

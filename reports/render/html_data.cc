@@ -65,41 +65,6 @@ std::string Columns::Packed() const {
   return absl::Base64Escape(out);
 }
 
-Columns OperationColumns(const std::vector<ReportOperation>& ops) {
-  Columns out;
-  std::int64_t before = 0;
-  for (const ReportOperation& op : ops) {
-    out.Add(static_cast<std::uint64_t>(Micros(op.call_ns) - before));
-    before = Micros(op.call_ns);
-  }
-  out.EndColumn();
-  for (const ReportOperation& op : ops) {
-    out.Add(static_cast<std::uint64_t>(Micros(op.end_ns) - Micros(op.call_ns)));
-  }
-  out.EndColumn();
-  for (const ReportOperation& op : ops) out.Add(op.client);
-  out.EndColumn();
-  for (const ReportOperation& op : ops) {
-    out.Add(op.kind + 4u * op.outcome + 16u * (op.retried ? 1u : 0u));
-  }
-  out.EndColumn();
-  for (const ReportOperation& op : ops) out.Add(op.key);
-  out.EndColumn();
-  for (const ReportOperation& op : ops) {
-    out.Add(static_cast<std::uint64_t>(op.node));
-  }
-  out.EndColumn();
-  std::uint64_t id = 0;
-  for (const ReportOperation& op : ops) {
-    out.AddSigned(static_cast<std::int64_t>(op.id - id));
-    id = op.id;
-  }
-  out.EndColumn();
-  for (const ReportOperation& op : ops) out.Add(op.seen);
-  out.EndColumn();
-  return out;
-}
-
 // A number for each party: the index of a node + 1, or kFirstClient + the
 // number of a client, or 0 for any other party.
 std::vector<std::uint64_t> PartyNumbers(const RunReport& r) {
@@ -146,6 +111,29 @@ template <typename Row, typename Get>
 void AddAll(const std::vector<Row>& rows, Get get, Columns* out) {
   for (const Row& row : rows) out->Add(static_cast<std::uint64_t>(get(row)));
   out->EndColumn();
+}
+
+Columns OperationColumns(const std::vector<ReportOperation>& ops) {
+  using O = const ReportOperation&;
+  Columns out;
+  AddTimes(ops, &ReportOperation::call_ns, &out);
+  AddAll(
+      ops, [](O op) { return Micros(op.end_ns) - Micros(op.call_ns); }, &out);
+  AddAll(ops, [](O op) { return op.client; }, &out);
+  const auto flags = [](O op) {
+    return op.kind + 4u * op.outcome + 16u * (op.retried ? 1u : 0u);
+  };
+  AddAll(ops, flags, &out);
+  AddAll(ops, [](O op) { return op.key; }, &out);
+  AddAll(ops, [](O op) { return op.node; }, &out);
+  std::uint64_t id = 0;
+  for (const ReportOperation& op : ops) {
+    out.AddSigned(static_cast<std::int64_t>(op.id - id));
+    id = op.id;
+  }
+  out.EndColumn();
+  AddAll(ops, [](O op) { return op.seen; }, &out);
+  return out;
 }
 
 Columns MessageColumns(const RunReport& r) {
@@ -308,14 +296,6 @@ void WriteTables(const RunReport& r, JsonWriter* json) {
   json->End();
 }
 
-template <typename Get>
-void Series(Slice name, const std::vector<ReportBucket>& buckets, Get get,
-            JsonWriter* json) {
-  json->Key(name).Array();
-  for (const ReportBucket& bucket : buckets) json->Int(get(bucket));
-  json->End();
-}
-
 void WriteNodeLines(const RunReport& r, Slice name, NodeValues values,
                     JsonWriter* json) {
   json->Key(name).Array();
@@ -331,15 +311,13 @@ void WriteNodeLines(const RunReport& r, Slice name, NodeValues values,
 void WriteBuckets(const RunReport& r, JsonWriter* json) {
   json->Field("bucket", Micros(r.bucket_ns)).Key("buckets").Object();
   using B = const ReportBucket&;
-  Series("reads", r.buckets, [](B b) { return b.reads; }, json);
-  Series("writes", r.buckets, [](B b) { return b.writes; }, json);
-  Series("failed", r.buckets, [](B b) { return b.failed; }, json);
-  Series("unknown", r.buckets, [](B b) { return b.unknown; }, json);
-  Series("p50", r.buckets, [](B b) { return Micros(b.p50_ns); }, json);
-  Series("p99", r.buckets, [](B b) { return Micros(b.p99_ns); }, json);
-  json->End().Key("pace").Array();
-  for (const std::int64_t percent : r.pace) json->Int(percent);
-  json->End().Field("lag_unit", r.lag_unit);
+  json->List("reads", r.buckets, &ReportBucket::reads);
+  json->List("writes", r.buckets, &ReportBucket::writes);
+  json->List("failed", r.buckets, &ReportBucket::failed);
+  json->List("unknown", r.buckets, &ReportBucket::unknown);
+  json->List("p50", r.buckets, [](B b) { return Micros(b.p50_ns); });
+  json->List("p99", r.buckets, [](B b) { return Micros(b.p99_ns); });
+  json->End().List("pace", r.pace).Field("lag_unit", r.lag_unit);
   WriteNodeLines(r, "lag", &ReportNodeCurve::lag, json);
   WriteNodeLines(r, "disk_queue", &ReportNodeCurve::disk_queue, json);
   json->Key("whole").Array();
@@ -351,9 +329,8 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
 // to `elements`.
 void WriteTable(Slice name, std::size_t rows, const Columns& columns,
                 JsonWriter* json, std::string* elements) {
-  json->Key(name).Object().Field("n", std::uint64_t{rows}).Key("len").Array();
-  for (const std::uint64_t length : columns.lengths()) json->Uint(length);
-  json->End().End();
+  json->Key(name).Object().Field("n", std::uint64_t{rows});
+  json->List("len", columns.lengths()).End();
   absl::StrAppend(elements, "<script type=\"text/plain\" id=\"", name, "\">",
                   columns.Packed(), "</script>\n");
 }

@@ -168,22 +168,12 @@ class Story {
   std::int64_t end_ = 0;
 };
 
-// Appends `sentence` as a numbered list item, wrapped to the width.
-void AppendNumbered(std::size_t number, const std::string& sentence,
-                    const Style& style, std::string* text) {
-  const auto width = static_cast<std::size_t>(std::max(60, style.width));
-  std::string head = absl::StrCat("  ", number, ". ");
-  const std::string indent(head.size(), ' ');
-  for (const std::string& line : Fold(sentence, width - indent.size())) {
-    absl::StrAppend(text, head, line, "\n");
-    head = indent;
-  }
-}
-
 std::string Why(const Finding& finding, const Style& style) {
+  const auto width = static_cast<std::size_t>(std::max(60, style.width));
   std::string text;
   for (std::size_t i = 0; i < finding.explanation.size(); ++i) {
-    AppendNumbered(i + 1, finding.explanation[i], style, &text);
+    const std::string number = absl::StrCat("  ", i + 1, ". ");
+    text.append(Folded(number, finding.explanation[i], width));
   }
   return text;
 }
