@@ -1,9 +1,9 @@
 #include "reports/check/at_most_once.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/version_order.h"
 #include "reports/history/describe.h"
@@ -53,7 +53,7 @@ class AtMostOnceChecker {
       retried |= op.Writes() && op.attempts > 1;
       if (op.Observes() && op.tag_known) seers.push_back(i);
     }
-    std::sort(seers.begin(), seers.end(), [this](OpIndex a, OpIndex b) {
+    absl::c_sort(seers, [this](OpIndex a, OpIndex b) {
       return history_.op(a).return_seq < history_.op(b).return_seq;
     });
     result_.steps += seers.size();

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "reports/check/foreign_zones.h"
@@ -131,8 +132,8 @@ bool MayChange(const ForeignOp& op) {
   if (op.kind != ForeignKind::kTxn) {
     return op.kind != ForeignKind::kRead && op.kind != ForeignKind::kRefusedCas;
   }
-  return std::any_of(op.txn.begin(), op.txn.end(),
-                     [](const MicroOp& micro) { return micro.write; });
+  return absl::c_any_of(op.txn,
+                        [](const MicroOp& micro) { return micro.write; });
 }
 
 // True if the answer says something about the state of the object.
@@ -141,9 +142,8 @@ bool TellsState(const ForeignOp& op) {
   if (op.kind != ForeignKind::kTxn) {
     return op.kind != ForeignKind::kWrite && op.kind != ForeignKind::kAppend;
   }
-  return std::any_of(op.txn.begin(), op.txn.end(), [](const MicroOp& micro) {
-    return !micro.write && micro.known;
-  });
+  return absl::c_any_of(
+      op.txn, [](const MicroOp& micro) { return !micro.write && micro.known; });
 }
 
 // Groups the operations by key. The key with the most operations comes first.
@@ -157,7 +157,7 @@ std::vector<std::vector<OpIndex>> Partition(const ForeignHistory& history) {
   }
   std::vector<std::size_t> order(keys);
   std::iota(order.begin(), order.end(), std::size_t{0});
-  std::sort(order.begin(), order.end(), [&](std::size_t a, std::size_t b) {
+  absl::c_sort(order, [&](std::size_t a, std::size_t b) {
     return std::tuple(parts[b].size(), a) < std::tuple(parts[a].size(), b);
   });
   std::vector<std::vector<OpIndex>> sorted;
@@ -383,7 +383,7 @@ class ForeignChecker {
     }
     finding.at_ns = failed.ret_ns;
     std::vector<OpIndex>& ops = finding.ops;
-    std::sort(ops.begin(), ops.end(), [this](OpIndex a, OpIndex b) {
+    absl::c_sort(ops, [this](OpIndex a, OpIndex b) {
       return history_.ops[a].call < history_.ops[b].call;
     });
     ops.erase(std::unique(ops.begin(), ops.end()), ops.end());

@@ -1,8 +1,8 @@
 #include "reports/check/check_history.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "reports/check/at_most_once.h"
 #include "reports/check/convergence.h"
 #include "reports/check/facts/index.h"
@@ -47,16 +47,16 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
 // cannot be noticed.
 bool HadValues(const History& history) {
   const auto has = [](const FinalReplica& replica) {
-    return std::any_of(replica.entries.begin(), replica.entries.end(),
-                       [](const FinalEntry& entry) { return entry.found; });
+    return absl::c_any_of(replica.entries,
+                          [](const FinalEntry& entry) { return entry.found; });
   };
   const std::vector<FinalReplica>& replicas = history.final_state().replicas;
-  return std::any_of(history.ops().begin(), history.ops().end(),
-                     [](const Operation& op) {
-                       return op.found ||
-                              (op.Writes() && op.kind != OpKind::kDelete);
-                     }) ||
-         std::any_of(replicas.begin(), replicas.end(), has);
+  return absl::c_any_of(history.ops(),
+                        [](const Operation& op) {
+                          return op.found ||
+                                 (op.Writes() && op.kind != OpKind::kDelete);
+                        }) ||
+         absl::c_any_of(replicas, has);
 }
 
 }  // namespace
@@ -67,9 +67,7 @@ std::vector<CheckResult> CheckHistory(const History& history,
   const bool had_values = HadValues(history);
   std::vector<CheckResult> results;
   for (const Check check : options.checks) {
-    const bool promised =
-        std::find(options.promised.begin(), options.promised.end(), check) !=
-        options.promised.end();
+    const bool promised = absl::c_linear_search(options.promised, check);
     for (CheckResult& result : RunOne(index, check, options)) {
       result.promised = promised;
       if (!had_values) SetUntested("no key ever had a value", &result);

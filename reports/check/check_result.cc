@@ -4,7 +4,9 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -50,11 +52,8 @@ Slice UntestedOrder(bool any_written, bool any_read) {
 
 void Finish(CheckResult* result) {
   std::vector<Finding>& findings = result->findings;
-  std::sort(findings.begin(), findings.end(),
-            [](const Finding& a, const Finding& b) {
-              return std::tie(a.at_ns, a.key, a.ops) <
-                     std::tie(b.at_ns, b.key, b.ops);
-            });
+  SortBy(findings,
+         [](const Finding& a) { return std::tie(a.at_ns, a.key, a.ops); });
   if (findings.size() > CheckResult::kFindingsMost) {
     findings.resize(CheckResult::kFindingsMost);
   }
@@ -62,7 +61,7 @@ void Finish(CheckResult* result) {
 
 void Complete(const History& history, Finding* finding) {
   std::vector<OpIndex>& ops = finding->ops;
-  std::sort(ops.begin(), ops.end(), [&](OpIndex a, OpIndex b) {
+  absl::c_sort(ops, [&](OpIndex a, OpIndex b) {
     return std::tie(history.op(a).call_seq, a) <
            std::tie(history.op(b).call_seq, b);
   });

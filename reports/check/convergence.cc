@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
 
@@ -61,7 +62,10 @@ class ConvergenceChecker {
     const KeyOwners* owners = final_.OwnersOf(key);
     const FinalReplica* first = nullptr;
     for (const FinalReplica* other : compared_) {
-      if (owners != nullptr && !Owns(*owners, other->node)) continue;
+      if (owners != nullptr &&
+          !absl::c_linear_search(owners->nodes, other->node)) {
+        continue;
+      }
       if (first == nullptr) {
         first = other;
         continue;
@@ -80,11 +84,6 @@ class ConvergenceChecker {
     }
     return result_.coverage == 0 ? "the replicas hold no data"
                                  : "no key has two replicas to compare";
-  }
-
-  static bool Owns(const KeyOwners& owners, NameId node) {
-    return std::find(owners.nodes.begin(), owners.nodes.end(), node) !=
-           owners.nodes.end();
   }
 
   void Diverged(KeyId key, const FinalReplica& first,
@@ -140,7 +139,7 @@ class ConvergenceChecker {
     for (std::uint32_t i = 0; i < all.size(); ++i) {
       if (all[i].effective) last.push_back(i);
     }
-    std::stable_sort(last.begin(), last.end(), [&all](auto a, auto b) {
+    absl::c_stable_sort(last, [&all](auto a, auto b) {
       return all[a].start_ns > all[b].start_ns;
     });
     if (last.size() > kMost) last.resize(kMost);

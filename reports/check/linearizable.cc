@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/explain_zones.h"
 #include "reports/check/facts/classify.h"
@@ -191,8 +192,8 @@ class LinearizableChecker {
                        LeftOutText(), " promise no order");
     }
     if (!result_.findings.empty()) {
-      const auto first = std::min_element(
-          result_.findings.begin(), result_.findings.end(),
+      const auto first = absl::c_min_element(
+          result_.findings,
           [](const Finding& a, const Finding& b) { return a.at_ns < b.at_ns; });
       result_.summary = absl::StrCat("key \"", first->key_text, "\" at ",
                                      MomentText(first->at_ns));

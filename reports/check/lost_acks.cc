@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/classify.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -96,8 +98,7 @@ class LostAckChecker {
     const FinalReplica* first = nullptr;
     std::size_t agree = 0;
     for (const FinalReplica& replica : end.replicas) {
-      const bool owns = std::find(owners->nodes.begin(), owners->nodes.end(),
-                                  replica.node) != owners->nodes.end();
+      const bool owns = absl::c_linear_search(owners->nodes, replica.node);
       if (!owns || !replica.reachable) continue;
       if (first == nullptr) first = &replica;
       if (SameToClients(first->Find(key), replica.Find(key))) ++agree;
@@ -119,14 +120,11 @@ class LostAckChecker {
       if (!op.WriteAcknowledged()) continue;
       acked_.push_back({.call = op.call_seq, .ret = op.return_seq, .op = i});
     }
-    std::sort(met_.begin(), met_.end());
-    std::sort(acked_.begin(), acked_.end(), [](const Acked& a, const Acked& b) {
-      return std::tie(a.call, a.op) < std::tie(b.call, b.op);
-    });
+    absl::c_sort(met_);
+    SortBy(acked_, [](const Acked& a) { return std::tie(a.call, a.op); });
     for (Acked& write : acked_) {
       const Tag tag = history_.op(write.op).op_id;
-      const auto after =
-          std::upper_bound(met_.begin(), met_.end(), std::pair(tag, kNeverSeq));
+      const auto after = absl::c_upper_bound(met_, std::pair(tag, kNeverSeq));
       if (after == met_.begin() || std::prev(after)->first != tag) continue;
       write.last_met = std::prev(after)->second;
     }
@@ -152,9 +150,8 @@ class LostAckChecker {
   // Index of the first acknowledged write called after `ret`.
   std::size_t FirstAfter(Tag tag, std::uint64_t ret) const {
     if (tag == kInitialTag) return 0;
-    const auto at = std::partition_point(
-        acked_.begin(), acked_.end(),
-        [&](const Acked& write) { return write.call <= ret; });
+    const auto at = absl::c_partition_point(
+        acked_, [&](const Acked& write) { return write.call <= ret; });
     return static_cast<std::size_t>(at - acked_.begin());
   }
 
@@ -226,11 +223,9 @@ class LostAckChecker {
       const Witness& place = history_.op(w->op).witness;
       return std::tuple(place.index, place.sub, place.term);
     };
-    std::sort(placed.begin(), placed.end(),
-              [&](const Acked* a, const Acked* b) {
-                return std::tuple(place_of(a), a->op) <
-                       std::tuple(place_of(b), b->op);
-              });
+    absl::c_sort(placed, [&](const Acked* a, const Acked* b) {
+      return std::tuple(place_of(a), a->op) < std::tuple(place_of(b), b->op);
+    });
     for (std::size_t i = 1; i < placed.size(); ++i) {
       const Witness& a = history_.op(placed[i - 1]->op).witness;
       const Witness& b = history_.op(placed[i]->op).witness;

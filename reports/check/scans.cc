@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/value_match.h"
@@ -91,7 +92,7 @@ class ScanChecker {
   void LearnKeys() {
     by_name_.resize(history_.key_count());
     for (KeyId key = 0; key < by_name_.size(); ++key) by_name_[key] = key;
-    std::sort(by_name_.begin(), by_name_.end(), [this](KeyId a, KeyId b) {
+    absl::c_sort(by_name_, [this](KeyId a, KeyId b) {
       return history_.key_name(a) < history_.key_name(b);
     });
     facts_.resize(history_.key_count());
@@ -151,14 +152,13 @@ class ScanChecker {
   // keys must then match exactly the entry that the replica reports.
   bool FitsBeforeMove(const Scan& scan, const ScanPart& part,
                       const absl::flat_hash_map<KeyId, const ScanRow*>& rows) {
-    return std::any_of(
-        epochs_.begin(), epochs_.end(), [&](std::uint64_t epoch) {
-          ScanPart before = part;
-          for (ScannedKeys& keys : before.keys) {
-            keys.since = std::min(keys.since, epoch);
-          }
-          return FitsAt(FitsOf(scan, before, rows, /*fresh=*/false), part.at);
-        });
+    return absl::c_any_of(epochs_, [&](std::uint64_t epoch) {
+      ScanPart before = part;
+      for (ScannedKeys& keys : before.keys) {
+        keys.since = std::min(keys.since, epoch);
+      }
+      return FitsAt(FitsOf(scan, before, rows, /*fresh=*/false), part.at);
+    });
   }
 
   bool WasWritten(const ScanRow& row) const {
@@ -171,8 +171,8 @@ class ScanChecker {
       const absl::flat_hash_map<KeyId, const ScanRow*>& rows, bool fresh) {
     std::vector<Fit> fits;
     for (const ScannedKeys& keys : part.keys) {
-      auto at = std::lower_bound(
-          by_name_.begin(), by_name_.end(), Slice(keys.begin),
+      auto at = absl::c_lower_bound(
+          by_name_, Slice(keys.begin),
           [this](KeyId key, Slice k) { return history_.key_name(key) < k; });
       for (; at != by_name_.end(); ++at) {
         if (!keys.end.empty() && history_.key_name(*at) >= keys.end) break;
@@ -234,11 +234,10 @@ class ScanChecker {
   }
 
   static bool FitsAt(const std::vector<Fit>& fits, std::uint64_t at) {
-    return std::all_of(fits.begin(), fits.end(), [at](const Fit& fit) {
-      return fit.any || std::any_of(fit.spans.begin(), fit.spans.end(),
-                                    [at](const Span& span) {
-                                      return span.from <= at && at <= span.to;
-                                    });
+    return absl::c_all_of(fits, [at](const Fit& fit) {
+      return fit.any || absl::c_any_of(fit.spans, [at](const Span& span) {
+               return span.from <= at && at <= span.to;
+             });
     });
   }
 

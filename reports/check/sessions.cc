@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/newer_versions.h"
@@ -109,11 +110,10 @@ class SessionChecker {
       busy_until[s] = std::max(busy_until[s], op.return_seq);
       by_return_.push_back(i);
     }
-    std::sort(by_return_.begin(), by_return_.end(),
-              [this](OpIndex a, OpIndex b) {
-                return std::tie(history_.op(a).return_seq, a) <
-                       std::tie(history_.op(b).return_seq, b);
-              });
+    absl::c_sort(by_return_, [this](OpIndex a, OpIndex b) {
+      return std::tie(history_.op(a).return_seq, a) <
+             std::tie(history_.op(b).return_seq, b);
+    });
     seen_of_.assign(sequential_.size(),
                     std::vector<Places>(sequential_.size()));
   }
@@ -180,10 +180,9 @@ class SessionChecker {
     const auto it = steps.find({session_of_[read], op.key});
     if (it == steps.end()) return;
     const std::vector<Step>& mine = it->second;
-    auto at =
-        std::partition_point(mine.begin(), mine.end(), [&](const Step& step) {
-          return history_.op(step.op).call_seq < op.call_seq;
-        });
+    auto at = absl::c_partition_point(mine, [&](const Step& step) {
+      return history_.op(step.op).call_seq < op.call_seq;
+    });
     while (at != mine.begin()) {
       --at;
       if (history_.op(at->op).return_seq >= op.call_seq) continue;
@@ -203,9 +202,8 @@ class SessionChecker {
     const auto it = steps.find({t, history_.op(read).key});
     if (it == steps.end()) return;
     const std::vector<Step>& theirs = it->second;
-    const auto after = std::partition_point(
-        theirs.begin(), theirs.end(),
-        [&](const Step& step) { return step.place < limit; });
+    const auto after = absl::c_partition_point(
+        theirs, [&](const Step& step) { return step.place < limit; });
     if (after == theirs.begin()) return;
     tested_[g] = true;
     const Step& step = *std::prev(after);

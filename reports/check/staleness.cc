@@ -6,10 +6,12 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/classify.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -24,7 +26,7 @@ class Writes {
       if (op.WriteAcknowledged()) by_call_.push_back(i);
       if (op.Writes() && op.kind == OpKind::kDelete) deletions_.push_back(i);
     }
-    std::sort(by_call_.begin(), by_call_.end(), [&](OpIndex a, OpIndex b) {
+    absl::c_sort(by_call_, [&](OpIndex a, OpIndex b) {
       return std::tie(history.op(a).call_seq, a) <
              std::tie(history.op(b).call_seq, b);
     });
@@ -73,9 +75,8 @@ class Writes {
  private:
   // Index of the first write called after `ret`.
   std::size_t FirstAfter(std::uint64_t ret) const {
-    const auto at = std::partition_point(
-        by_call_.begin(), by_call_.end(),
-        [&](OpIndex i) { return history_.op(i).call_seq <= ret; });
+    const auto at = absl::c_partition_point(
+        by_call_, [&](OpIndex i) { return history_.op(i).call_seq <= ret; });
     return static_cast<std::size_t>(at - by_call_.begin());
   }
 
@@ -196,9 +197,7 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
 }
 
 std::string Figures(std::vector<ReadAge> ages) {
-  std::sort(ages.begin(), ages.end(), [](const ReadAge& a, const ReadAge& b) {
-    return std::tie(a.ns, a.read) < std::tie(b.ns, b.read);
-  });
+  SortBy(ages, [](const ReadAge& a) { return std::tie(a.ns, a.read); });
   std::uint32_t versions = 0;
   std::size_t stale = 0;
   for (const ReadAge& age : ages) {
@@ -216,9 +215,8 @@ std::string Figures(std::vector<ReadAge> ages) {
 
 void MarkIfUntested(const std::vector<ReadAge>& ages, CheckResult* result) {
   if (ages.empty()) return SetUntested("no read was answered", result);
-  const bool tested =
-      std::any_of(ages.begin(), ages.end(),
-                  [](const ReadAge& age) { return age.could_be_stale; });
+  const bool tested = absl::c_any_of(
+      ages, [](const ReadAge& age) { return age.could_be_stale; });
   if (!tested) {
     SetUntested("no key was read after an acknowledged write", result);
   }

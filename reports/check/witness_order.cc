@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "reports/check/facts/value_match.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -32,8 +34,8 @@ bool ClaimedOrder(const History& history, OpSpan ops,
   const auto before = [](const Place& a, const Place& b) {
     return std::tie(a.index, a.sub, a.op) < std::tie(b.index, b.sub, b.op);
   };
-  if (!std::is_sorted(order->begin(), order->end(), before)) {
-    std::sort(order->begin(), order->end(), before);
+  if (!absl::c_is_sorted(*order, before)) {
+    absl::c_sort(*order, before);
   }
   return true;
 }
@@ -90,9 +92,7 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
       inside.push_back({at.index, at.sub, i});
     }
   }
-  std::sort(inside.begin(), inside.end(), [](const Place& a, const Place& b) {
-    return std::tie(a.index, a.sub, a.op) < std::tie(b.index, b.sub, b.op);
-  });
+  SortBy(inside, [](const Place& a) { return std::tie(a.index, a.sub, a.op); });
   OpIndex last = kNoOp;  // the last write so far
   for (const Place& place : inside) {
     const Operation& op = history.op(place.op);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "reports/check/facts/value_match.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 
@@ -118,7 +120,7 @@ void ZoneChecker::LinkCompareAndSets() {
   }
   // Process the writes in order of call. So if two compare-and-sets replaced
   // the same version, the later one is reported.
-  std::reverse(work.begin(), work.end());
+  absl::c_reverse(work);
   while (!work.empty()) {
     const ClusterId id = work.back();
     work.pop_back();
@@ -199,10 +201,8 @@ ZoneChecker::Zone ZoneChecker::WalkChain(ClusterId head) {
 }
 
 void ZoneChecker::CompareZones() {
-  std::sort(zones_.begin(), zones_.end(), [](const Zone& a, const Zone& b) {
-    return std::tie(a.first, a.first_cluster) <
-           std::tie(b.first, b.first_cluster);
-  });
+  SortBy(zones_,
+         [](const Zone& a) { return std::tie(a.first, a.first_cluster); });
   // `forward` lists the forward zones in order of f (Zone::first). furthest[i]
   // is the zone with the greatest s (Zone::last) among forward[0..i].
   std::vector<std::size_t> forward;
@@ -221,9 +221,8 @@ void ZoneChecker::CompareZones() {
   for (const Zone& zone : zones_) {
     if (zone.first < zone.last) continue;
     // The last forward zone that begins before this zone.
-    const auto after = std::partition_point(
-        forward.begin(), forward.end(),
-        [&](std::size_t i) { return zones_[i].first < zone.last; });
+    const auto after = absl::c_partition_point(
+        forward, [&](std::size_t i) { return zones_[i].first < zone.last; });
     if (after == forward.begin()) continue;
     const auto at = static_cast<std::size_t>(after - forward.begin()) - 1;
     const Zone& around = zones_[furthest[at]];

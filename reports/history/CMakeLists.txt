@@ -20,6 +20,7 @@ wringer_library(
     import.h
     jsonl.h
     slice.h
+    sort_by.h
   DEPS
     absl::strings
     absl::str_format

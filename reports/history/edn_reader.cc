@@ -1,9 +1,9 @@
 #include "reports/history/edn_reader.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
@@ -359,7 +359,7 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
     if (step == 2) absl::StrAppend(&text, " ", EdnText(value.items[i + 1]));
     members.emplace_back(size, std::move(text));
   }
-  if (!value.IsSequence()) std::sort(members.begin(), members.end());
+  if (!value.IsSequence()) absl::c_sort(members);
   std::string text(open);
   for (std::size_t i = 0; i < members.size(); ++i) {
     absl::StrAppend(&text, i == 0 ? "" : " ", members[i].second);

@@ -1,7 +1,6 @@
 #include "reports/history/history.h"
 
 #include <array>
-#include <numeric>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -38,23 +38,6 @@ bool Parse(const std::array<const char*, N>& names, Slice text, Enum* out) {
     return true;
   }
   return false;
-}
-
-// Replaces std::stable_sort, which in libstdc++ 12 causes a deprecation warning
-// with clang.
-template <typename T, typename Less>
-void SortStably(std::vector<T>* items, Less less) {
-  if (absl::c_is_sorted(*items, less)) return;
-  std::vector<std::size_t> order(items->size());
-  std::iota(order.begin(), order.end(), std::size_t{0});
-  absl::c_sort(order, [&](std::size_t a, std::size_t b) {
-    if (less((*items)[a], (*items)[b])) return true;
-    return a < b && !less((*items)[b], (*items)[a]);
-  });
-  std::vector<T> sorted;
-  sorted.reserve(items->size());
-  for (const std::size_t i : order) sorted.push_back(std::move((*items)[i]));
-  *items = std::move(sorted);
 }
 
 template <typename Call>
@@ -180,20 +163,17 @@ void History::CutAt(std::int64_t ns) {
 }
 
 void History::Seal() {
-  SortStably(&faults_, [](const FaultWindow& a, const FaultWindow& b) {
+  absl::c_stable_sort(faults_, [](const FaultWindow& a, const FaultWindow& b) {
     return a.start_ns < b.start_ns;
   });
-  SortStably(&node_events_, [](const NodeEvent& a, const NodeEvent& b) {
+  absl::c_stable_sort(node_events_, [](const NodeEvent& a, const NodeEvent& b) {
     return a.ns < b.ns;
   });
   for (FinalReplica& replica : final_.replicas) {
-    absl::c_sort(replica.entries, [](const FinalEntry& a, const FinalEntry& b) {
-      return std::tie(a.key, a.tag) < std::tie(b.key, b.tag);
-    });
+    SortBy(replica.entries,
+           [](const FinalEntry& a) { return std::tie(a.key, a.tag); });
   }
-  absl::c_sort(final_.owners, [](const KeyOwners& a, const KeyOwners& b) {
-    return a.key < b.key;
-  });
+  SortBy(final_.owners, &KeyOwners::key);
 }
 
 Slice OpKindName(OpKind kind) { return NameOf(kKinds, kind); }

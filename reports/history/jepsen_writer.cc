@@ -4,10 +4,10 @@
 #include <tuple>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -81,9 +81,8 @@ class Writer {
       if (fault.stop_ns == kNeverNs) continue;
       events.push_back({fault.stop_ns, 0, Phase::kFaultStop, i});
     }
-    absl::c_sort(events, [](const Event& a, const Event& b) {
-      return std::tie(a.ns, a.seq, a.phase, a.index) <
-             std::tie(b.ns, b.seq, b.phase, b.index);
+    SortBy(events, [](const Event& a) {
+      return std::tie(a.ns, a.seq, a.phase, a.index);
     });
     return events;
   }

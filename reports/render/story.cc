@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -70,10 +70,8 @@ class Story {
     }
     Faults();
     NodeEvents();
-    absl::c_sort(rows_, [](const Row& a, const Row& b) {
-      return std::tie(a.ns, a.rank, a.who, a.what) <
-             std::tie(b.ns, b.rank, b.who, b.what);
-    });
+    SortBy(rows_,
+           [](const Row& a) { return std::tie(a.ns, a.rank, a.who, a.what); });
     std::string text = Title(finding_, style_);
     for (const Row& row : rows_) text.append(Line(row));
     return text;

@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/stats/histogram.h"
 
 namespace wringer::reports {
@@ -259,9 +260,8 @@ void AddLeaders(const History& history, const std::vector<RoleEvent>& events,
          .to_ns = role.to_ns});
   }
   EndWithSuccessors(&found);
-  absl::c_sort(found, [](const ReportLeader& a, const ReportLeader& b) {
-    return std::tuple(a.from_ns, a.term) < std::tuple(b.from_ns, b.term);
-  });
+  SortBy(found,
+         [](const ReportLeader& a) { return std::tuple(a.from_ns, a.term); });
   leaders->insert(leaders->end(), found.begin(), found.end());
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -253,9 +254,7 @@ std::vector<Interval> FaultTimes(const History& history) {
   for (const FaultWindow& fault : history.faults()) {
     if (fault.effective) times.push_back({fault.start_ns, fault.stop_ns});
   }
-  absl::c_sort(times, [](const Interval& a, const Interval& b) {
-    return a.from_ns < b.from_ns;
-  });
+  SortBy(times, &Interval::from_ns);
   std::vector<Interval> joined;
   for (const Interval& next : times) {
     if (!joined.empty() && next.from_ns <= joined.back().to_ns) {

@@ -325,13 +325,12 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
   // even weaker levels. Cycles with a ww edge inferred from real time come
   // last, because a stale read is easier to understand than two swapped writes.
   const auto place = [](const Cycle& cycle) {
-    const bool writes = std::any_of(
-        cycle.steps.begin(), cycle.steps.end(), [](const CycleStep& step) {
-          return step.by_time && step.kind == EdgeKind::kWw;
-        });
+    const bool writes = absl::c_any_of(cycle.steps, [](const CycleStep& step) {
+      return step.by_time && step.kind == EdgeKind::kWw;
+    });
     return std::pair(writes, cycle.anomaly);
   };
-  std::sort(cycles.begin(), cycles.end(), [&](const Cycle& a, const Cycle& b) {
+  absl::c_sort(cycles, [&](const Cycle& a, const Cycle& b) {
     return place(a) < place(b);
   });
   return cycles;

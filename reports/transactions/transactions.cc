@@ -37,8 +37,7 @@ std::string TransactionText(const History& history, const Transaction& txn,
   std::vector<std::string> reads;
   std::vector<std::string> writes;
   for (const TxnAccess& access : txn.accesses) {
-    const bool meant =
-        std::find(about.begin(), about.end(), access.key) != about.end();
+    const bool meant = absl::c_linear_search(about, access.key);
     if (!all && !meant) continue;
     const std::string key = KeyText(history, access.key);
     if (access.reads) {

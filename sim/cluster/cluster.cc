@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -58,10 +59,6 @@ bool RefusesDisk(NodeId node, const DurableImage& own,
 }
 
 constexpr std::uint32_t kPatientAttempts = 20;
-
-bool Contains(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-}
 
 // Returns the number of clients besides those of the workload: one for
 // preloading and final reads, and one for the ShardOperator.
@@ -215,7 +212,7 @@ node::NodeOptions Cluster::OptionsOf(NodeId id) const {
   }
   if (sharded()) options.transactions = ResolverOptions();
   for (const client::GroupNodes& group : all_groups_) {
-    const bool member = Contains(group.nodes, id);
+    const bool member = absl::c_linear_search(group.nodes, id);
     if (!member && !replaces()) continue;
     auto& replicas = member ? options.replicas : options.spares;
     replicas.push_back(NodeOptionsOf(scenario_, id, member, seed, group));
@@ -248,9 +245,9 @@ node::ShardManagerOptions Cluster::ManagerOptions() const {
   if (!replaces()) return options;
   const std::vector<sim::Zone>& zones = scenario_.cluster.zones;
   for (const NodeId node : replicas_) {
-    const auto zone = std::find_if(
-        zones.begin(), zones.end(),
-        [node](const sim::Zone& one) { return Contains(one.nodes, node); });
+    const auto zone = absl::c_find_if(zones, [node](const sim::Zone& one) {
+      return absl::c_linear_search(one.nodes, node);
+    });
     const auto number = static_cast<std::uint32_t>(zone - zones.begin()) + 1;
     options.nodes.push_back({node, zone == zones.end() ? 0 : number});
   }
@@ -258,9 +255,8 @@ node::ShardManagerOptions Cluster::ManagerOptions() const {
 }
 
 const std::vector<NodeId>& Cluster::FirstMembers(GroupId id) const {
-  const auto group =
-      std::find_if(all_groups_.begin(), all_groups_.end(),
-                   [id](const auto& one) { return one.group == id; });
+  const auto group = absl::c_find_if(
+      all_groups_, [id](const auto& one) { return one.group == id; });
   return group->nodes;
 }
 
@@ -277,7 +273,8 @@ std::vector<DatedMembers> Cluster::MembersOverTime() const {
 bool Cluster::KeepsReplica(NodeId node, GroupId group) const {
   const SimNode& process = *FindNode(node);
   return process.KeepsReplica(group) ||
-         (Contains(FirstMembers(group), node) && !process.HasLeft(group));
+         (absl::c_linear_search(FirstMembers(group), node) &&
+          !process.HasLeft(group));
 }
 
 absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
@@ -513,8 +510,8 @@ void Cluster::StopClients() {
 }
 
 bool Cluster::ClientsIdle() const {
-  return std::all_of(clients_.begin(), clients_.end(),
-                     [](const auto& host) { return host->client().idle(); });
+  return absl::c_all_of(clients_,
+                        [](const auto& host) { return host->client().idle(); });
 }
 
 // ---- startup and state ----
@@ -526,8 +523,8 @@ void Cluster::BootAll() {
 }
 
 bool Cluster::AllServing() const {
-  return std::all_of(nodes_.begin(), nodes_.end(),
-                     [](const auto& node) { return node->serving(); });
+  return absl::c_all_of(nodes_,
+                        [](const auto& node) { return node->serving(); });
 }
 
 const std::vector<NodeId>& Cluster::Holders(Slice key) const {
@@ -538,9 +535,8 @@ const std::vector<NodeId>& Cluster::Holders(Slice key) const {
 bool Cluster::Ready() const {
   if (!AllServing()) return false;
   if (!capabilities_.has_leader) return true;
-  return std::all_of(watches_.begin(), watches_.end(), [](const auto& watch) {
-    return watch->leader() != kNoNode;
-  });
+  return absl::c_all_of(
+      watches_, [](const auto& watch) { return watch->leader() != kNoNode; });
 }
 
 bool Cluster::Converged() const {
@@ -548,7 +544,7 @@ bool Cluster::Converged() const {
     return AllServing() && stores_->Agree() && stores_->HintsDelivered();
   }
   const auto& all = places_;
-  return std::all_of(all.begin(), all.end(), [this](const auto& group) {
+  return absl::c_all_of(all, [this](const auto& group) {
     std::vector<const SimNode*> nodes;
     for (const NodeId id : group.nodes) nodes.push_back(FindNode(id));
     return Agree(nodes, group.group);
@@ -644,8 +640,7 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
   std::string text =
       absl::StrCat(NodeName(halted.node), ": ", halted.why.message());
   // A node that is restarted may halt for the same reason many times.
-  const bool known =
-      std::find(halts_.begin(), halts_.end(), text) != halts_.end();
+  const bool known = absl::c_linear_search(halts_, text);
   if (!known) halts_.push_back(std::move(text));
   supervisor_.OnHalted(halted.node);
 }

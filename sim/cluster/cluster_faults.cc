@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -48,8 +49,8 @@ Group Changed(const replication::Status& now, MembershipAction action,
     std::vector<NodeId>& list = listen ? group.learners : group.voters;
     list.insert(list.end(), nodes.begin(), nodes.end());
   }
-  std::sort(group.voters.begin(), group.voters.end());
-  std::sort(group.learners.begin(), group.learners.end());
+  absl::c_sort(group.voters);
+  absl::c_sort(group.learners);
   return group;
 }
 
@@ -59,7 +60,7 @@ std::vector<NodeId> Cluster::Zone(Slice name) const {
   for (const sim::Zone& zone : scenario_.cluster.zones) {
     if (Slice(zone.name) != name) continue;
     std::vector<NodeId> nodes = zone.nodes;
-    std::sort(nodes.begin(), nodes.end());
+    absl::c_sort(nodes);
     return nodes;
   }
   return {};
@@ -159,10 +160,9 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
   if (!matters) return;
   const NodeRuntime& runtime = process.runtime();
   const std::vector<FiberInfo> fibers = runtime.fibers();
-  const bool scrubs =
-      std::any_of(fibers.begin(), fibers.end(), [&](const FiberInfo& fiber) {
-        return fiber.id == runtime.self() && fiber.name == "scrub";
-      });
+  const bool scrubs = absl::c_any_of(fibers, [&](const FiberInfo& fiber) {
+    return fiber.id == runtime.self() && fiber.name == "scrub";
+  });
   if (!scrubs) return;
   for (const auto& replica : process.replicas()) {
     const std::string& data = replica->options().engine.directory;
@@ -248,7 +248,7 @@ std::vector<NodeId> Cluster::Leaders() const {
   for (const auto& watch : watches_) {
     if (watch->leader() != kNoNode) leaders.push_back(watch->leader());
   }
-  std::sort(leaders.begin(), leaders.end());
+  absl::c_sort(leaders);
   leaders.erase(std::unique(leaders.begin(), leaders.end()), leaders.end());
   return leaders;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
@@ -105,7 +106,7 @@ replica::ReplicaView SimNode::Inspect() const {
 bool SimNode::serving() const {
   if (!up()) return false;
   const auto& all = replicas();
-  return std::all_of(all.begin(), all.end(), [](const auto& replica) {
+  return absl::c_all_of(all, [](const auto& replica) {
     return replica->Inspect().state == replica::ReplicaState::kServing;
   });
 }
@@ -113,7 +114,7 @@ bool SimNode::serving() const {
 bool SimNode::halted() const {
   if (!up()) return false;
   const auto& all = replicas();
-  return std::any_of(all.begin(), all.end(), [](const auto& replica) {
+  return absl::c_any_of(all, [](const auto& replica) {
     return replica->Inspect().state == replica::ReplicaState::kHalted;
   });
 }

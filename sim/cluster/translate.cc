@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
@@ -67,7 +68,7 @@ bool LinksMayDuplicate(const Scenario& scenario,
   for (const LinkSpec& link : scenario.network.links) {
     if (link.duplicate.value_or(0) > 0) return true;
   }
-  return std::any_of(plan.begin(), plan.end(), [](const FaultSpec& fault) {
+  return absl::c_any_of(plan, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kLink && fault.link.duplicate > 0;
   });
 }
@@ -93,7 +94,7 @@ std::vector<NodeId> RoundTheZones(const Scenario& scenario) {
     }
   }
   for (const NodeId node : all) {
-    if (std::find(order.begin(), order.end(), node) == order.end()) {
+    if (!absl::c_linear_search(order, node)) {
       order.push_back(node);
     }
   }
@@ -116,7 +117,7 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
   for (std::uint64_t i = 0; i < count; ++i) {
     keys.push_back(OpSource::KeyName(i));
   }
-  std::sort(keys.begin(), keys.end());
+  absl::c_sort(keys);
   for (std::uint32_t i = 0; i < shards; ++i) {
     first.push_back(keys[i * count / shards]);
   }
@@ -127,8 +128,8 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
 std::vector<NodeId> RegionOf(const Scenario& scenario, NodeId node) {
   for (const Zone& zone : scenario.cluster.zones) {
     std::vector<NodeId> nodes = zone.nodes;
-    std::sort(nodes.begin(), nodes.end());
-    if (std::binary_search(nodes.begin(), nodes.end(), node)) return nodes;
+    absl::c_sort(nodes);
+    if (absl::c_binary_search(nodes, node)) return nodes;
   }
   return {node};
 }
@@ -146,7 +147,7 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
     for (std::uint32_t copy = 0; copy < cluster.copies; ++copy) {
       group.nodes.push_back(order[(first + copy) % order.size()]);
     }
-    std::sort(group.nodes.begin(), group.nodes.end());
+    absl::c_sort(group.nodes);
     groups.push_back(std::move(group));
   }
   return groups;
@@ -155,7 +156,7 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
 client::GroupNodes DirectoryOf(const Scenario& scenario) {
   std::vector<NodeId> nodes = RoundTheZones(scenario);
   nodes.resize(std::min<std::size_t>(scenario.cluster.copies, nodes.size()));
-  std::sort(nodes.begin(), nodes.end());
+  absl::c_sort(nodes);
   return {kClusterGroup, std::move(nodes)};
 }
 

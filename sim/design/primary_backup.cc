@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/document.h"
 #include "sim/design/common.h"
@@ -231,11 +232,10 @@ bool CopiesAreSynced(const Scenario& s) {
 }
 
 bool HasOrder(const Scenario& s, std::optional<ConfigAction> action = {}) {
-  return std::any_of(s.faults.timeline.begin(), s.faults.timeline.end(),
-                     [&](const FaultSpec& fault) {
-                       return fault.kind == FaultKind::kConfig &&
-                              (!action || fault.config == *action);
-                     });
+  return absl::c_any_of(s.faults.timeline, [&](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kConfig &&
+           (!action || fault.config == *action);
+  });
 }
 
 Design::Expectations SemiSyncRows(const Scenario& s) {
@@ -670,11 +670,10 @@ bool PrimaryBackup::CanSpareLost(const Scenario& s,
     copies = std::max(copies, std::size_t{pb.k} + 1);
     const std::size_t asked =
         view->in_sync.size() - std::min<std::size_t>(pb.k, in_sync.size());
-    const bool has_floor =
-        std::any_of(in_sync.begin(), in_sync.end(), [&](NodeId node) {
-          return state.StatusOf(node) != nullptr &&
-                 state.DurableLog(node) >= view->floor;
-        });
+    const bool has_floor = absl::c_any_of(in_sync, [&](NodeId node) {
+      return state.StatusOf(node) != nullptr &&
+             state.DurableLog(node) >= view->floor;
+    });
     if (in_sync.size() < asked || !has_floor) return false;
   }
   return !in_sync.empty() && left >= copies;

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/check_design.h"
 #include "sim/design/common.h"
@@ -272,12 +273,10 @@ class Raft final : public Design {
     if (WritesWaitForAll(s)) return false;
     const bool members_change =
         shard::Replaces(s.cluster.balancer) ||
-        std::any_of(s.faults.timeline.begin(), s.faults.timeline.end(),
-                    [](const FaultSpec& fault) {
-                      return fault.kind == FaultKind::kMembership &&
-                             fault.membership !=
-                                 MembershipAction::kTransferLeader;
-                    });
+        absl::c_any_of(s.faults.timeline, [](const FaultSpec& fault) {
+          return fault.kind == FaultKind::kMembership &&
+                 fault.membership != MembershipAction::kTransferLeader;
+        });
     const auto has_majority = [&](const std::vector<NodeId>& voters) {
       return Remaining(voters, state).size() >= MajorityOf(voters);
     };
@@ -320,7 +319,7 @@ class Raft final : public Design {
     }
     if (newest == nullptr) return true;
     const auto has = [node](const std::vector<NodeId>& voters) {
-      return std::find(voters.begin(), voters.end(), node) != voters.end();
+      return absl::c_linear_search(voters, node);
     };
     return has(newest->voters) || has(newest->voters_next);
   }

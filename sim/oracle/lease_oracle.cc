@@ -1,7 +1,6 @@
 #include "sim/oracle/lease_oracle.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -12,8 +11,7 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
   newest_ = view.epoch;
   if (view.primary == kNoNode) return;
   for (const NodeId holder : holders_) {
-    const bool may = shared_ ? std::binary_search(view.in_sync.begin(),
-                                                  view.in_sync.end(), holder)
+    const bool may = shared_ ? absl::c_binary_search(view.in_sync, holder)
                              : holder == view.primary;
     const Nanos left = may ? 0 : probe_->LeaseLeft(holder);
     if (left <= 0) continue;

@@ -1,7 +1,8 @@
 #include "sim/oracle/oracle.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "absl/algorithm/container.h"
 
 namespace wringer::sim {
 namespace {
@@ -30,9 +31,8 @@ void FindingLog::AddAt(Nanos at, NodeId node, Slice rule, std::string text,
                   .rule = std::string(rule),
                   .text = std::move(text),
                   .entry = entry};
-  const auto alike =
-      std::count_if(findings_.begin(), findings_.end(),
-                    [&](const Finding& f) { return Alike(f, finding); });
+  const auto alike = absl::c_count_if(
+      findings_, [&](const Finding& f) { return Alike(f, finding); });
   if (alike < kKeptAlike) findings_.push_back(std::move(finding));
 }
 

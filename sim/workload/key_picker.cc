@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 
 namespace wringer::sim {
@@ -88,8 +89,7 @@ std::uint64_t KeyPicker::Pick(std::uint64_t operation, RandomDraw* draw) const {
     return ascending_ ? operation % count_ : drawn;
   }
   const std::uint64_t point = draw->Below(cumulative_.back());
-  const auto it =
-      std::upper_bound(cumulative_.begin(), cumulative_.end(), point);
+  const auto it = absl::c_upper_bound(cumulative_, point);
   return static_cast<std::uint64_t>(it - cumulative_.begin());
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -109,11 +110,10 @@ MergeLosses CompareMerges(const reports::History& history,
     }
     const std::set<std::string> elements = ElementsOf(value);
     losses.missing += std::uint64_t(
-        std::count_if(asked.inserted.begin(), asked.inserted.end(),
-                      [&](const std::string& element) {
-                        return !asked.removed.contains(element) &&
-                               !elements.contains(element);
-                      }));
+        absl::c_count_if(asked.inserted, [&](const std::string& element) {
+          return !asked.removed.contains(element) &&
+                 !elements.contains(element);
+        }));
   }
   return losses;
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/txn/record.h"
@@ -49,9 +50,9 @@ OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon)
     scripts_[op.client].push_back(op);
   }
   for (std::vector<ScriptedOp>& ops : scripts_) {
-    std::stable_sort(
-        ops.begin(), ops.end(),
-        [](const ScriptedOp& a, const ScriptedOp& b) { return a.at < b.at; });
+    absl::c_stable_sort(ops, [](const ScriptedOp& a, const ScriptedOp& b) {
+      return a.at < b.at;
+    });
   }
 }
 
@@ -242,9 +243,9 @@ PlannedOp OpSource::MakeGet(std::uint64_t key_number, OpId id) const {
 }
 
 std::optional<PlannedOp> OpSource::MakeAudit(OpId id) const {
-  const bool scripted = std::any_of(
-      spec_.script.begin(), spec_.script.end(),
-      [](const auto& op) { return op.kind == ScriptKind::kTransfer; });
+  const bool scripted = absl::c_any_of(spec_.script, [](const auto& op) {
+    return op.kind == ScriptKind::kTransfer;
+  });
   if (spec_.mix.transfer == 0 && !scripted) return std::nullopt;
   PlannedOp op;
   op.id = id;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/client/batches.h"
 
@@ -251,9 +252,8 @@ std::vector<txn::Version> VersionsIn(const query::Answer& answer,
   std::vector<txn::Version> versions;
   for (const std::string& key : keys) {
     txn::Version& version = versions.emplace_back();
-    const auto row =
-        std::find_if(answer.rows.begin(), answer.rows.end(),
-                     [&key](const query::Row& one) { return one.key == key; });
+    const auto row = absl::c_find_if(
+        answer.rows, [&key](const query::Row& one) { return one.key == key; });
     if (row == answer.rows.end()) continue;
     version.tag = row->tag;
     version.value = row->value;

@@ -1,8 +1,8 @@
 #include "sim/workload/txn_source.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -89,8 +89,7 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   while (planned.keys.size() < count) {
     std::string key =
         KeyName(draw.Below(all), all, transfer ? "account" : "multi");
-    const bool is_new = std::find(planned.keys.begin(), planned.keys.end(),
-                                  key) == planned.keys.end();
+    const bool is_new = !absl::c_linear_search(planned.keys, key);
     if (is_new) planned.keys.push_back(std::move(key));
   }
   planned.amount = draw.Between(1, 30);

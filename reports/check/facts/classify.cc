@@ -1,7 +1,6 @@
 #include "reports/check/facts/classify.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
 
@@ -26,8 +25,8 @@ OpIndex SeenLater(const HistoryIndex& index, OpIndex reader, Tag tag) {
 const FinalReplica* HeldAtTheEnd(const History& history, KeyId key, Tag tag) {
   for (const FinalReplica& replica : history.final_state().replicas) {
     if (!replica.reachable || !replica.authoritative) continue;
-    const auto at = std::lower_bound(
-        replica.entries.begin(), replica.entries.end(), key,
+    const auto at = absl::c_lower_bound(
+        replica.entries, key,
         [](const FinalEntry& e, KeyId k) { return e.key < k; });
     if (at != replica.entries.end() && at->key == key && at->tag == tag) {
       return &replica;
@@ -42,7 +41,7 @@ std::string TwoLeaders(const History& history, std::int64_t ns) {
   std::vector<NameId> nodes;
   for (const NodeEvent& event : history.node_events()) {
     if (event.ns > ns || event.kind != NodeEventKind::kLeader) continue;
-    if (std::find(nodes.begin(), nodes.end(), event.node) == nodes.end()) {
+    if (!absl::c_linear_search(nodes, event.node)) {
       nodes.push_back(event.node);
     }
   }
@@ -148,8 +147,8 @@ bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim) {
   // group. So a read at the level "lease" or "leader" may come from a leader
   // that was replaced.
   const bool grouped =
-      std::any_of(history.group_roles().begin(), history.group_roles().end(),
-                  [](const GroupRole& role) { return role.group > 1; });
+      absl::c_any_of(history.group_roles(),
+                     [](const GroupRole& role) { return role.group > 1; });
   if (grouped && (late.read_given == ReadLevel::kLease ||
                   late.read_given == ReadLevel::kLeader)) {
     return false;

@@ -1,7 +1,8 @@
 #include "reports/check/facts/index.h"
 
-#include <algorithm>
 #include <tuple>
+
+#include "absl/algorithm/container.h"
 
 namespace wringer::reports {
 
@@ -18,7 +19,7 @@ HistoryIndex::HistoryIndex(const History& history) : history_(history) {
   for (KeyId k = 0; k < key_count; ++k) {
     if (begin_[k + 1] > begin_[k]) keys_.push_back(k);
   }
-  std::sort(keys_.begin(), keys_.end(), [this](KeyId a, KeyId b) {
+  absl::c_sort(keys_, [this](KeyId a, KeyId b) {
     return std::tuple(OnKey(b).size(), a) < std::tuple(OnKey(a).size(), b);
   });
   IndexIds();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
+
 namespace wringer::reports {
 
 NewerVersions::NewerVersions(const HistoryIndex& index)
@@ -32,10 +34,8 @@ NewerVersions::NewerVersions(const HistoryIndex& index)
 
 template <typename Position>
 void NewerVersions::Order(std::vector<Entry<Position>>* entries) {
-  std::sort(entries->begin(), entries->end(),
-            [](const Entry<Position>& a, const Entry<Position>& b) {
-              return a.at < b.at;
-            });
+  absl::c_sort(*entries, [](const Entry<Position>& a,
+                            const Entry<Position>& b) { return a.at < b.at; });
   for (std::size_t i = entries->size(); i > 1; --i) {
     Entry<Position>& entry = (*entries)[i - 2];
     entry.known = std::min(entry.known, (*entries)[i - 1].known);
@@ -45,8 +45,8 @@ void NewerVersions::Order(std::vector<Entry<Position>>* entries) {
 template <typename Position>
 bool NewerVersions::AnyAfter(const std::vector<Entry<Position>>& entries,
                              const Position& position, std::uint64_t before) {
-  const auto after = std::partition_point(
-      entries.begin(), entries.end(),
+  const auto after = absl::c_partition_point(
+      entries,
       [&](const Entry<Position>& entry) { return entry.at <= position; });
   return after != entries.end() && after->known < before;
 }

@@ -1,7 +1,8 @@
 #include "reports/check/search/foresight.h"
 
-#include <algorithm>
 #include <tuple>
+
+#include "absl/algorithm/container.h"
 
 namespace wringer::reports {
 
@@ -32,8 +33,8 @@ Foresight::Foresight(const SequentialModel& model, const Timeline& timeline)
     return std::tuple(by_state ? a.state : 0, a.call) <
            std::tuple(by_state ? b.state : 0, b.call);
   };
-  std::sort(demands_.begin(), demands_.end(), order);
-  std::sort(supplies_.begin(), supplies_.end(), order);
+  absl::c_sort(demands_, order);
+  absl::c_sort(supplies_, order);
   first_return_.resize(demands_.size());
   for (std::size_t i = demands_.size(); i-- > 0;) {
     first_return_[i] = static_cast<std::uint32_t>(i);
@@ -52,20 +53,18 @@ bool Foresight::NeededLater(StateId state, std::uint32_t event) const {
     return std::tuple(item.state, item.call) < key;
   };
   const auto key = std::tuple(state, event);
-  const auto demand =
-      std::lower_bound(demands_.begin(), demands_.end(), key, before);
+  const auto demand = absl::c_lower_bound(demands_, key, before);
   if (demand == demands_.end() || demand->state != state) return false;
   const auto place = static_cast<std::size_t>(demand - demands_.begin());
   const std::uint32_t ret = demands_[first_return_[place]].ret;
-  const auto supply =
-      std::lower_bound(supplies_.begin(), supplies_.end(), key, before);
+  const auto supply = absl::c_lower_bound(supplies_, key, before);
   return supply == supplies_.end() || supply->state != state ||
          supply->call > ret;
 }
 
 const Foresight::Demand* Foresight::NextDemand(std::uint32_t event) const {
-  const auto demand = std::lower_bound(
-      demands_.begin(), demands_.end(), event,
+  const auto demand = absl::c_lower_bound(
+      demands_, event,
       [](const Demand& d, std::uint32_t e) { return d.call < e; });
   if (demand == demands_.end()) return nullptr;
   const auto place = static_cast<std::size_t>(demand - demands_.begin());
@@ -74,8 +73,8 @@ const Foresight::Demand* Foresight::NextDemand(std::uint32_t event) const {
 
 bool Foresight::RestoredBetween(std::uint32_t from, std::uint32_t to,
                                 StateId wanted) const {
-  auto supply = std::lower_bound(
-      supplies_.begin(), supplies_.end(), from,
+  auto supply = absl::c_lower_bound(
+      supplies_, from,
       [](const Supply& s, std::uint32_t e) { return s.call < e; });
   for (; supply != supplies_.end() && supply->call < to; ++supply) {
     if (model_.GrowsInto(supply->state, wanted)) return true;

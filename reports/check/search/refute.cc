@@ -4,6 +4,9 @@
 #include <cstdint>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
+#include "reports/history/sort_by.h"
+
 namespace wringer::reports {
 namespace {
 
@@ -42,10 +45,7 @@ class Refuter {
       makers_.push_back({state, After(op.call), ret, &op, ret});
       if (!op.optional) replacers_.push_back(&op);
     }
-    std::sort(makers_.begin(), makers_.end(),
-              [](const Maker& a, const Maker& b) {
-                return std::tie(a.state, a.call) < std::tie(b.state, b.call);
-              });
+    SortBy(makers_, [](const Maker& a) { return std::tie(a.state, a.call); });
     for (std::size_t i = 1; i < makers_.size(); ++i) {
       Maker& maker = makers_[i];
       const Maker& before = makers_[i - 1];
@@ -72,14 +72,12 @@ class Refuter {
   // replaced. Sets reader, maker (null: the initial state) and replacer.
   bool Overtaken(const SearchOp** reader, const SearchOp** maker,
                  const SearchOp** replacer) {
-    std::sort(readers_.begin(), readers_.end(),
-              [](const SearchOp* a, const SearchOp* b) {
-                return std::tie(a->call, a->ret) < std::tie(b->call, b->ret);
-              });
-    std::sort(replacers_.begin(), replacers_.end(),
-              [](const SearchOp* a, const SearchOp* b) {
-                return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
-              });
+    absl::c_sort(readers_, [](const SearchOp* a, const SearchOp* b) {
+      return std::tie(a->call, a->ret) < std::tie(b->call, b->ret);
+    });
+    absl::c_sort(replacers_, [](const SearchOp* a, const SearchOp* b) {
+      return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
+    });
     *reader = nullptr;
     std::size_t over = 0;
     for (const SearchOp* op : readers_) {
@@ -108,11 +106,10 @@ class Refuter {
   // none.
   const Maker* LastMaker(const SearchOp& op) const {
     const auto key = std::tuple(model_.Needs(op.action), After(op.ret));
-    const auto after =
-        std::upper_bound(makers_.begin(), makers_.end(), key,
-                         [](const auto& wanted, const Maker& maker) {
-                           return wanted < std::tuple(maker.state, maker.call);
-                         });
+    const auto after = absl::c_upper_bound(
+        makers_, key, [](const auto& wanted, const Maker& maker) {
+          return wanted < std::tuple(maker.state, maker.call);
+        });
     if (after == makers_.begin()) return nullptr;
     const Maker& maker = *(after - 1);
     return maker.state == std::get<0>(key) ? &maker : nullptr;
@@ -165,14 +162,12 @@ class StringRefuter {
       if (!op.optional) changes_.push_back(&op);
       if (model.Makes(op.action) != kNoState) puts_.push_back(&op);
     }
-    std::sort(reads_.begin(), reads_.end(),
-              [](const SearchOp* a, const SearchOp* b) {
-                return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
-              });
-    std::sort(changes_.begin(), changes_.end(),
-              [](const SearchOp* a, const SearchOp* b) {
-                return std::tie(b->call, b->ret) < std::tie(a->call, a->ret);
-              });
+    absl::c_sort(reads_, [](const SearchOp* a, const SearchOp* b) {
+      return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
+    });
+    absl::c_sort(changes_, [](const SearchOp* a, const SearchOp* b) {
+      return std::tie(b->call, b->ret) < std::tie(a->call, a->ret);
+    });
   }
 
   // Finds the earliest-returning read that lacks a write. Sets `*reader` to the
@@ -195,9 +190,8 @@ class StringRefuter {
     const StateId seen = model_.Needs(read.action);
     // The latest return of a put that the read may have seen.
     Time put = 0;
-    bool known = std::any_of(
-        initial_.begin(), initial_.end(),
-        [&](StateId state) { return model_.GrowsInto(state, seen); });
+    bool known = absl::c_any_of(
+        initial_, [&](StateId state) { return model_.GrowsInto(state, seen); });
     steps_ += puts_.size();
     for (const SearchOp* op : puts_) {
       if (op->call > read.ret ||

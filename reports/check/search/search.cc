@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/search/breadth_first.h"
 #include "reports/check/search/depth_first.h"
@@ -89,10 +90,9 @@ void Localize(SequentialModel* model, const std::vector<SearchOp>& ops,
   for (const SearchOp& op : ops) {
     if (!op.optional) returns.push_back(&op);
   }
-  std::sort(returns.begin(), returns.end(),
-            [](const SearchOp* a, const SearchOp* b) {
-              return std::tie(a->ret, a->source) < std::tie(b->ret, b->source);
-            });
+  absl::c_sort(returns, [](const SearchOp* a, const SearchOp* b) {
+    return std::tie(a->ret, a->source) < std::tie(b->ret, b->source);
+  });
   const auto illegal = [&](std::size_t last) {
     const SearchResult found =
         Decide(model, PrefixOf(ops, returns[last]->ret), initial, budget,

@@ -10,6 +10,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -42,7 +43,7 @@ class Shrinker {
     for (const SearchOp& op : out_.ops) {
       if (op.call <= failed_call_) calls.push_back(op.call);
     }
-    std::sort(calls.begin(), calls.end());
+    absl::c_sort(calls);
     calls.erase(std::unique(calls.begin(), calls.end()), calls.end());
     for (std::size_t back = 1; back < calls.size(); back *= 2) {
       if (CutAt(calls[calls.size() - back])) return;
@@ -68,7 +69,7 @@ class Shrinker {
       const StateId made = model_.Makes(op.action);
       if (made != kNoState) values.push_back(made);
     }
-    std::sort(values.begin(), values.end());
+    absl::c_sort(values);
     values.erase(std::unique(values.begin(), values.end()), values.end());
     for (const StateId value : values) {
       if (left_ == 0) return;
@@ -149,17 +150,16 @@ class Shrinker {
     }
     if (newest == nullptr) *states = out_.initial;
     for (const SearchOp* op : last) states->push_back(model_.Makes(op->action));
-    std::sort(states->begin(), states->end());
+    absl::c_sort(*states);
     states->erase(std::unique(states->begin(), states->end()), states->end());
     // Writes that had returned are removed from the result, so report them in
     // `makers` as the origin of the states.
     std::erase_if(last, [moment](const SearchOp* op) {
       return op->optional || op->ret >= moment;
     });
-    std::sort(
-        last.begin(), last.end(), [](const SearchOp* a, const SearchOp* b) {
-          return std::tie(b->ret, a->source) < std::tie(a->ret, b->source);
-        });
+    absl::c_sort(last, [](const SearchOp* a, const SearchOp* b) {
+      return std::tie(b->ret, a->source) < std::tie(a->ret, b->source);
+    });
     for (std::size_t i = 0; i < last.size() && i < 2; ++i) {
       makers->push_back(last[i]->source);
     }
@@ -224,10 +224,8 @@ Shrunk ShrinkFailure(SequentialModel* model, const std::vector<SearchOp>& ops,
                      const std::vector<StateId>& initial,
                      const SearchResult& failure, const SearchBudget& budget) {
   Shrunk shrunk{.ops = ops, .initial = initial, .failure = failure};
-  std::sort(shrunk.ops.begin(), shrunk.ops.end(),
-            [](const SearchOp& a, const SearchOp& b) {
-              return std::tie(a.call, a.source) < std::tie(b.call, b.source);
-            });
+  SortBy(shrunk.ops,
+         [](const SearchOp& a) { return std::tie(a.call, a.source); });
   if (failure.refutation != Refutation::kNone) {
     KeepProof(failure, &shrunk);
     return shrunk;

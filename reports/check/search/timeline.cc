@@ -1,11 +1,12 @@
 #include "reports/check/search/timeline.h"
 
-#include <algorithm>
 #include <numeric>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "reports/check/search/usefulness.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 
@@ -47,23 +48,20 @@ void Timeline::AddOps(const SequentialModel& model,
 void Timeline::SortEvents() {
   // At equal times calls come before returns. So an operation that is called
   // exactly when another one returns is concurrent with it.
-  std::sort(events_.begin(), events_.end(), [](const Event& a, const Event& b) {
-    return std::tie(a.time, a.is_return, a.op) <
-           std::tie(b.time, b.is_return, b.op);
-  });
+  SortBy(events_,
+         [](const Event& a) { return std::tie(a.time, a.is_return, a.op); });
   for (std::size_t i = 0; i < classes_.size(); ++i) {
-    const auto dead = std::lower_bound(
-        events_.begin(), events_.end(), last_use_[i],
+    const auto dead = absl::c_lower_bound(
+        events_, last_use_[i],
         [](const Event& e, std::uint64_t time) { return e.time < time; });
     classes_[i].dead_from = static_cast<std::uint32_t>(dead - events_.begin());
   }
   deaths_.resize(classes_.size());
   std::iota(deaths_.begin(), deaths_.end(), 0u);
-  std::sort(deaths_.begin(), deaths_.end(),
-            [this](std::uint32_t a, std::uint32_t b) {
-              return std::tie(classes_[a].dead_from, a) <
-                     std::tie(classes_[b].dead_from, b);
-            });
+  absl::c_sort(deaths_, [this](std::uint32_t a, std::uint32_t b) {
+    return std::tie(classes_[a].dead_from, a) <
+           std::tie(classes_[b].dead_from, b);
+  });
 }
 
 void Timeline::AssignSlots() {
@@ -93,11 +91,10 @@ void Timeline::FindTwins() {
   for (std::uint32_t i = 0; i < ops_.size(); ++i) {
     if (ops_[i].unknown_class == kNone && !ops_[i].pure) order.push_back(i);
   }
-  std::sort(order.begin(), order.end(),
-            [this](std::uint32_t a, std::uint32_t b) {
-              return std::tie(ops_[a].action, ops_[a].ret, a) <
-                     std::tie(ops_[b].action, ops_[b].ret, b);
-            });
+  absl::c_sort(order, [this](std::uint32_t a, std::uint32_t b) {
+    return std::tie(ops_[a].action, ops_[a].ret, a) <
+           std::tie(ops_[b].action, ops_[b].ret, b);
+  });
   for (std::size_t i = 1; i < order.size(); ++i) {
     if (ops_[order[i]].action == ops_[order[i - 1]].action) {
       ops_[order[i]].twin = order[i - 1];

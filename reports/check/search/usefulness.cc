@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
+
 namespace wringer::reports {
 
 Usefulness::Usefulness(const SequentialModel& model,
@@ -27,7 +29,7 @@ Usefulness::Usefulness(const SequentialModel& model,
   }
   // Begin with the last operation: then few passes are enough for chains of
   // unknown compare-and-sets.
-  std::reverse(unknown.begin(), unknown.end());
+  absl::c_reverse(unknown);
   for (bool changed = true; changed;) {
     changed = false;
     for (const SearchOp* op : unknown) {

@@ -1,8 +1,8 @@
 #include "sim/oracle/election/commit_oracle.h"
 
-#include <algorithm>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "sim/oracle/position_text.h"
@@ -61,9 +61,8 @@ bool CommitOracle::WasLost(NodeId node,
 // If true, a leader of a later term may lack the last committed entry, and may
 // have replaced it on other nodes.
 bool CommitOracle::LostSilently() const {
-  return std::any_of(nodes_.begin(), nodes_.end(), [this](NodeId one) {
-    return losses_->Of(one) >= committed_;
-  });
+  return absl::c_any_of(
+      nodes_, [this](NodeId one) { return losses_->Of(one) >= committed_; });
 }
 
 void CommitOracle::Check() {
@@ -169,8 +168,7 @@ bool CommitOracle::Majority(const replication::Status& status,
   for (const auto* set : {&status.voters, &status.voters_next}) {
     std::size_t won = 0;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      const bool counts =
-          std::find(set->begin(), set->end(), nodes_[i]) != set->end();
+      const bool counts = absl::c_linear_search(*set, nodes_[i]);
       won += counts && votes(i);
     }
     if (!set->empty() && won < set->size() / 2 + 1) return false;

@@ -1,9 +1,9 @@
 #include "sim/oracle/election/majority_oracle.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -104,9 +104,8 @@ void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
 bool MajorityOracle::Majority(const Voters& voters, LogPosition entry) const {
   if (voters.now.empty()) return false;
   for (const auto* set : {&voters.now, &voters.next}) {
-    const auto held =
-        std::count_if(set->begin(), set->end(),
-                      [&](NodeId voter) { return Holds(voter, entry); });
+    const auto held = absl::c_count_if(
+        *set, [&](NodeId voter) { return Holds(voter, entry); });
     if (!set->empty() && std::size_t(held) < set->size() / 2 + 1) return false;
   }
   return true;

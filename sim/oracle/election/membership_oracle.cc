@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/replication/log_view.h"
@@ -70,7 +71,7 @@ auto MembershipOracle::VotersBy(const replication::LogView& log) const
 bool MembershipOracle::CountsOn(NodeId node) const {
   const auto votes = [node](const Voters& voters) {
     const auto in = [node](const std::vector<NodeId>& nodes) {
-      return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+      return absl::c_linear_search(nodes, node);
     };
     return in(voters.now) || in(voters.next);
   };

@@ -1,7 +1,6 @@
 #include "sim/oracle/election/vote_oracle.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -63,9 +62,8 @@ void VoteOracle::CheckElected(NodeId leader,
   ++checked_;
   for (const auto* set : {&status.voters, &status.voters_next}) {
     if (set->empty()) continue;
-    const auto votes = std::count_if(
-        set->begin(), set->end(),
-        [&](NodeId node) { return VotedFor(node, status.term, leader); });
+    const auto votes = absl::c_count_if(
+        *set, [&](NodeId node) { return VotedFor(node, status.term, leader); });
     const std::size_t majority = set->size() / 2 + 1;
     if (static_cast<std::size_t>(votes) >= majority) continue;
     log_->Add(
@@ -77,7 +75,7 @@ void VoteOracle::CheckElected(NodeId leader,
 
 bool VoteOracle::VotedFor(NodeId voter, Term term, NodeId candidate) {
   const std::vector<Vote>& votes = voters_[voter].votes;
-  return std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
+  return absl::c_any_of(votes, [&](const Vote& vote) {
     return vote.durable && vote.term == term && vote.candidate == candidate;
   });
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/replication/dotted.h"
 
 namespace wringer::sim {
@@ -59,7 +60,7 @@ void ConflictOracle::NoteDropped(const Held& held, const Versioned& next,
   const std::vector<Version> left = replication::RegistersIn(next);
   Known known = replication::SeenBy(next);
   for (const Version& value : replication::RegistersIn(held.value)) {
-    const bool stays = std::find(left.begin(), left.end(), value) != left.end();
+    const bool stays = absl::c_linear_search(left, value);
     if (!stays && known[value.node] < value.time) key->dropped.insert(value);
   }
 }
@@ -111,29 +112,25 @@ std::uint64_t ConflictOracle::CountRevived(const Key& key,
   if (key.came.empty() || key.held.empty()) return 0;
   const std::vector<Version> left = replication::RegistersIn(ValueAtEnd(key));
   const auto forgotten = [&](const Version& value) {
-    return std::any_of(
-        key.collected.begin(), key.collected.end(), [&](const Held& tombstone) {
-          const auto seen = tombstone.known.find(value.node);
-          return seen != tombstone.known.end() && seen->second >= value.time;
-        });
+    return absl::c_any_of(key.collected, [&](const Held& tombstone) {
+      const auto seen = tombstone.known.find(value.node);
+      return seen != tombstone.known.end() && seen->second >= value.time;
+    });
   };
   const auto replaced = [&](const Version& value) {
     return !forgotten(value) &&
-           std::any_of(key.answered.begin(), key.answered.end(),
-                       [&](const Version& write) {
-                         const auto call = called.find(write.op);
-                         const auto store = key.came.find(write.node);
-                         if (write == value || call == called.end() ||
-                             store == key.came.end() ||
-                             damaged_.contains(write.node)) {
-                           return false;
-                         }
-                         const auto came = store->second.find(value);
-                         return came != store->second.end() &&
-                                came->second < call->second;
-                       });
+           absl::c_any_of(key.answered, [&](const Version& write) {
+             const auto call = called.find(write.op);
+             const auto store = key.came.find(write.node);
+             if (write == value || call == called.end() ||
+                 store == key.came.end() || damaged_.contains(write.node)) {
+               return false;
+             }
+             const auto came = store->second.find(value);
+             return came != store->second.end() && came->second < call->second;
+           });
   };
-  return std::uint64_t(std::count_if(left.begin(), left.end(), replaced));
+  return std::uint64_t(absl::c_count_if(left, replaced));
 }
 
 WriteConflicts ConflictOracle::Count(const CalledAt& called) const {

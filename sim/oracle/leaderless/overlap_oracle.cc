@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "sim/core/node_runtime.h"
@@ -92,8 +93,8 @@ OverlapOracle::Version OverlapOracle::VersionOf(OpId op) const {
 
 OverlapOracle::Version OverlapOracle::At(const std::vector<Since>& values,
                                          std::uint64_t at) {
-  const auto after = std::upper_bound(
-      values.begin(), values.end(), at,
+  const auto after = absl::c_upper_bound(
+      values, at,
       [](std::uint64_t event, const Since& s) { return event < s.event; });
   return after == values.begin() ? Version() : std::prev(after)->version;
 }
@@ -102,8 +103,8 @@ OverlapOracle::Version OverlapOracle::Least(const std::vector<Since>& values,
                                             std::uint64_t from,
                                             std::uint64_t to) {
   Version least = At(values, from);
-  auto next = std::upper_bound(
-      values.begin(), values.end(), from,
+  auto next = absl::c_upper_bound(
+      values, from,
       [](std::uint64_t event, const Since& s) { return event < s.event; });
   for (; next != values.end() && next->event <= to; ++next) {
     least = std::min(least, next->version);
@@ -115,8 +116,7 @@ bool OverlapOracle::JudgeRead(const Answer& read) {
   const Copies& copies = Of(read.key);
   // The read may have asked one owner before a tombstone arrived there, and
   // another after it had removed that tombstone.
-  const auto removal = std::lower_bound(copies.removals.begin(),
-                                        copies.removals.end(), read.called);
+  const auto removal = absl::c_lower_bound(copies.removals, read.called);
   if (removal != copies.removals.end() && *removal <= read.answered)
     return false;
   const Version met = Least(copies.met, read.called, read.answered);
@@ -138,8 +138,8 @@ bool OverlapOracle::JudgeWrite(const Answer& write) const {
   if (version < At(copies->second.acknowledged, write.called)) return false;
   const std::vector<Copy>& held = copies->second.held;
   return !copies->second.removals.empty() ||
-         std::any_of(held.begin(), held.end(),
-                     [&](const Copy& copy) { return copy.version >= version; });
+         absl::c_any_of(
+             held, [&](const Copy& copy) { return copy.version >= version; });
 }
 
 }  // namespace wringer::sim

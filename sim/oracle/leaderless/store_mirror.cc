@@ -83,7 +83,7 @@ void StoreMirror::Compare(Slice key) {
     const Held* held = Find(owner, key);
     versions_.push_back(held == nullptr ? Version{} : held->version);
   }
-  const Version newest = *std::max_element(versions_.begin(), versions_.end());
+  const Version newest = *absl::c_max_element(versions_);
   bool apart = false;
   for (std::size_t i = 0; i < versions_.size(); ++i) {
     const bool behind = versions_[i] < newest;
@@ -133,7 +133,7 @@ bool StoreMirror::AgreeAmong(const std::set<NodeId>& nodes) const {
       first = version;
     }
   }
-  return std::all_of(nodes.begin(), nodes.end(), [&](NodeId node) {
+  return absl::c_all_of(nodes, [&](NodeId node) {
     const Store* const store = stores_.Find(node);
     return store == nullptr || Delivered(*store, &nodes);
   });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/oracle/position_text.h"
 
@@ -18,8 +19,7 @@ void AdmissionOracle::OnView(const replica::ViewInstalled& installed) {
   view_ = *installed.view;
   if (view_.primary == kNoNode || view_.primary != before.primary) return;
   for (const NodeId node : view_.in_sync) {
-    const bool was_in =
-        std::binary_search(before.in_sync.begin(), before.in_sync.end(), node);
+    const bool was_in = absl::c_binary_search(before.in_sync, node);
     if (!was_in) CheckAdmitted(node, view_.epoch);
   }
 }

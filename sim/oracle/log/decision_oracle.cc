@@ -1,7 +1,6 @@
 #include "sim/oracle/log/decision_oracle.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/txn/step.h"
 #include "engine/wire/messages.h"
@@ -14,10 +13,9 @@ namespace {
 // pin, a leader later ends the pin as an aborted transaction.
 bool IsPin(const txn::Step& step) {
   const auto& expects = step.part.expects;
-  return std::any_of(expects.begin(), expects.end(),
-                     [](const txn::Expect& expect) {
-                       return expect.kind == txn::Expect::Kind::kNoWriter;
-                     });
+  return absl::c_any_of(expects, [](const txn::Expect& expect) {
+    return expect.kind == txn::Expect::Kind::kNoWriter;
+  });
 }
 
 }  // namespace

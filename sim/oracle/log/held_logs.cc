@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
+
 namespace wringer::sim {
 
 void HeldLogs::OnAppended(const replica::EntriesAppended& appended) {
@@ -64,14 +66,13 @@ bool HeldLogs::Holds(NodeId node, LogPosition entry) const {
     const auto held = copy.durable.find(entry.term);
     return held != copy.durable.end() && held->second >= entry.index;
   }
-  return std::any_of(copy.durable.begin(), copy.durable.end(),
-                     [&](const auto& h) { return h.second >= entry.index; });
+  return absl::c_any_of(copy.durable,
+                        [&](const auto& h) { return h.second >= entry.index; });
 }
 
 std::size_t HeldLogs::Copies(LogPosition entry) const {
-  return std::size_t(
-      std::count_if(replicas_.begin(), replicas_.end(),
-                    [&](NodeId node) { return Holds(node, entry); }));
+  return std::size_t(absl::c_count_if(
+      replicas_, [&](NodeId node) { return Holds(node, entry); }));
 }
 
 Term HeldLogs::TermAt(NodeId node, LogIndex index) const {

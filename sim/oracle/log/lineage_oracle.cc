@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
 #include "engine/txn/batch.h"
@@ -104,8 +105,7 @@ void LineageOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   if (index == 0 || standing == last_executed_.end()) return;
   const Place place = Ancestor(standing->second, index);
   if (place == kUnknown) return;
-  auto op =
-      std::lower_bound(ops_.begin(), ops_.end(), std::pair(place, OpId()));
+  auto op = absl::c_lower_bound(ops_, std::pair(place, OpId()));
   if (op == ops_.end() || op->first != place) {
     answered_.emplace_back(answer.version.op, place);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
+
 namespace wringer::sim {
 
 void TermRuns::Restart(LogPosition base) {
@@ -42,9 +44,8 @@ Term TermRuns::TermAt(LogIndex index) const {
 
 const TermRuns::Run* TermRuns::Find(LogIndex index) const {
   if (!runs_.empty() && index >= runs_.back().first) return &runs_.back();
-  const auto after = std::upper_bound(
-      runs_.begin(), runs_.end(), index,
-      [](LogIndex i, const Run& run) { return i < run.first; });
+  const auto after = absl::c_upper_bound(
+      runs_, index, [](LogIndex i, const Run& run) { return i < run.first; });
   return after == runs_.begin() ? nullptr : &*std::prev(after);
 }
 
