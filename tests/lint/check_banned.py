@@ -13,7 +13,8 @@ HASH_TABLE = re.compile(
 RANGE_FOR = re.compile(r"\bfor\s*\([^;(){}]*[^:]:\s*(?:this->|\w+(?:\.|->))*"
                        r"(\w+)\s*\)")
 BEGIN_OF = re.compile(r"\b(\w+)\s*(?:\.|->)\s*c?begin\s*\(")
-DRAW = r"\b(?:Next|Below|Between|Chance|Exponential)\s*\("
+DRAW = (r"\b(?:Next|Below|Between|Chance|Exponential)\s*\("
+        r"|\bdraw_?(?:\.|->)\w+\s*\(|[&(,]\s*draw(?=\s*[,)])")
 SIMULATED = ("engine/", "sim/")
 
 
