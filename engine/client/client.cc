@@ -58,7 +58,10 @@ Client::Client(const ClientOptions& options, env::Env* env,
       env_(env),
       sink_(sink),
       backoff_(env->Stream(Purpose("client.backoff"))),
-      router_(options_, env->self, env->Stream(Purpose("client.route"))) {
+      router_(options_, env->self, env->Stream(Purpose("client.route"))),
+      token_(options.shared_tokens == nullptr
+                 ? own_token_
+                 : (*options.shared_tokens)[options.group]) {
   WR_CHECK(Validate(options).ok());
 }
 

@@ -140,7 +140,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   std::uint32_t generation_ = 0;  // number of sessions opened so far
   bool registered_ = false;
   RequestSeq next_seq_{1};
-  wire::SessionToken token_;
+  wire::SessionToken own_token_;
+  wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.
   absl::btree_map<NodeId, std::uint32_t> boots_;

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "engine/wire/levels.h"
+#include "engine/wire/messages.h"
 
 namespace wringer::client {
 
@@ -20,6 +22,10 @@ enum class ReadRouting : std::uint8_t {
   kHome,    // to the same node every time, until it fails to answer
   kSpread,  // to a random node for each operation
 };
+
+// The newest state of each group that some clients have seen (client.h, rule
+// 5).
+using SessionTokens = std::map<GroupId, wire::SessionToken>;
 
 struct ClientOptions {
   std::uint64_t cluster = 0;
@@ -37,6 +43,9 @@ struct ClientOptions {
   // If true, reads that any replica may answer are sent before the session is
   // open, so that a node without a majority can still answer them.
   bool reads_before_session = false;
+  // If not null, the client keeps its token here. Clients that share this map
+  // count as one for the read level `session`. It must outlive them.
+  SessionTokens* shared_tokens = nullptr;
   // Write level for opening a session. The model must support it.
   wire::WriteLevel register_level;
   // Counts the starts of this client, from 1, so that session ids never repeat.

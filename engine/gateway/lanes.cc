@@ -6,11 +6,14 @@
 
 namespace wringer::gateway {
 
-Lanes::Lanes(const client::ShardedOptions& options,
-             std::vector<env::Env*> parties, OpId first_op, OpId first_txn)
+Lanes::Lanes(client::ShardedOptions options, std::vector<env::Env*> parties,
+             OpId first_op, OpId first_txn)
     : next_op_(first_op) {
   constexpr std::uint64_t kTransactionsOfLane = std::uint64_t{1} << 32;
   WR_CHECK(!parties.empty());
+  // With several groups, a connection keeps its lane. Sharing would only make
+  // its reads wait for the writes of more connections.
+  if (options.groups.empty()) options.client.shared_tokens = &tokens_;
   client::CompletionSink* const sink = this;
   for (env::Env* party : parties) {
     clients_.push_back(std::make_unique<client::SpreadClient>(

@@ -3,6 +3,10 @@
 //
 // There are several lanes to keep session records small: each command rewrites
 // its session's whole record, including all unacknowledged answers.
+//
+// The operations of one connection may use different lanes (shortcuts.h). So
+// all lanes share their tokens: a read of level `session` sees all that any
+// lane has written or read.
 #ifndef WR_ENGINE_GATEWAY_LANES_H_
 #define WR_ENGINE_GATEWAY_LANES_H_
 
@@ -24,7 +28,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
   // message bus. `first_op` starts a range of operation ids that no other
   // process and no earlier start of this process uses. `first_txn` starts such
   // a range for transactions.
-  Lanes(const client::ShardedOptions& options, std::vector<env::Env*> parties,
+  Lanes(client::ShardedOptions options, std::vector<env::Env*> parties,
         OpId first_op, OpId first_txn);
 
   void Start();
@@ -48,6 +52,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
   client::SpreadClient& Take(std::uint64_t spread, OperationSink* sink,
                              client::Operation* operation);
 
+  client::SessionTokens tokens_;
   std::vector<std::unique_ptr<client::SpreadClient>> clients_;
   OpId next_op_;
   absl::flat_hash_map<OpId, OperationSink*> waiting_;  // look-up only

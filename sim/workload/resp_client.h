@@ -5,9 +5,10 @@
 //                                              client::SpreadClient ──> bus
 //
 // The gateway runs inside the simulated client, just as it runs inside the node
-// in a real process, so only the sockets are missing. Operations that are
-// submitted in one event are sent together, sometimes as a transaction. Their
-// bytes arrive in pieces, and sometimes the connection breaks.
+// in a real process. Missing are the sockets, and the parts that serve many
+// connections together: gateway::Lanes and gateway::Shortcuts. Operations that
+// are submitted in one event are sent together, sometimes as a transaction.
+// Their bytes arrive in pieces, and sometimes the connection breaks.
 //
 // The outcome and the value of an operation are taken from the RESP reply. So a
 // wrong reply, or the reply to another command, is recorded in the history.

@@ -18,7 +18,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Client, Node  # noqa: E402
+from real_cluster import Client, Node, free_ports  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -178,6 +178,52 @@ class GroupsTest(unittest.TestCase):
             self.node = self.start()
             held = self.node.cli("MGET", "a", "n", "z").split("\n")
             self.assertEqual(len(set(held)), 1, held)
+
+
+class ThreeNodesTest(unittest.TestCase):
+    def connect_to_new_nodes(self, split_at):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        base = free_ports()
+        members = " ".join(f"n{n}=127.0.0.1:{base + 10 + n}" for n in (1, 2, 3))
+        config = pathlib.Path(folder.name, "node.toml")
+        config.write_text(f'members = "{members}"\nsplit_at = "{split_at}"\n',
+                          encoding="utf-8")
+        folders = [f"{folder.name}/n{n}" for n in (1, 2, 3)]
+        for number, data in enumerate(folders, 1):
+            like = ["--like", folders[0]] if number > 1 else []
+            subprocess.run([WRINGERD, "format", "--data", data, "--node",
+                            str(number), "--config", config, *like],
+                           check=True, capture_output=True, timeout=100)
+
+        def connect(data):
+            node = Node(WRINGERD, data)
+            self.addCleanup(node.end, signal.SIGKILL)
+            client = Client(int(node.port))
+            self.addCleanup(client.close)
+            return client
+
+        # A node serves only when a majority runs, so start them together.
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            return list(pool.map(connect, folders))
+
+    def read_own_writes(self, split_at):
+        for node, client in enumerate(self.connect_to_new_nodes(split_at)):
+            self.assertEqual(client.ask("READONLY"), "OK")
+            for turn in range(10):
+                one, two = f"{node}.{turn}", f"{node}-{turn}"
+                self.assertEqual(client.ask("SET", "a", one), "OK")
+                self.assertEqual(client.ask("GET", "a"), one)
+                self.assertEqual(client.ask("MSET", "a", two, "z", two), "OK")
+                self.assertEqual(client.ask("MGET", "a", "z"), [two, two])
+                self.assertEqual(client.ask("MSET", "b" + one, "", "y" + one, ""), "OK")
+                self.assertEqual(client.ask("KEYS", "?" + one), ["b" + one, "y" + one])
+
+    def test_readonly_reads_its_own_writes_in_one_group(self):
+        self.read_own_writes("")
+
+    def test_readonly_reads_its_own_writes_in_two_groups(self):
+        self.read_own_writes("m")
 
 
 if __name__ == "__main__":

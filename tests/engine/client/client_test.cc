@@ -431,6 +431,19 @@ TEST_F(ClientTest, CarriesTheGreatestTokenItHasSeen) {
   EXPECT_EQ(Take().request.token.index, LogIndex{40});
 }
 
+TEST_F(ClientTest, SharesItsTokenWithTheOtherClientsOfItsGroup) {
+  SessionTokens tokens;
+  options_.shared_tokens = &tokens;
+  Start();
+  tokens[options_.group].index = LogIndex{40};
+  tokens[kClusterGroup].index = LogIndex{90};
+  Submit(1, wire::OpKind::kGet);
+  const Sent get = Take();
+  EXPECT_EQ(get.request.token.index, LogIndex{40});
+  Answer(get, Outcome::kOk, kNoNode, LogIndex{50});
+  EXPECT_EQ(tokens[options_.group].index, LogIndex{50});
+}
+
 TEST_F(ClientTest, ADuplicatedAnswerIsReportedOnce) {
   Start();
   Submit(1);
