@@ -58,6 +58,12 @@ void UnknownSubcommand(Slice command, Slice word, Writer& out) {
                          "' of ", command));
 }
 
+// ACL SETUSER and CONFIG SET requirepass are refused, but clients send them.
+bool MayHavePassword(resp::CommandId id) {
+  return id == resp::CommandId::kAuth || id == resp::CommandId::kHello ||
+         id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;
+}
+
 }  // namespace
 
 std::string Connection::Answer(const CommandInfo& command) {
@@ -512,6 +518,10 @@ void Connection::ShowSlow(Writer& out) {
 
 void Connection::NoteWords() {
   if (!run_.empty() || !gateway_->slow.on()) return;
+  if (MayHavePassword(named_->id)) {
+    words_ = {std::string(parser_[0]), "(redacted)"};
+    return;
+  }
   const std::size_t size = parser_.size();
   const bool cut = size > SlowLog::kMostWords;
   const std::size_t kept = cut ? SlowLog::kMostWords - 1 : size;

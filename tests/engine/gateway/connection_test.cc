@@ -157,6 +157,18 @@ TEST(SlowLog, KeepsWhatTookLong) {
   EXPECT_EQ(client.Ask({"SLOWLOG", "GET"}), "*0\r\n");
 }
 
+TEST(SlowLog, ShowsNoPassword) {
+  FakeClient client;
+  client.Ask({"CONFIG", "SET", "slowlog-log-slower-than", "0"});
+  client.Ask({"AUTH", "default", "s3cret"});
+  client.Ask({"HELLO", "2", "AUTH", "default", "s3cret"});
+  client.Ask({"CONFIG", "SET", "requirepass", "s3cret"});
+  client.Ask({"ACL", "SETUSER", "ann", ">s3cret"});
+  const std::string shown = client.Ask({"SLOWLOG", "GET"});
+  EXPECT_TRUE(absl::StrContains(shown, "AUTH\r\n$10\r\n(redacted)")) << shown;
+  EXPECT_FALSE(absl::StrContains(shown, "s3cret")) << shown;
+}
+
 TEST(Run, LoneCommandsNeedNoBatch) {
   FakeClient client;
   const std::string longest(1 << 20, 'x');
