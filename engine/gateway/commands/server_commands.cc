@@ -64,6 +64,14 @@ bool MayHavePassword(resp::CommandId id) {
          id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;
 }
 
+// CLIENT LIST separates its fields with spaces, and its clients with newlines.
+bool IsPlain(Slice name) {
+  return std::all_of(name.begin(), name.end(),
+                     [](char c) { return c > ' ' && c <= '~'; });
+}
+constexpr char kNotPlain[] =
+    "ERR Client names cannot contain spaces, newlines or special characters.";
+
 }  // namespace
 
 std::string Connection::Answer(const CommandInfo& command) {
@@ -269,6 +277,7 @@ void Connection::Hello(Writer& out) {
       i += 3;
     } else if (word == "SETNAME" && i + 1 < parser_.size()) {
       name = parser_[i + 1];
+      if (!IsPlain(*name)) return out.Error(kNotPlain);
       i += 2;
     } else {
       return out.Error(absl::StrCat("ERR Syntax error in HELLO option '",
@@ -306,13 +315,7 @@ void Connection::Hello(Writer& out) {
 }
 
 void Connection::SetName(Slice name, Writer& out) {
-  const bool plain = std::all_of(name.begin(), name.end(),
-                                 [](char c) { return c > ' ' && c <= '~'; });
-  if (!plain) {
-    return out.Error(
-        "ERR Client names cannot contain spaces, newlines or special "
-        "characters.");
-  }
+  if (!IsPlain(name)) return out.Error(kNotPlain);
   name_ = std::string(name);
   out.Simple("OK");
 }
@@ -345,6 +348,7 @@ void Connection::Client(Writer& out) {
     if (field != "LIB-NAME" && field != "LIB-VER") {
       return out.Error("ERR Unrecognized option");
     }
+    if (!IsPlain(parser_[3])) return out.Error(kNotPlain);
     (field == "LIB-NAME" ? library_ : library_version_) =
         std::string(parser_[3]);
     out.Simple("OK");

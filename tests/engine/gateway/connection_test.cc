@@ -140,6 +140,19 @@ TEST(Users, MayUseOnlyKeysWithTheirPrefixes) {
   }
 }
 
+TEST(ClientList, ClientsCannotForgeLines) {
+  FakeClient client;
+  const std::string name = "a\nid=7";
+  for (const std::string& reply :
+       {client.Ask({"CLIENT", "SETNAME", name}),
+        client.Ask({"HELLO", "2", "SETNAME", name}),
+        client.Ask({"CLIENT", "SETINFO", "LIB-NAME", name}),
+        client.Ask({"CLIENT", "SETINFO", "LIB-VER", name})}) {
+    EXPECT_TRUE(absl::StartsWith(reply, "-ERR Client names cannot")) << reply;
+  }
+  EXPECT_FALSE(absl::StrContains(client.Ask({"CLIENT", "LIST"}), "id=7"));
+}
+
 TEST(SlowLog, KeepsWhatTookLong) {
   FakeClient client;
   client.connection.Feed(Encode({"SET", "k", std::string(200, 'x')}));
