@@ -8,10 +8,11 @@
 namespace wringer::node {
 
 ShardBalancer::ShardBalancer(const shard::BalancerOptions& options,
-                             std::vector<GroupId> groups, const env::Env* env,
-                             client::ShardedClient* client)
+                             std::vector<GroupId> groups, Term term,
+                             const env::Env* env, client::ShardedClient* client)
     : options_(options),
       groups_(std::move(groups)),
+      term_(term),
       env_(env),
       client_(client),
       next_look_(env->clock->Monotonic() + options.every) {}
@@ -36,6 +37,7 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
   client::Operation operation;
   operation.kind = wire::OpKind::kMeasure;
   operation.read_level = {wire::ReadLevelKind::kLeader, 0};
+  operation.cookie = term_.value();
   shard::EncodeRanges(ranges, &operation.value);
   client_->SubmitTo(group, std::move(operation));
 }
@@ -43,6 +45,7 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
 // If a group does not answer, the survey ends without a decision, because a
 // decision needs the loads of all groups.
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
+  if (completion.operation.cookie != term_.value()) return;
   --open_;
   // A leader scans all its data for a survey. Delay the next survey, so that
   // these scans take at most a quarter of the time.

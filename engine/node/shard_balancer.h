@@ -19,15 +19,16 @@ namespace wringer::node {
 class ShardBalancer {
  public:
   // `groups` lists all groups that may own shards. Pointers must outlive the
-  // balancer.
+  // balancer. It works during one `term` of the leader of group 1.
   ShardBalancer(const shard::BalancerOptions& options,
-                std::vector<GroupId> groups, const env::Env* env,
+                std::vector<GroupId> groups, Term term, const env::Env* env,
                 client::ShardedClient* client);
 
   // Starts a survey of the groups if one is due. The client's copy of the
   // directory must be up to date.
   void Look();
-  // Handles the answer to an operation of kind kMeasure.
+  // Handles the answer to an operation of kind kMeasure. Ignores it if the
+  // balancer of an earlier term has sent the operation.
   void OnCompleted(const client::Completion& completion);
 
  private:
@@ -45,6 +46,7 @@ class ShardBalancer {
 
   const shard::BalancerOptions options_;
   const std::vector<GroupId> groups_;
+  const Term term_;  // the cookie of its operations
   const env::Env* const env_;
   client::ShardedClient* const client_;
 

@@ -114,7 +114,8 @@ void ShardManager::Begin() {
   for (const client::GroupNodes& group : options_.client.groups) {
     groups.push_back(group.group);
   }
-  balancer_.emplace(options_.balancer, std::move(groups), &env_, client_.get());
+  balancer_.emplace(options_.balancer, std::move(groups), term_, &env_,
+                    client_.get());
 }
 
 void ShardManager::ReadTasks() {

@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/node/shard_balancer.h"
 #include "engine/txn/step.h"
 #include "tests/engine/replica/test_cluster.h"
+#include "tests/engine/test_node.h"
 
 namespace wringer::node {
 namespace {
@@ -206,6 +208,41 @@ TEST(Node, EndsTransactionsWithTheHelpOfNewMembers) {
     cluster.process(NodeId{i}).SetNodes({NodeId{1}, NodeId{2}, NodeId{3}});
   }
   EXPECT_TRUE(cluster.RunUntil([&] { return !locked(); }));
+}
+
+// A network that loses every message, so that all operations fail.
+struct LostSurveys : env::MessageBus, client::CompletionSink {
+  std::string AcquireBuffer() override { return {}; }
+  void SetReceiver(env::MessageReceiver*) override {}
+  void Send(NodeId, std::string) override {}
+  void OnCompleted(client::Completion& completion) override {
+    ++ended;
+    balancer->OnCompleted(completion);
+  }
+  std::optional<ShardBalancer> balancer;
+  int ended = 0;
+};
+
+TEST(ShardBalancer, IgnoresTheSurveyOfAnEarlierTerm) {
+  testing::TestNode node(nullptr);
+  LostSurveys lost;
+  node.env()->bus = &lost;
+  client::ShardedOptions options;
+  options.client.nodes = options.directory = {NodeId{1}};
+  options.groups = {{kFirstDataGroup, {NodeId{1}}}};
+  client::ShardedClient client(options, node.env(), &lost);
+  client.Start();
+  const shard::BalancerOptions balance;
+  const std::vector<GroupId> groups = {kFirstDataGroup};
+  lost.balancer.emplace(balance, groups, Term{1}, node.env(), &client);
+  node.Wait(balance.every);
+  lost.balancer->Look();
+  lost.balancer.emplace(balance, groups, Term{2}, node.env(), &client);
+  node.Wait(balance.every + 20 * kSecond);
+  ASSERT_EQ(lost.ended, 1);
+  lost.balancer->Look();
+  node.Wait(20 * kSecond);
+  EXPECT_EQ(lost.ended, 2);
 }
 
 TEST(NodeOptions, GroupsMustFitTogether) {
