@@ -32,6 +32,7 @@ std::string EncodeRow(const Row& row) {
   writer.Bytes(row.keys.end);
   writer.Id(row.group);
   writer.Id(row.since);
+  writer.Flush();
   return bytes;
 }
 
@@ -54,6 +55,7 @@ std::string EncodeHead(ShardEpoch last, bool paused,
     writer.Id(task.to);
     writer.Bool(task.published);
   }
+  writer.Flush();
   return bytes;
 }
 
