@@ -36,6 +36,7 @@ wringer_library(
     engine_deployment_spec
     engine_export_summary
     engine_node_file
+    engine_posix_calls
     absl::btree
     absl::status
     absl::statusor

@@ -1,7 +1,6 @@
 #include "engine/deploy/tasks.h"
 
 #include <fcntl.h>
-#include <netdb.h>
 #include <spawn.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -23,6 +22,7 @@
 #include "engine/deploy/processes.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/text_file.h"
+#include "engine/posix/address.h"
 
 namespace wringer::deploy {
 namespace {
@@ -183,24 +183,17 @@ Result MoveTo(const Task& task) {
 
 // True if another process listens on the address. Ignores invalid and non-local
 // addresses: the node reports those when it starts.
-bool IsTaken(Slice address) {
-  const std::size_t colon = address.rfind(':');
-  const std::string host(address.substr(0, colon));
-  const std::string port(address.substr(colon + 1));
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) {
-    return false;
-  }
-  const int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+bool IsTaken(Slice text) {
+  const absl::StatusOr<posix::Address> address = posix::ResolveAddress(text);
+  if (!address.ok()) return false;
+  const int fd =
+      ::socket(address->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   // Set SO_REUSEADDR as wringerd does, so that closed connections do not count.
   const int yes = 1;
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-  const bool taken =
-      ::bind(fd, found->ai_addr, found->ai_addrlen) != 0 && errno == EADDRINUSE;
+  const bool taken = ::bind(fd, posix::Plain(*address), address->size) != 0 &&
+                     errno == EADDRINUSE;
   ::close(fd);
-  ::freeaddrinfo(found);
   return taken;
 }
 

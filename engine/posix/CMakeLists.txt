@@ -1,10 +1,16 @@
 find_package(Threads REQUIRED)
 
+# Without the event loop and OpenSSL, for `wringer deploy`.
+wringer_library(
+  engine_posix_calls
+  SOURCES address.cc errors.cc
+  DEPS engine_base absl::status absl::statusor
+  PRIVATE_DEPS absl::strings)
+
 wringer_library(
   engine_posix
   SOURCES
     disk_pool.cc
-    errors.cc
     files.cc
     large_pages.cc
     log_trace.cc
@@ -20,6 +26,7 @@ wringer_library(
     engine_base
     engine_env
     engine_fiber
+    engine_posix_calls
     Threads::Threads
     absl::any_invocable
     absl::btree

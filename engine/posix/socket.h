@@ -1,8 +1,6 @@
-// Sockets on the event loop: addresses, listening, and connected streams.
+// Sockets on the event loop: listening, and connected streams.
 #ifndef WR_ENGINE_POSIX_SOCKET_H_
 #define WR_ENGINE_POSIX_SOCKET_H_
-
-#include <sys/socket.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -13,24 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "engine/posix/address.h"
 #include "engine/posix/loop.h"
 #include "engine/posix/tls.h"
 
 namespace wringer::posix {
-
-struct Address {
-  sockaddr_storage storage{};
-  socklen_t size = 0;
-  bool loopback = false;
-};
-
-// Returns kInvalidArgument, with the reason, if `text` is not HOST:PORT. Does
-// no DNS lookup.
-absl::Status CheckAddress(Slice text);
-// Parses "127.0.0.1:6379", "[::1]:6379" or "localhost:6379". A DNS lookup may
-// take seconds, so resolve host names on a disk thread.
-absl::StatusOr<Address> ResolveAddress(Slice text);
-std::string AddressText(const Address& address);
 
 // The owner of a Socket. All functions are handlers. They must not destroy the
 // socket; use Loop::Post() for that.

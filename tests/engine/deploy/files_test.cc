@@ -18,6 +18,7 @@
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
 #include "engine/deploy/text_file.h"
+#include "engine/posix/address.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::deploy {
@@ -122,6 +123,20 @@ TEST(Program, ReadsItsInputFromATextOrAFile) {
           {.words = {"cat"}, .folder = "", .capture = true, .in_file = path})
           .out,
       "a text");
+}
+
+TEST(Tasks, FindsAnAddressInBracketsThatIsTaken) {
+  posix::Address address = *posix::ResolveAddress("127.0.0.1:0");
+  const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
+  ASSERT_EQ(::bind(fd, posix::Plain(address), address.size), 0);
+  ASSERT_EQ(::listen(fd, 1), 0);
+  ASSERT_EQ(::getsockname(fd, posix::Plain(&address), &address.size), 0);
+  // Written like an IPv6 address, because some machines have no IPv6.
+  std::string text = "[" + posix::AddressText(address);
+  text.insert(text.rfind(':'), "]");
+  EXPECT_EQ(*DoTask({"ports", text}, "", ""), text);
+  ::close(fd);
+  EXPECT_EQ(*DoTask({"ports", text}, "", ""), "");
 }
 
 TEST(Tasks, TheStateOfANodeArrivesWhole) {
