@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <utility>
 
@@ -18,55 +17,25 @@
 #include "engine/base/status_macros.h"
 #include "engine/daemon/data_writer.h"
 #include "engine/posix/errors.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::daemon {
 namespace {
 
 namespace fs = std::filesystem;
 
-absl::Status PutBytes(int fd, Slice bytes) {
-  while (!bytes.empty()) {
-    const ssize_t put = ::write(fd, bytes.data(), bytes.size());
-    if (put < 0 && errno == EINTR) continue;
-    if (put < 0) return posix::ErrorOf(errno, "write the backup");
-    bytes.remove_prefix(std::size_t(put));
-  }
-  return absl::OkStatus();
-}
-
 std::uint64_t FreeBytes(int fd) {
   struct statvfs disk{};
   return ::fstatvfs(fd, &disk) == 0 ? disk.f_bavail * disk.f_frsize : 0;
 }
 
-// Like PutBytes, but fails if less than `keep` bytes of the disk are free.
+// Writes the bytes, but fails if less than `keep` bytes of the disk are free.
 absl::Status PutIfSpace(int fd, Slice bytes, std::uint64_t keep) {
-  if (FreeBytes(fd) >= keep) return PutBytes(fd, bytes);
+  if (FreeBytes(fd) >= keep) {
+    return posix::WriteAll(fd, bytes, "write the backup");
+  }
   return absl::ResourceExhaustedError(
       "its disk has no space for a copy of its data");
-}
-
-absl::Status Sync(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool done = fd >= 0 && ::fsync(fd) == 0;
-  const int error = errno;
-  if (fd >= 0) ::close(fd);
-  return done ? absl::OkStatus() : posix::ErrorOf(error, path);
-}
-
-// Writes the file atomically: readers see no file or the whole text.
-absl::Status WriteText(const std::string& path, Slice text) {
-  const std::string draft = path + ".new";
-  const int fd =
-      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return posix::ErrorOf(errno, draft);
-  absl::Status done = PutBytes(fd, text);
-  if (done.ok() && ::fsync(fd) != 0) done = posix::ErrorOf(errno, draft);
-  ::close(fd);
-  if (done.ok() && ::rename(draft.c_str(), path.c_str()) != 0) {
-    done = posix::ErrorOf(errno, path);
-  }
-  return done;
 }
 
 // Does the work on a disk thread, and waits for it.
@@ -125,8 +94,8 @@ absl::Status WriteFiles(
   ::close(fd);
   WR_RETURN_IF_ERROR(done);
   return OnDisk(world, [&]() -> absl::Status {
-    WR_RETURN_IF_ERROR(Sync(data));
-    WR_RETURN_IF_ERROR(WriteText(
+    WR_RETURN_IF_ERROR(posix::SyncPath(data));
+    return posix::ReplaceFile(
         folder + "/backup.toml",
         absl::StrCat("format = 1\nkeys = ", written.keys,
                      "\nbytes = ", written.bytes, "\ncrc32c = ", written.crc,
@@ -134,8 +103,8 @@ absl::Status WriteFiles(
                      after.entries.empty()
                          ? ""
                          : absl::StrCat("after = ", PlaceText(after), "\n"),
-                     IndexLines(written.indexes))));
-    return Sync(folder);
+                     IndexLines(written.indexes)),
+        posix::Owner::kThisUser);
   });
 }
 
@@ -185,7 +154,9 @@ absl::Status WriteBackup(
   ::unlink((folder + "/data.resp").c_str());
   // The program that requested the backup waits until either backup.toml or the
   // file "failed" exists.
-  WriteText(folder + "/failed", done.message()).IgnoreError();
+  posix::ReplaceFile(folder + "/failed", done.message(),
+                     posix::Owner::kThisUser)
+      .IgnoreError();
   return done;
 }
 

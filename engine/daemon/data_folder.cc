@@ -22,9 +22,14 @@
 #include "engine/base/status_macros.h"
 #include "engine/log_store/meta_cell.h"
 #include "engine/posix/errors.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::daemon {
 namespace {
+
+using posix::Fd;
+using posix::OpenFile;
+using posix::SyncPath;
 
 constexpr std::uint32_t kMagic = 0x44495257;  // "WRID", little-endian
 constexpr std::uint32_t kNewestFormat = 2;
@@ -57,22 +62,19 @@ std::string OriginOf(const std::string& folder) {
                       info.stx_btime.tv_nsec, "\n");
 }
 
-absl::Status WriteCopy(int fd, const Identity& identity) {
+// Opens `path` with `flags`, and writes one of the two copies of the identity.
+absl::Status WriteCopy(const std::string& path, int flags,
+                       const Identity& identity) {
+  const Fd file = OpenFile(path, O_RDWR | flags);
+  if (!file.ok()) return posix::ErrorOf(errno, path);
   const std::string bytes = EncodeIdentity(identity);
   const off_t at = off_t(identity.version % 2) * kCopyDistance;
-  if (::pwrite(fd, bytes.data(), bytes.size(), at) != ssize_t(bytes.size()) ||
-      ::fdatasync(fd) != 0) {
+  if (::pwrite(file.get(), bytes.data(), bytes.size(), at) !=
+          ssize_t(bytes.size()) ||
+      ::fdatasync(file.get()) != 0) {
     return posix::ErrorOf(errno, "write node.id");
   }
   return absl::OkStatus();
-}
-
-absl::Status SyncFolder(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool done = fd >= 0 && ::fsync(fd) == 0;
-  const int error = errno;
-  if (fd >= 0) ::close(fd);
-  return done ? absl::OkStatus() : posix::ErrorOf(error, path);
 }
 
 // True if the folder is empty, or has only files from an interrupted Format.
@@ -93,34 +95,19 @@ bool IsFree(const std::string& path) {
 
 // Only the owner may read the file, because it can contain a password.
 absl::Status WriteNew(const std::string& path, Slice text) {
-  const int fd =
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return posix::ErrorOf(errno, path);
-  const bool done =
-      ::fchmod(fd, 0600) == 0 &&  // the file may already exist
-      ::write(fd, text.data(), text.size()) == ssize_t(text.size()) &&
-      ::fdatasync(fd) == 0;
-  const int error = errno;
-  ::close(fd);
-  return done ? absl::OkStatus() : posix::ErrorOf(error, path);
-}
-
-// Returns the process id that the owner of the lock has written into it.
-std::string HolderOf(int lock) {
-  std::array<char, 32> pid{};
-  const ssize_t got = ::pread(lock, pid.data(), pid.size() - 1, 0);
-  const Slice text(pid.data(), got > 0 ? std::size_t(got) : 0);
-  return std::string(absl::StripSuffix(text, "\n"));
+  const Fd file = OpenFile(path, O_WRONLY | O_CREAT | O_TRUNC);
+  // The file may already exist, with another mode.
+  if (!file.ok() || ::fchmod(file.get(), 0600) != 0) {
+    return posix::ErrorOf(errno, path);
+  }
+  WR_RETURN_IF_ERROR(posix::WriteAll(file.get(), text, path));
+  return ::fdatasync(file.get()) == 0 ? absl::OkStatus()
+                                      : posix::ErrorOf(errno, path);
 }
 
 // The contents of a file of one line; empty if it cannot be read.
 std::string ReadLine(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return "";
-  std::array<char, 128> line{};
-  const ssize_t got = ::pread(fd, line.data(), line.size(), 0);
-  ::close(fd);
-  return {line.data(), got > 0 ? std::size_t(got) : 0};
+  return posix::ReadFile(path, 128).value_or("");
 }
 
 }  // namespace
@@ -176,13 +163,13 @@ absl::StatusOr<Identity> DecodeIdentity(Slice bytes) {
 }
 
 absl::StatusOr<Identity> ReadIdentity(const std::string& folder) {
-  const int fd = ::open(IdPath(folder).c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return posix::ErrorOf(errno, IdPath(folder));
+  const Fd file = OpenFile(IdPath(folder), O_RDONLY);
+  if (!file.ok()) return posix::ErrorOf(errno, IdPath(folder));
   std::optional<Identity> newest;
   absl::Status problem;
   for (const off_t at : {off_t{0}, kCopyDistance}) {
     std::array<char, kIdentityBytes> bytes{};
-    const ssize_t got = ::pread(fd, bytes.data(), bytes.size(), at);
+    const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), at);
     if (got <= 0) continue;  // never written
     const absl::StatusOr<Identity> copy =
         DecodeIdentity(Slice(bytes.data(), std::size_t(got)));
@@ -192,7 +179,6 @@ absl::StatusOr<Identity> ReadIdentity(const std::string& folder) {
       newest = *copy;
     }
   }
-  ::close(fd);
   // If one copy has a newer format, do not use the other, older copy.
   if (absl::IsFailedPrecondition(problem)) return problem;
   if (newest) return *newest;
@@ -201,15 +187,8 @@ absl::StatusOr<Identity> ReadIdentity(const std::string& folder) {
 
 absl::StatusOr<std::string> ReadSecret(const std::string& folder) {
   const std::string path = folder + "/secret";
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return posix::ErrorOf(errno, path);
-  std::array<char, 256> bytes{};
-  const ssize_t got = ::read(fd, bytes.data(), bytes.size());
-  const int error = errno;
-  ::close(fd);
-  if (got < 0) return posix::ErrorOf(error, path);
-  const Slice secret =
-      absl::StripAsciiWhitespace(Slice(bytes.data(), std::size_t(got)));
+  WR_ASSIGN_OR_RETURN(const std::string text, posix::ReadFile(path, 256));
+  const Slice secret = absl::StripAsciiWhitespace(text);
   if (secret.size() >= kLeastSecret) return std::string(secret);
   return absl::FailedPreconditionError(
       absl::StrCat(path, " has fewer than ", kLeastSecret,
@@ -246,16 +225,11 @@ absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
   if (node.identity.born) WR_RETURN_IF_ERROR(WriteNew(path + "/lost", ""));
   // Write node.id last, and atomically: a folder with a node.id is complete.
   const std::string draft = path + "/node.id.new";
-  const int fd =
-      ::open(draft.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return posix::ErrorOf(errno, draft);
-  const absl::Status written = WriteCopy(fd, node.identity);
-  ::close(fd);
-  WR_RETURN_IF_ERROR(written);
+  WR_RETURN_IF_ERROR(WriteCopy(draft, O_CREAT | O_TRUNC, node.identity));
   if (::rename(draft.c_str(), IdPath(path).c_str()) != 0) {
     return posix::ErrorOf(errno, draft);
   }
-  return SyncFolder(path);
+  return SyncPath(path);
 }
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
@@ -268,27 +242,26 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
         path, " --create"));
   }
   const std::string lock_path = path + "/lock";
-  const int lock =
-      ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock < 0) return posix::ErrorOf(errno, lock_path);
-  if (::flock(lock, LOCK_EX | LOCK_NB) != 0) {
-    const std::string holder = HolderOf(lock);
-    ::close(lock);
+  Fd lock = OpenFile(lock_path, O_RDWR | O_CREAT);
+  if (!lock.ok()) return posix::ErrorOf(errno, lock_path);
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+    // The owner of the lock has written its process id into the file.
+    const std::string holder(absl::StripSuffix(ReadLine(lock_path), "\n"));
     return absl::FailedPreconditionError(
         absl::StrCat(path, " is in use by the wringerd with pid ", holder));
   }
   const std::string pid = absl::StrCat(::getpid(), "\n");
   // The process id is only informative. Ignore errors.
   [[maybe_unused]] const bool noted =
-      ::ftruncate(lock, 0) == 0 &&
-      ::pwrite(lock, pid.data(), pid.size(), 0) == ssize_t(pid.size());
+      ::ftruncate(lock.get(), 0) == 0 &&
+      ::pwrite(lock.get(), pid.data(), pid.size(), 0) == ssize_t(pid.size());
   absl::StatusOr<Identity> identity = ReadIdentity(path);
   if (!identity.ok()) {
-    ::close(lock);
     return absl::FailedPreconditionError(
         absl::StrCat(path, ": ", identity.status().message()));
   }
-  return std::unique_ptr<DataFolder>(new DataFolder(path, lock, *identity));
+  return std::unique_ptr<DataFolder>(
+      new DataFolder(path, lock.Release(), *identity));
 }
 
 DataFolder::~DataFolder() { ::close(lock_); }
@@ -323,16 +296,11 @@ absl::Status DataFolder::NoticeCopy() {
     }
     WR_RETURN_IF_ERROR(
         WriteNew(absl::StrCat(log, "/", log_store::kRestoredName), ""));
-    WR_RETURN_IF_ERROR(SyncFolder(log));
+    WR_RETURN_IF_ERROR(SyncPath(log));
   }
   // A crash before this point is harmless: the next start detects the copy
   // again.
-  const std::string draft = OriginPath(path_) + ".new";
-  WR_RETURN_IF_ERROR(WriteNew(draft, now));
-  if (::rename(draft.c_str(), OriginPath(path_).c_str()) != 0) {
-    return posix::ErrorOf(errno, draft);
-  }
-  return SyncFolder(path_);
+  return posix::ReplaceFile(OriginPath(path_), now, posix::Owner::kThisUser);
 }
 
 std::int64_t DataFolder::FirstStartMs() const {
@@ -354,12 +322,8 @@ absl::Status DataFolder::KeepSplit(const std::string& split_at) {
         "groups: set it again to what follows the number in ",
         file));
   }
-  const std::string draft = file + ".new";
-  WR_RETURN_IF_ERROR(WriteNew(draft, absl::StrCat(checksum, split_at, "\n")));
-  if (::rename(draft.c_str(), file.c_str()) != 0) {
-    return posix::ErrorOf(errno, draft);
-  }
-  return SyncFolder(path_);
+  return posix::ReplaceFile(file, absl::StrCat(checksum, split_at, "\n"),
+                            posix::Owner::kThisUser);
 }
 
 void NoteCommitted(const std::string& folder, GroupId group,
@@ -372,24 +336,19 @@ void NoteCommitted(const std::string& folder, GroupId group,
   }
   const std::uint32_t crc = Crc32c(bytes);
   Writer(&bytes).U32(crc);
-  const int fd = ::open(NotePath(folder, group).c_str(),
-                        O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return;
+  const Fd file = OpenFile(NotePath(folder, group), O_WRONLY | O_CREAT);
+  if (!file.ok()) return;
   // A note that was written in part has a wrong CRC, so ignore errors.
   [[maybe_unused]] const ssize_t put =
-      ::pwrite(fd, bytes.data(), bytes.size(), 0);
-  ::close(fd);
+      ::pwrite(file.get(), bytes.data(), bytes.size(), 0);
 }
 
 LogPosition ReadCommitted(const std::string& folder, GroupId group) {
-  const int fd = ::open(NotePath(folder, group).c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return {};
-  std::array<char, kNoteBytes> bytes{};
-  const ssize_t got = ::pread(fd, bytes.data(), bytes.size(), 0);
-  ::close(fd);
-  const Slice all(bytes.data(), bytes.size());
+  const std::string note =
+      posix::ReadFile(NotePath(folder, group), kNoteBytes).value_or("");
+  const Slice all = note;
   const Slice covered = all.substr(0, kNoteBytes - sizeof(std::uint32_t));
-  if (got != ssize_t{kNoteBytes} ||
+  if (all.size() != kNoteBytes ||
       Reader(all.substr(covered.size())).U32() != Crc32c(covered)) {
     return {};
   }
@@ -402,7 +361,7 @@ LogPosition ReadCommitted(const std::string& folder, GroupId group) {
 
 absl::Status CreateMark(const std::string& folder, Slice name) {
   WR_RETURN_IF_ERROR(WriteNew(absl::StrCat(folder, "/", name), ""));
-  return SyncFolder(folder);
+  return SyncPath(folder);
 }
 
 bool HasMark(const std::string& folder, Slice name) {
@@ -411,11 +370,7 @@ bool HasMark(const std::string& folder, Slice name) {
 
 absl::Status DataFolder::Write() {
   ++identity_.version;
-  const int fd = ::open(IdPath(path_).c_str(), O_RDWR | O_CLOEXEC);
-  if (fd < 0) return posix::ErrorOf(errno, IdPath(path_));
-  const absl::Status written = WriteCopy(fd, identity_);
-  ::close(fd);
-  return written;
+  return WriteCopy(IdPath(path_), /*flags=*/0, identity_);
 }
 
 }  // namespace wringer::daemon

@@ -13,6 +13,7 @@
 #include "engine/daemon/replica_options.h"
 #include "engine/node/node.h"
 #include "engine/posix/errors.h"
+#include "engine/posix/small_files.h"
 #include "engine/posix/world.h"
 #include "engine/txn/participant.h"
 
@@ -102,13 +103,7 @@ class Exporter final : private replica::ReplicaObserver {
   }
 
   absl::Status Put(Slice commands) const {
-    while (!commands.empty()) {
-      const ssize_t put = ::write(file_, commands.data(), commands.size());
-      if (put < 0 && errno == EINTR) continue;
-      if (put < 0) return posix::ErrorOf(errno, "write");
-      commands.remove_prefix(std::size_t(put));
-    }
-    return absl::OkStatus();
+    return posix::WriteAll(file_, commands, "write");
   }
 
   posix::World* const world_;

@@ -8,8 +8,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
-#include <sstream>
 #include <string>
 
 #include "absl/strings/numbers.h"
@@ -18,6 +16,7 @@
 #include "engine/daemon/export.h"
 #include "engine/daemon/process.h"
 #include "engine/posix/large_pages.h"
+#include "engine/posix/small_files.h"
 #include "engine/settings/names.h"
 
 namespace wringer::daemon {
@@ -69,10 +68,8 @@ NewNode FirstNode() {
 }
 
 absl::StatusOr<std::string> ReadText(const std::string& path) {
-  std::ifstream in(path);
-  std::ostringstream text;
-  text << in.rdbuf();
-  if (in.good()) return text.str();
+  absl::StatusOr<std::string> text = posix::ReadFile(path);
+  if (text.ok()) return text;
   return absl::InvalidArgumentError(absl::StrCat(path, ": cannot be read"));
 }
 

@@ -29,7 +29,6 @@ wringer_library(
     roster.cc
     ssh.cc
     tasks.cc
-    text_file.cc
     up.cc
   DEPS
     engine_base

@@ -19,7 +19,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/deploy/import.h"
 #include "engine/deploy/tasks.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -40,7 +40,8 @@ struct Manifest {
 };
 
 absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
-  const absl::StatusOr<std::string> text = ReadFile(folder + "/backup.toml");
+  const absl::StatusOr<std::string> text =
+      posix::ReadFile(folder + "/backup.toml");
   if (!text.ok()) return text.status();
   Manifest manifest;
   manifest.indexes = daemon::ReadIndexLines(*text);
@@ -90,7 +91,7 @@ absl::Status CheckData(const std::string& file, const Manifest& manifest) {
 // Syncs the files and the folder of a backup to disk.
 absl::Status SyncBackup(const std::string& folder) {
   for (const Slice name : {"/data.resp", "/backup.toml", "/.", "/.."}) {
-    WR_RETURN_IF_ERROR(SyncFile(absl::StrCat(folder, name)));
+    WR_RETURN_IF_ERROR(posix::SyncPath(absl::StrCat(folder, name)));
   }
   return absl::OkStatus();
 }
@@ -135,7 +136,7 @@ bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
 absl::Status WriteManifest(const std::string& folder,
                            const Commands& commands) {
   const Manifest found = Measure(commands.file);
-  WR_RETURN_IF_ERROR(ReplaceFile(
+  WR_RETURN_IF_ERROR(posix::ReplaceFile(
       folder + "/backup.toml",
       absl::StrCat("format = 1\nkeys = ", commands.keys,
                    "\nbytes = ", found.bytes, "\ncrc32c = ", found.crc32c, "\n",

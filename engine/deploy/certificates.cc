@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/deploy/program.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -26,7 +26,8 @@ absl::Status OpenSsl(const std::string& folder, Slice words) {
        .folder = folder,
        .capture = true});
   if (ended.ok()) return absl::OkStatus();
-  const absl::StatusOr<std::string> why = ReadFile(folder + "/openssl.log");
+  const absl::StatusOr<std::string> why =
+      posix::ReadFile(folder + "/openssl.log");
   return absl::FailedPreconditionError(
       absl::StrCat("openssl made no certificate in ", folder, ": ",
                    why.ok() ? *why : "is it installed?"));
@@ -70,7 +71,7 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                  std::pair(name + ".key", "node.key"),
                                  std::pair(std::string("ca.pem"), "ca.pem")}) {
     WR_ASSIGN_OR_RETURN(const std::string text,
-                        ReadFile(authority + "/" + made));
+                        posix::ReadFile(authority + "/" + made));
     absl::StrAppend(&files, as, " ", absl::BytesToHexString(text), "\n");
   }
   fs::remove(authority + "/" + name + ".key", error);  // only the node needs it

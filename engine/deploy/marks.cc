@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -42,13 +42,13 @@ bool LockDeployment(const std::string& folder) {
 
 void NoteServed(const Order& order, const NodeState& state) {
   if (!state.served || order.spec.hosts.empty()) return;
-  if (ReadFile(ServedPath(order)).ok()) return;
+  if (posix::ReadFile(ServedPath(order)).ok()) return;
   // The next command tries again.
-  ReplaceFile(ServedPath(order), "yes\n").IgnoreError();
+  posix::ReplaceFile(ServedPath(order), "yes\n").IgnoreError();
 }
 
 std::optional<Refusal> CheckNeverServed(const Order& order) {
-  if (!ReadFile(ServedPath(order)).ok()) return {};
+  if (!posix::ReadFile(ServedPath(order)).ok()) return {};
   return Refusal{"this cluster has served, but no node is found with data",
                  "check deployment.hosts and their order. To begin an empty "
                  "cluster, remove " +
@@ -63,11 +63,11 @@ absl::Status NoteUnfinished(const Order& order, const std::string& command) {
   }
   std::filesystem::create_directories(
       std::filesystem::path(order.spec.folder).parent_path(), error);
-  return ReplaceFile(UnfinishedPath(order), command);
+  return posix::ReplaceFile(UnfinishedPath(order), command);
 }
 
 std::string Unfinished(const Order& order) {
-  return ReadFile(UnfinishedPath(order)).value_or("");
+  return posix::ReadFile(UnfinishedPath(order)).value_or("");
 }
 
 bool ComplainAboutUnfinished(const Order& order) {

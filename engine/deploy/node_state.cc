@@ -24,7 +24,7 @@
 #include "absl/strings/strip.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/program.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -137,7 +137,7 @@ bool TakeLines(std::string* replies,
 // the command line, before it releases the locks and ports.
 bool IsExiting(int pid) {
   const std::string proc = absl::StrCat("/proc/", pid);
-  const std::string status = ReadFile(proc + "/status").value_or("");
+  const std::string status = posix::ReadFile(proc + "/status").value_or("");
   const auto field = [&status](Slice name) {
     for (Slice line : absl::StrSplit(status, '\n')) {
       if (absl::ConsumePrefix(&line, name)) return line;
@@ -151,13 +151,13 @@ bool IsExiting(int pid) {
   std::uint64_t pending = 0;
   const bool killed = absl::SimpleHexAtoi(field("ShdPnd:\t"), &pending) &&
                       (pending >> (SIGKILL - 1) & 1) != 0;
-  return killed || ReadFile(proc + "/cmdline").value_or("").empty();
+  return killed || posix::ReadFile(proc + "/cmdline").value_or("").empty();
 }
 
 // True if `pid` is a wringerd that runs in the folder.
 bool RunsIn(int pid, const std::string& folder) {
   const absl::StatusOr<std::string> command =
-      ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
+      posix::ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
   if (!command.ok() || !absl::StrContains(*command, "wringerd")) return false;
   // After a reboot, another node may have got the same process id.
   namespace fs = std::filesystem;
@@ -247,7 +247,8 @@ bool AskLeaders(const std::vector<NodeState>& states,
 }
 
 std::optional<daemon::NodeFile> ReadOptions(const std::string& folder) {
-  const absl::StatusOr<std::string> text = ReadFile(folder + "/node.toml");
+  const absl::StatusOr<std::string> text =
+      posix::ReadFile(folder + "/node.toml");
   daemon::NodeFile options;
   if (!text.ok() || !daemon::ReadNodeFile(*text, "node.toml", &options).ok())
     return {};
@@ -314,7 +315,7 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
 int PidOf(const std::string& folder) {
   // Do not take the lock to test it: a node that is starting would then fail to
   // get it.
-  const absl::StatusOr<std::string> lock = ReadFile(folder + "/lock");
+  const absl::StatusOr<std::string> lock = posix::ReadFile(folder + "/lock");
   int pid = 0;
   if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
   // The order matters: the process may begin to exit between the two calls.

@@ -9,6 +9,7 @@
 #include <cstdio>
 
 #include "engine/base/slice.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -27,12 +28,8 @@ std::string ReadToEnd(int fd) {
 // Returns the descriptor of an in-memory file that contains `text`, or -1.
 int FileWith(Slice text) {
   const int fd = ::memfd_create("input", MFD_CLOEXEC);
-  while (fd >= 0 && !text.empty()) {
-    const ssize_t n = ::write(fd, text.data(), text.size());
-    if (n <= 0) break;
-    text.remove_prefix(static_cast<std::size_t>(n));
-  }
-  if (fd >= 0) ::lseek(fd, 0, SEEK_SET);
+  if (fd < 0 || !posix::WriteAll(fd, text, "input").ok()) return -1;
+  ::lseek(fd, 0, SEEK_SET);
   return fd;
 }
 

@@ -26,7 +26,7 @@
 #include "engine/deploy/order.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/tasks.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -108,7 +108,8 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   std::filesystem::create_directories(folder, error);
   const std::string file = folder + "/data.resp";
   Commands commands{.file = file};
-  WR_RETURN_IF_ERROR(ReplaceFile(file, ""));  // only the owner may read it
+  WR_RETURN_IF_ERROR(
+      posix::ReplaceFile(file, ""));  // only the owner may read it
   std::ofstream out(file, std::ios::binary);
   for (const auto& [id, group] : latest.groups) {
     const DeployedNode* const node = latest.nodes.at(id);

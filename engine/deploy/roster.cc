@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/types.h"
 #include "engine/daemon/node_file.h"
-#include "engine/deploy/text_file.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -113,7 +113,7 @@ absl::StatusOr<Roster> ReadRoster(Slice text) {
 
 absl::StatusOr<Roster> LoadRoster(const std::string& folder,
                                   std::uint32_t nodes) {
-  const absl::StatusOr<std::string> text = ReadFile(FileIn(folder));
+  const absl::StatusOr<std::string> text = posix::ReadFile(FileIn(folder));
   if (text.ok()) {
     absl::StatusOr<Roster> roster = ReadRoster(*text);
     if (roster.ok()) return roster;
@@ -122,7 +122,7 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
   }
   for (std::uint32_t node = 1; node <= nodes; ++node) {
     const absl::StatusOr<std::string> options =
-        ReadFile(absl::StrCat(folder, "/n", node, "/node.toml"));
+        posix::ReadFile(absl::StrCat(folder, "/n", node, "/node.toml"));
     daemon::NodeFile file;
     Roster roster;
     if (!options.ok() ||
@@ -138,11 +138,11 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
 
 absl::Status SaveRoster(const std::string& folder, const Roster& roster) {
   const std::string text = RosterText(roster);
-  const absl::StatusOr<std::string> old = ReadFile(FileIn(folder));
+  const absl::StatusOr<std::string> old = posix::ReadFile(FileIn(folder));
   if (old.ok() && *old == text) return absl::OkStatus();
   std::error_code error;  // ignored: ReplaceFile reports a missing folder
   std::filesystem::create_directories(folder, error);
-  return ReplaceFile(FileIn(folder), text);
+  return posix::ReplaceFile(FileIn(folder), text);
 }
 
 std::string CommandOf(const Roster& roster, Slice file) {

@@ -21,8 +21,8 @@
 #include "engine/base/status_macros.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/program.h"
-#include "engine/deploy/text_file.h"
 #include "engine/posix/address.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
@@ -76,7 +76,7 @@ absl::StatusOr<std::string> UnitOf(const std::string& folder) {
 
 // The last lines that the node has logged.
 absl::StatusOr<std::string> EndOfLog(const Task& task) {
-  if (task.Word(0) != "systemd") return ReadFile(LogOf(task.folder));
+  if (task.Word(0) != "systemd") return posix::ReadFile(LogOf(task.folder));
   WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
   return RunProgram(
              {.words = {"journalctl", "--quiet", "--output=cat", "--lines=1",
@@ -102,7 +102,7 @@ Result Pattern(const Task& task) {
   std::string pattern;
   for (const Slice name : kPatternFiles) {
     WR_ASSIGN_OR_RETURN(const std::string file,
-                        ReadFile(absl::StrCat(task.folder, "/", name)));
+                        posix::ReadFile(absl::StrCat(task.folder, "/", name)));
     absl::StrAppend(&pattern, absl::BytesToHexString(file), "\n");
   }
   return pattern;
@@ -117,8 +117,8 @@ absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
     const std::size_t end = input.find('\n');
     if (end == Slice::npos) return absl::DataLossError("malformed pattern");
     WR_RETURN_IF_ERROR(
-        ReplaceFile(absl::StrCat(folder, "/", name),
-                    absl::HexStringToBytes(input.substr(0, end))));
+        posix::ReplaceFile(absl::StrCat(folder, "/", name),
+                           absl::HexStringToBytes(input.substr(0, end))));
     input.remove_prefix(end + 1);
   }
   return input;
@@ -136,7 +136,7 @@ Result Format(const Task& task) {
   std::error_code error;
   fs::create_directories(task.folder, error);
   // The folder remembers the replication model, so `format` needs the options.
-  WR_RETURN_IF_ERROR(ReplaceFile(task.folder + "/node.toml", options));
+  WR_RETURN_IF_ERROR(posix::ReplaceFile(task.folder + "/node.toml", options));
   std::vector<std::string> words = {task.binary, "format",
                                     "--data",    task.folder,
                                     "--node",    std::string(task.Word(0)),
@@ -153,14 +153,16 @@ Result Format(const Task& task) {
 Result Certify(const Task& task) {
   for (const Slice line : absl::StrSplit(task.input, '\n', absl::SkipEmpty())) {
     const std::pair<Slice, Slice> parts = absl::StrSplit(line, ' ');
-    WR_RETURN_IF_ERROR(ReplaceFile(absl::StrCat(task.folder, "/", parts.first),
-                                   absl::HexStringToBytes(parts.second)));
+    WR_RETURN_IF_ERROR(
+        posix::ReplaceFile(absl::StrCat(task.folder, "/", parts.first),
+                           absl::HexStringToBytes(parts.second)));
   }
   return "";
 }
 
 Result Write(const Task& task) {
-  WR_RETURN_IF_ERROR(ReplaceFile(task.folder + "/node.toml", task.input));
+  WR_RETURN_IF_ERROR(
+      posix::ReplaceFile(task.folder + "/node.toml", task.input));
   const int pid = PidOf(task.folder);
   if (pid != 0) ::kill(pid, SIGHUP);
   return "";
@@ -244,7 +246,8 @@ absl::StatusOr<int> Spawn(const std::vector<std::string>& words,
 }
 
 Result StartNode(const Task& task) {
-  WR_RETURN_IF_ERROR(ReplaceFile(task.folder + "/node.toml", task.input));
+  WR_RETURN_IF_ERROR(
+      posix::ReplaceFile(task.folder + "/node.toml", task.input));
   if (task.Word(0) != "systemd") {
     WR_ASSIGN_OR_RETURN(
         const int pid,
@@ -321,7 +324,7 @@ Result BackUpNode(const Task& task) {
            fs::exists(folder + "/failed", error) || PidOf(task.folder) == 0;
   });
   if (done && fs::exists(folder + "/backup.toml", error)) return "";
-  const absl::StatusOr<std::string> why = ReadFile(folder + "/failed");
+  const absl::StatusOr<std::string> why = posix::ReadFile(folder + "/failed");
   return absl::UnavailableError(why.ok() ? *why : "it has ended");
 }
 

@@ -3,7 +3,7 @@ find_package(Threads REQUIRED)
 # Without the event loop and OpenSSL, for `wringer deploy`.
 wringer_library(
   engine_posix_calls
-  SOURCES address.cc errors.cc
+  SOURCES address.cc errors.cc small_files.cc
   DEPS engine_base absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/posix/errors.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::posix {
 namespace {
@@ -248,17 +249,16 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Create(
     Loop* loop, const Address& address,
     absl::AnyInvocable<void(int fd, const Address& from)> on_accept) {
   const std::string what = absl::StrCat("listen on ", AddressText(address));
-  const int fd = ::socket(address.storage.ss_family,
-                          SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return ErrorOf(errno, what);
-  SetOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  Fd fd(::socket(address.storage.ss_family,
+                 SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!fd.ok()) return ErrorOf(errno, what);
+  SetOption(fd.get(), SOL_SOCKET, SO_REUSEADDR, 1);
   Address bound = address;
   bound.size = sizeof bound.storage;
-  if (::bind(fd, Plain(address), address.size) != 0 ||
-      ::listen(fd, kBacklog) != 0 ||
-      ::getsockname(fd, Plain(&bound), &bound.size) != 0) {
+  if (::bind(fd.get(), Plain(address), address.size) != 0 ||
+      ::listen(fd.get(), kBacklog) != 0 ||
+      ::getsockname(fd.get(), Plain(&bound), &bound.size) != 0) {
     const int error = errno;
-    ::close(fd);
     const absl::Status status = ErrorOf(error, what);
     if (error != EADDRINUSE) return status;
     return absl::Status(status.code(),
@@ -267,7 +267,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Create(
                                      "or choose another port"));
   }
   return std::unique_ptr<Listener>(
-      new Listener(loop, fd, bound, std::move(on_accept)));
+      new Listener(loop, fd.Release(), bound, std::move(on_accept)));
 }
 
 absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
@@ -276,12 +276,12 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
   const std::string path = absl::StrCat(folder, "/", name);
   // A Unix socket address holds only 107 bytes, and the path may be longer. So
   // refer to the folder by its file descriptor.
-  const int place = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const int fd =
-      ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const Fd place = OpenFile(folder, O_RDONLY | O_DIRECTORY);
+  Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   sockaddr_un local{};
   local.sun_family = AF_UNIX;
-  const std::string shorter = absl::StrCat("/proc/self/fd/", place, "/", name);
+  const std::string shorter =
+      absl::StrCat("/proc/self/fd/", place.get(), "/", name);
   WR_CHECK(shorter.size() < sizeof local.sun_path);
   std::memcpy(local.sun_path, shorter.data(), shorter.size());
   Address address;
@@ -290,17 +290,13 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
   std::memcpy(&address.storage, &local, sizeof local);
   ::unlink(path.c_str());
   // Linux creates the socket file with the mode that fchmod sets here.
-  const bool done = place >= 0 && fd >= 0 && ::fchmod(fd, 0600) == 0 &&
-                    ::bind(fd, Plain(address), address.size) == 0 &&
-                    ::listen(fd, kBacklog) == 0;
+  const bool done = place.ok() && fd.ok() && ::fchmod(fd.get(), 0600) == 0 &&
+                    ::bind(fd.get(), Plain(address), address.size) == 0 &&
+                    ::listen(fd.get(), kBacklog) == 0;
   const int error = errno;
-  if (place >= 0) ::close(place);
-  if (!done) {
-    if (fd >= 0) ::close(fd);
-    return ErrorOf(error, absl::StrCat("listen on ", path));
-  }
+  if (!done) return ErrorOf(error, absl::StrCat("listen on ", path));
   std::unique_ptr<Listener> listener(
-      new Listener(loop, fd, address, std::move(on_accept)));
+      new Listener(loop, fd.Release(), address, std::move(on_accept)));
   listener->file_ = path;
   return listener;
 }

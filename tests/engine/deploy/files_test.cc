@@ -17,12 +17,15 @@
 #include "engine/deploy/node_state.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
-#include "engine/deploy/text_file.h"
 #include "engine/posix/address.h"
+#include "engine/posix/small_files.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::deploy {
 namespace {
+
+using posix::ReadFile;
+using posix::ReplaceFile;
 
 TEST(TextFile, IsReplacedAsAWholeAndOnlyItsOwnerReadsIt) {
   const TemporaryFolder folder;
