@@ -23,8 +23,7 @@ absl::Status OpenSsl(const std::string& folder, Slice words) {
   const Ended ended = RunProgram(
       {.words = {"sh", "-c",
                  absl::StrCat("umask 077; openssl ", words, " 2>openssl.log")},
-       .folder = folder,
-       .capture = true});
+       .folder = folder});
   if (ended.ok()) return absl::OkStatus();
   const absl::StatusOr<std::string> why =
       posix::ReadFile(folder + "/openssl.log");

@@ -1,8 +1,6 @@
 #include "engine/deploy/node_state.h"
 
 #include <fcntl.h>
-#include <netdb.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -24,79 +22,67 @@
 #include "absl/strings/strip.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/program.h"
+#include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {
 
+using posix::Fd;
+
 // A node on a busy machine may need a second for an answer.
 constexpr int kPatienceSeconds = 3;
 
-void SetPatience(int fd) {
+// Returns no descriptor if no process listens at the address.
+Fd Connect(const sockaddr* address, socklen_t size) {
+  Fd fd(::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval patience{.tv_sec = kPatienceSeconds, .tv_usec = 0};
-  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  if (::connect(fd.get(), address, size) != 0) return Fd(-1);
+  return fd;
 }
 
-// Connects to admin.sock in `folder`; -1 if no process listens there.
-int ConnectToSocketFile(const std::string& folder) {
+// Connects to admin.sock in `folder`.
+Fd ConnectToSocketFile(const std::string& folder) {
   // A Unix socket address holds only 107 bytes, and the path may be longer. So
   // refer to the folder by its file descriptor.
-  const int place = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (place < 0) return -1;
-  const std::string path = absl::StrCat("/proc/self/fd/", place, "/admin.sock");
+  const Fd place = posix::OpenFile(folder, O_RDONLY | O_DIRECTORY);
+  if (!place.ok()) return Fd(-1);
+  const std::string path =
+      absl::StrCat("/proc/self/fd/", place.get(), "/admin.sock");
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
-  int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  SetPatience(fd);
-  if (fd >= 0 && ::connect(fd, reinterpret_cast<const sockaddr*>(&address),
-                           sizeof address) != 0) {
-    ::close(fd);
-    fd = -1;
-  }
-  ::close(place);
-  return fd;
+  return Connect(reinterpret_cast<const sockaddr*>(&address), sizeof address);
 }
 
-// Connects to "host:port"; -1 if no process listens there.
-int Connect(Slice address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == Slice::npos) return -1;
-  const std::string host(
-      absl::StripPrefix(absl::StripSuffix(address.substr(0, colon), "]"), "["));
-  const std::string port(address.substr(colon + 1));
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) return -1;
-  int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  SetPatience(fd);
-  if (fd >= 0 && ::connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
-    ::close(fd);
-    fd = -1;
-  }
-  ::freeaddrinfo(found);
-  return fd;
-}
-
-// Returns the body of the HTTP response, or "" on a timeout. Sets `*accepted`
-// to true if the connection was accepted.
-std::string Fetch(Slice address, Slice path, bool* accepted) {
-  const int fd = Connect(address);
-  *accepted = fd >= 0;
-  if (fd < 0) return {};
-  const std::string request = absl::StrCat("GET ", path, " HTTP/1.0\r\n\r\n");
+// Sends `request`. Returns what arrives until the connection ends, the time is
+// over, or, if `one_line`, a line is complete.
+std::string Exchange(const Fd& fd, Slice request, bool one_line) {
   std::string answer;
-  if (::send(fd, request.data(), request.size(), MSG_NOSIGNAL) ==
+  if (::send(fd.get(), request.data(), request.size(), MSG_NOSIGNAL) !=
       ssize_t(request.size())) {
-    std::array<char, 4096> buffer{};
-    for (ssize_t n = 1; n > 0;) {
-      n = ::recv(fd, buffer.data(), buffer.size(), 0);
-      if (n > 0) answer.append(buffer.data(), std::size_t(n));
-    }
+    return answer;
   }
-  ::close(fd);
+  std::array<char, 4096> buffer{};
+  while (!one_line || !absl::StrContains(answer, "\r\n")) {
+    const ssize_t n = ::recv(fd.get(), buffer.data(), buffer.size(), 0);
+    if (n <= 0) break;
+    answer.append(buffer.data(), std::size_t(n));
+  }
+  return answer;
+}
+
+// Returns the body of the HTTP response, or "" on a timeout. Returns nullopt if
+// no process listens at "host:port".
+std::optional<std::string> FetchMetrics(Slice host_and_port) {
+  const auto address = posix::ResolveAddress(host_and_port);
+  if (!address.ok()) return {};
+  const Fd fd = Connect(posix::Plain(*address), address->size);
+  if (!fd.ok()) return {};
+  const std::string answer =
+      Exchange(fd, "GET /metrics HTTP/1.0\r\n\r\n", /*one_line=*/false);
   const std::size_t body = answer.find("\r\n\r\n");
   return body == std::string::npos ? "" : answer.substr(body + 4);
 }
@@ -170,22 +156,6 @@ bool RunsIn(int pid, const std::string& folder) {
   return true;
 }
 
-// Reads the process id and the metrics.
-NodeState LookAtProcess(const std::string& folder, const std::string& metrics) {
-  NodeState state;
-  state.pid = PidOf(folder);
-  if (state.pid == 0) return state;
-  // Prefer the address in node.toml, because the deployment file may have
-  // changed since the node was started.
-  const std::optional<daemon::NodeFile> options = ReadOptions(folder);
-  bool accepted = false;
-  ReadMetrics(
-      Fetch(options ? options->listen.metrics : metrics, "/metrics", &accepted),
-      &state);
-  state.hangs = accepted && state.metrics.empty();
-  return state;
-}
-
 }  // namespace
 
 std::uint64_t NodeState::Sum(Slice begin) const {
@@ -256,19 +226,9 @@ std::optional<daemon::NodeFile> ReadOptions(const std::string& folder) {
 }
 
 std::string GiveOrder(const std::string& folder, Slice order) {
-  const int fd = ConnectToSocketFile(folder);
-  if (fd < 0) return {};
-  const std::string line = absl::StrCat(order, "\r\n");
-  std::string reply;
-  if (::send(fd, line.data(), line.size(), MSG_NOSIGNAL) ==
-      ssize_t(line.size())) {
-    std::array<char, 512> buffer{};
-    for (ssize_t n = 1; n > 0 && !absl::StrContains(reply, "\r\n");) {
-      n = ::recv(fd, buffer.data(), buffer.size(), 0);
-      if (n > 0) reply.append(buffer.data(), std::size_t(n));
-    }
-  }
-  ::close(fd);
+  const std::string reply =
+      Exchange(ConnectToSocketFile(folder), absl::StrCat(order, "\r\n"),
+               /*one_line=*/true);
   return std::string(absl::StripSuffix(reply, "\r\n"));
 }
 
@@ -278,11 +238,11 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
   // Sent last; its reply marks the end of all replies.
   constexpr Slice kLast = "ECHO end-of-file\r\n";
   std::ifstream in(file, std::ios::binary);
-  const int fd = ConnectToSocketFile(folder);
+  const Fd fd = ConnectToSocketFile(folder);
   std::string out;
   std::string replies;
   std::array<char, 4096> buffer{};
-  bool open = fd >= 0 && in.good();
+  bool open = fd.ok() && in.good();
   bool done = false;
   while (open && !done) {
     if (out.empty() && in.good()) {
@@ -291,22 +251,21 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
       out.resize(std::size_t(in.gcount()));
       if (!in.good()) absl::StrAppend(&out, kLast);
     }
-    pollfd ready{.fd = fd, .events = POLLIN, .revents = 0};
+    pollfd ready{.fd = fd.get(), .events = POLLIN, .revents = 0};
     if (!out.empty()) ready.events |= POLLOUT;
     open = ::poll(&ready, 1, kImportPatienceMs) > 0;
     if (open && (ready.revents & POLLOUT) != 0) {
       const ssize_t n =
-          ::send(fd, out.data(), out.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+          ::send(fd.get(), out.data(), out.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
       if (n > 0) out.erase(0, std::size_t(n));
     }
     if (open && (ready.revents & ~POLLOUT) != 0) {
-      const ssize_t n = ::recv(fd, buffer.data(), buffer.size(), 0);
+      const ssize_t n = ::recv(fd.get(), buffer.data(), buffer.size(), 0);
       open = n > 0;
       if (open) replies.append(buffer.data(), std::size_t(n));
     }
     done = TakeLines(&replies, on_reply);
   }
-  if (fd >= 0) ::close(fd);
   if (done) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat("the node in ", folder, " does not answer"));
@@ -329,9 +288,7 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics) {
   NodeState state;
   if (::access((folder + "/node.id").c_str(), F_OK) != 0) return state;
-  const Ended shown = RunProgram({.words = {binary, "show", "--data", folder},
-                                  .folder = "",
-                                  .capture = true});
+  const Ended shown = RunProgram({.words = {binary, "show", "--data", folder}});
   state.formatted = true;
   state.uncertified = ::access((folder + "/ca.pem").c_str(), F_OK) != 0;
   for (const Slice line : absl::StrSplit(shown.out, '\n')) {
@@ -344,12 +301,17 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
     }
     if (absl::StartsWith(parts.first, "served")) state.served = value == "true";
   }
+  const std::optional<daemon::NodeFile> options = ReadOptions(folder);
   // If the file is damaged, use the defaults: `up` writes the file again.
-  state.options = ReadOptions(folder).value_or(daemon::NodeFile());
-  NodeState process = LookAtProcess(folder, metrics);
-  state.pid = process.pid;
-  state.hangs = process.hangs;
-  state.metrics = std::move(process.metrics);
+  state.options = options.value_or(daemon::NodeFile());
+  state.pid = PidOf(folder);
+  if (state.pid == 0) return state;
+  // Prefer the address in node.toml, because the deployment file may have
+  // changed since the node was started.
+  const std::optional<std::string> text =
+      FetchMetrics(options ? options->listen.metrics : metrics);
+  ReadMetrics(text.value_or(""), &state);
+  state.hangs = text.has_value() && state.metrics.empty();
   return state;
 }
 

@@ -9,7 +9,7 @@ namespace wringer::deploy {
 
 struct Subprocess {
   std::vector<std::string> words;  // the program is searched on PATH
-  std::string folder;              // working directory; empty: the current one
+  std::string folder{};            // working directory; empty: the current one
   bool capture = true;  // return stdout in the result; else inherit it
   // The program's stdin: the text `input`, or the file `in_file`. If both are
   // empty, stdin is inherited.

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/types.h"
-#include "engine/daemon/node_file.h"
+#include "engine/deploy/node_state.h"
 #include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
@@ -121,13 +121,10 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
         absl::StrCat(FileIn(folder), ": ", roster.status().message()));
   }
   for (std::uint32_t node = 1; node <= nodes; ++node) {
-    const absl::StatusOr<std::string> options =
-        posix::ReadFile(absl::StrCat(folder, "/n", node, "/node.toml"));
-    daemon::NodeFile file;
+    const auto options = ReadOptions(absl::StrCat(folder, "/n", node));
     Roster roster;
-    if (!options.ok() ||
-        !daemon::ReadNodeFile(*options, "node.toml", &file).ok() ||
-        !ReadNames(file.members, &roster.nodes) || roster.nodes.empty()) {
+    if (!options || !ReadNames(options->members, &roster.nodes) ||
+        roster.nodes.empty()) {
       continue;
     }
     roster.next = roster.nodes.back() + 1;

@@ -88,8 +88,6 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                      const std::string& binary) {
   if (host.empty()) return DoTask(words, input, binary);
   return ResultOf(host, RunProgram({.words = Ssh(host, TaskLine(words)),
-                                    .folder = "",
-                                    .capture = true,
                                     .input = input,
                                     .in_file = "/dev/null"}));
 }
@@ -97,16 +95,13 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
 absl::StatusOr<std::string> SendTo(const std::string& host,
                                    const std::vector<std::string>& words,
                                    const std::string& file) {
-  return ResultOf(host, RunProgram({.words = Ssh(host, TaskLine(words)),
-                                    .folder = "",
-                                    .capture = true,
-                                    .in_file = file}));
+  return ResultOf(
+      host, RunProgram({.words = Ssh(host, TaskLine(words)), .in_file = file}));
 }
 
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to) {
   return ResultOf(host, RunProgram({.words = Ssh(host, {"cat", "--", from}),
-                                    .folder = "",
                                     .capture = false,
                                     .in_file = "/dev/null",
                                     .out_file = to}))

@@ -45,8 +45,7 @@ struct Task {
   }
   // Runs a program and returns an error if it fails.
   static absl::Status Run(const std::vector<std::string>& words) {
-    const Ended ended =
-        RunProgram({.words = words, .folder = "", .capture = true});
+    const Ended ended = RunProgram({.words = words});
     if (ended.ok()) return absl::OkStatus();
     return absl::UnavailableError(
         absl::StrCat(words.front(), " ", words[1], " failed: ", ended.out));
@@ -65,9 +64,7 @@ Result Look(const Task& task) {
 absl::StatusOr<std::string> UnitOf(const std::string& folder) {
   const Ended ended =
       RunProgram({.words = {"systemd-escape", "--path",
-                            "--template=wringerd@.service", folder},
-                  .folder = "",
-                  .capture = true});
+                            "--template=wringerd@.service", folder}});
   if (ended.ok()) {
     return std::string(absl::StripTrailingAsciiWhitespace(ended.out));
   }
@@ -80,9 +77,7 @@ absl::StatusOr<std::string> EndOfLog(const Task& task) {
   WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
   return RunProgram(
              {.words = {"journalctl", "--quiet", "--output=cat", "--lines=1",
-                        "--identifier=wringerd", "--unit=" + unit},
-              .folder = "",
-              .capture = true})
+                        "--identifier=wringerd", "--unit=" + unit}})
       .out;
 }
 
@@ -332,9 +327,7 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  Subprocess program{.words = {task.binary, "export", "--help"},
-                     .folder = "",
-                     .capture = true};
+  Subprocess program{.words = {task.binary, "export", "--help"}};
   // An older wringerd has no such flag.
   const bool asks = absl::StrContains(RunProgram(program).out, "--retire");
   program.words = {task.binary, "export", "--data", task.folder, "--to", file};

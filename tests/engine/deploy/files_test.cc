@@ -61,15 +61,12 @@ TEST(TextFile, SaysWhichFileCannotBeWritten) {
 }
 
 TEST(Program, ReturnsItsOutputAndItsCode) {
-  const Ended ended = RunProgram(
-      {.words = {"sh", "-c", "pwd; exit 3"}, .folder = "/", .capture = true});
+  const Ended ended =
+      RunProgram({.words = {"sh", "-c", "pwd; exit 3"}, .folder = "/"});
   EXPECT_EQ(ended.out, "/\n");
   EXPECT_EQ(ended.code, 3);
   EXPECT_FALSE(ended.ok());
-  EXPECT_EQ(
-      RunProgram({.words = {"no-such-program"}, .folder = "", .capture = true})
-          .code,
-      127);
+  EXPECT_EQ(RunProgram({.words = {"no-such-program"}}).code, 127);
 }
 
 // The main thread of the child ends first, so its command line is empty while
@@ -116,16 +113,11 @@ TEST(Program, ReadsItsInputFromATextOrAFile) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/out";
   EXPECT_TRUE(RunProgram({.words = {"cat"},
-                          .folder = "",
                           .capture = false,
                           .input = "a text",
                           .out_file = path})
                   .ok());
-  EXPECT_EQ(
-      RunProgram(
-          {.words = {"cat"}, .folder = "", .capture = true, .in_file = path})
-          .out,
-      "a text");
+  EXPECT_EQ(RunProgram({.words = {"cat"}, .in_file = path}).out, "a text");
 }
 
 TEST(Tasks, FindsAnAddressInBracketsThatIsTaken) {
