@@ -81,6 +81,10 @@ std::uint64_t Reader::AnyVarint() {
   return 0;
 }
 
+absl::Status Reader::Malformed(Slice what) {
+  return absl::InvalidArgumentError("malformed " + std::string(what));
+}
+
 std::size_t Reader::Count(std::size_t min_bytes) {
   const std::uint64_t n = Varint();
   if (min_bytes > 0 && n > rest_.size() / min_bytes) {

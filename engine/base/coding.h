@@ -13,6 +13,7 @@
 #include <cstring>
 #include <string>
 
+#include "absl/status/status.h"
 #include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
 
@@ -118,6 +119,11 @@ class Reader {
     }
     return LongVarint();
   }
+  std::uint32_t Varint32() {
+    const std::uint64_t v = Varint();
+    if (v > UINT32_MAX) Fail();
+    return static_cast<std::uint32_t>(v);
+  }
   std::int64_t SignedVarint() {
     const std::uint64_t v = Varint();
     return static_cast<std::int64_t>(v >> 1) ^
@@ -129,8 +135,21 @@ class Reader {
     if (v > 1) Fail();
     return v == 1;
   }
+  // Reads an enumerator of one byte. Fails on any value after `last`.
+  template <typename E>
+  E Enum(E last) {
+    const std::uint8_t v = U8();
+    if (v > std::uint8_t(last)) Fail();
+    return ok_ ? E(v) : E{};
+  }
   // Returns a view into the bytes given at construction.
   Slice Bytes() { return Raw(Varint()); }
+  // Returns a copy. Fails if it is longer than `most`.
+  std::string String(std::size_t most = SIZE_MAX) {
+    const Slice bytes = Bytes();
+    if (bytes.size() > most) Fail();
+    return ok_ ? std::string(bytes.data(), bytes.size()) : std::string();
+  }
   Slice Raw(std::uint64_t n) {
     if (n > rest_.size()) [[unlikely]] {
       Fail();
@@ -158,8 +177,13 @@ class Reader {
   bool ok() const { return ok_; }
   bool done() const { return ok_ && rest_.empty(); }
   std::size_t remaining() const { return rest_.size(); }
+  // Returns kInvalidArgument, "malformed <what>", unless done().
+  absl::Status Finish(Slice what) const {
+    return done() ? absl::OkStatus() : Malformed(what);
+  }
 
  private:
+  static absl::Status Malformed(Slice what);
   std::uint64_t LongVarint();
   std::uint64_t WordVarint();
   std::uint64_t AnyVarint();

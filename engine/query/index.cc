@@ -158,17 +158,11 @@ void Encode(const IndexSpec& spec, Writer& out) {
   out.U8(std::uint8_t(spec.placement));
 }
 
-std::string Text(Reader& in) {
-  const Slice bytes = in.Bytes();
-  return std::string(bytes.data(), bytes.size());
-}
-
 IndexSpec DecodeSpec(Reader& in) {
-  IndexSpec spec{.name = Text(in), .prefix = Text(in), .field = Text(in)};
-  const std::uint8_t placement = in.U8();
-  if (placement > std::uint8_t(shard::Placement::kHash)) in.Fail();
+  IndexSpec spec{
+      .name = in.String(), .prefix = in.String(), .field = in.String()};
+  spec.placement = in.Enum(shard::Placement::kHash);
   if (spec.name.size() > kMostIndexNameBytes) in.Fail();
-  if (in.ok()) spec.placement = shard::Placement{placement};
   return spec;
 }
 
@@ -181,12 +175,8 @@ void Encode(const Index& index, Writer& out) {
 Index DecodeIndex(Reader& in) {
   Index index{.spec = DecodeSpec(in)};
   index.complete = in.As<LogIndex>();
-  index.built_to = Text(in);
+  index.built_to = in.String();
   return index;
-}
-
-absl::Status DoneOr(const Reader& in, const char* error) {
-  return in.done() ? absl::OkStatus() : absl::InvalidArgumentError(error);
 }
 
 }  // namespace
@@ -267,11 +257,9 @@ std::string EncodeIndexOrder(const IndexOrder& order) {
 absl::Status DecodeIndexOrder(Slice bytes, IndexOrder* order) {
   Reader in(bytes);
   *order = {};
-  const std::uint8_t kind = in.U8();
-  if (kind > std::uint8_t(IndexOrder::Kind::kList)) in.Fail();
-  if (in.ok()) order->kind = IndexOrder::Kind{kind};
+  order->kind = in.Enum(IndexOrder::Kind::kList);
   order->spec = DecodeSpec(in);
-  return DoneOr(in, "malformed order for an index");
+  return in.Finish("order for an index");
 }
 
 std::string EncodeIndexAnswer(const IndexAnswer& answer) {
@@ -287,13 +275,11 @@ std::string EncodeIndexAnswer(const IndexAnswer& answer) {
 absl::Status DecodeIndexAnswer(Slice bytes, IndexAnswer* answer) {
   Reader in(bytes);
   *answer = {};
-  const std::uint8_t status = in.U8();
-  if (status > std::uint8_t(IndexAnswer::Status::kTooMany)) in.Fail();
-  if (in.ok()) answer->status = IndexAnswer::Status{status};
+  answer->status = in.Enum(IndexAnswer::Status::kTooMany);
   for (std::size_t n = in.Count(6); n > 0 && in.ok(); --n) {
     answer->indexes.push_back(DecodeIndex(in));
   }
-  return DoneOr(in, "malformed answer about indexes");
+  return in.Finish("answer about indexes");
 }
 
 }  // namespace wringer::query

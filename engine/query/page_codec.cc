@@ -12,21 +12,6 @@ using Kind = Condition::Kind;
 // Limit of nested conditions. The parser allows fewer.
 constexpr int kDeepest = 100;
 
-std::string Owned(Slice bytes) { return std::string(bytes); }
-
-template <typename Enum>
-Enum EnumUpTo(Reader& in, Enum last) {
-  const std::uint8_t value = in.U8();
-  if (value > std::uint8_t(last)) in.Fail();
-  return in.ok() ? Enum{value} : Enum{};
-}
-
-std::uint32_t Small(Reader& in) {
-  const std::uint64_t value = in.Varint();
-  if (value > std::numeric_limits<std::uint32_t>::max()) in.Fail();
-  return std::uint32_t(value);
-}
-
 bool HasParts(Kind kind) { return kind <= Kind::kNot; }
 
 void Encode(const Operand& operand, Writer& out) {
@@ -36,8 +21,8 @@ void Encode(const Operand& operand, Writer& out) {
 
 Operand DecodeOperand(Reader& in) {
   Operand operand;
-  operand.kind = EnumUpTo(in, Operand::Kind::kValue);
-  if (operand.kind == Operand::Kind::kField) operand.field = Owned(in.Bytes());
+  operand.kind = in.Enum(Operand::Kind::kValue);
+  if (operand.kind == Operand::Kind::kField) operand.field = in.String();
   return operand;
 }
 
@@ -57,7 +42,7 @@ void Encode(const Condition& condition, Writer& out) {
 }
 
 Literal DecodeLiteral(Reader& in) {
-  Literal literal{.text = Owned(in.Bytes())};
+  Literal literal{.text = in.String()};
   if (!in.Bool()) return literal;
   literal.number = AsNumber(literal.text);
   if (!literal.number) in.Fail();
@@ -67,7 +52,7 @@ Literal DecodeLiteral(Reader& in) {
 Condition DecodeCondition(Reader& in, int depth) {
   Condition condition;
   if (depth > kDeepest) in.Fail();
-  condition.kind = EnumUpTo(in, Kind::kExists);
+  condition.kind = in.Enum(Kind::kExists);
   if (!in.ok()) return condition;
   if (HasParts(condition.kind)) {
     for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
@@ -103,14 +88,14 @@ void Encode(const Selection& select, Writer& out) {
 
 Selection DecodeSelection(Reader& in) {
   Selection select;
-  select.verb = EnumUpTo(in, Verb::kMax);
+  select.verb = in.Enum(Verb::kMax);
   if (select.verb >= Verb::kSum) select.of = DecodeOperand(in);
   select.where = DecodeCondition(in, 0);
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-    select.fields.push_back(Owned(in.Bytes()));
+    select.fields.push_back(in.String());
   }
   select.descending = in.Bool();
-  select.limit = Small(in);
+  select.limit = in.Varint32();
   if (select.limit == 0) in.Fail();
   if (in.Bool()) select.by = DecodeOperand(in);
   return select;
@@ -129,7 +114,7 @@ void Encode(const Total& total, Writer& out) {
 
 Total DecodeTotal(Reader& in) {
   Total total;
-  if (in.Bool()) total.by = Owned(in.Bytes());
+  if (in.Bool()) total.by = in.String();
   total.count = in.Varint();
   total.texts = in.Varint();
   const std::int64_t whole = in.SignedVarint();
@@ -139,7 +124,7 @@ Total DecodeTotal(Reader& in) {
     in.Fail();
   }
   total.overflowed = in.Bool();
-  total.extreme = Owned(in.Bytes());
+  total.extreme = in.String();
   return total;
 }
 
@@ -178,8 +163,8 @@ absl::Status DecodePage(Slice bytes, Page* page) {
   *page = {};
   for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
     shard::KeyRange& range = page->keys.emplace_back();
-    range.begin = Owned(in.Bytes());
-    range.end = Owned(in.Bytes());
+    range.begin = in.String();
+    range.end = in.String();
   }
   CheckRanges(page->keys, in);
   page->select = DecodeSelection(in);
@@ -188,15 +173,14 @@ absl::Status DecodePage(Slice bytes, Page* page) {
   const std::uint64_t within = in.Varint();
   if (within > std::uint64_t(std::numeric_limits<Nanos>::max())) in.Fail();
   page->within = Nanos(within);
-  page->examine = Small(in);
+  page->examine = in.Varint32();
   if (page->examine > kMostExamined) in.Fail();
   if (in.ok() && !in.done()) {
     page->placement = shard::Placement::kHash;
-    page->user_keys.begin = Owned(in.Bytes());
-    page->user_keys.end = Owned(in.Bytes());
+    page->user_keys.begin = in.String();
+    page->user_keys.end = in.String();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed page of a query");
+  return in.Finish("page of a query");
 }
 
 void EncodePageResult(const PageResult& result, std::string* out) {
@@ -221,24 +205,23 @@ void EncodePageResult(const PageResult& result, std::string* out) {
 absl::Status DecodePageResult(Slice bytes, PageResult* result) {
   Reader in(bytes);
   *result = {};
-  result->status = EnumUpTo(in, PageResult::Status::kTooMany);
+  result->status = in.Enum(PageResult::Status::kTooMany);
   result->examined = in.Varint();
   result->more = in.Bool();
-  result->next = Owned(in.Bytes());
+  result->next = in.String();
   result->dropped = in.Bool();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Row& row = result->rows.emplace_back();
-    row.key = Owned(in.Bytes());
+    row.key = in.String();
     row.tag = in.As<OpId>();
     row.is_record = in.Bool();
-    row.value = Owned(in.Bytes());
+    row.value = in.String();
   }
   for (std::size_t n = in.Count(5); n > 0 && in.ok(); --n) {
     result->totals.push_back(DecodeTotal(in));
   }
-  result->index = Owned(in.Bytes());
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed result of a query");
+  result->index = in.String();
+  return in.Finish("result of a query");
 }
 
 }  // namespace wringer::query

@@ -7,10 +7,6 @@
 namespace wringer::shard {
 namespace {
 
-std::string Owned(Slice bytes) {
-  return std::string(bytes.data(), bytes.size());
-}
-
 std::uint64_t DigestOf(Slice key, bool tombstone, OpId tag, Slice value,
                        bool is_record, std::int64_t expires) {
   std::uint64_t head = Hash64(key, tag.value() * 2 + (tombstone ? 1 : 0));
@@ -23,14 +19,14 @@ void ReadImport(Reader& in, Change* change) {
   change->part = in.Varint();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Record& record = change->records.emplace_back();
-    record.key = Owned(in.Bytes());
+    record.key = in.String();
     const std::uint8_t form = in.U8();
     const bool ends = (form & 4) != 0;
     if (form > 6 || (form & 3) == 3 || form == 5) in.Fail();
     record.tombstone = form == 1;
     record.is_record = (form & 2) != 0;
     record.tag = in.As<OpId>();
-    record.value = Owned(in.Bytes());
+    record.value = in.String();
     if (ends) record.expires = std::int64_t(in.Varint());
     if (!change->keys.Contains(record.key)) in.Fail();
   }
@@ -88,8 +84,8 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
   *change = {};
   const std::uint8_t kind = in.U8();
   change->kind = Change::Kind(kind);
-  change->keys.begin = Owned(in.Bytes());
-  change->keys.end = Owned(in.Bytes());
+  change->keys.begin = in.String();
+  change->keys.end = in.String();
   change->epoch = in.As<ShardEpoch>();
   const KeyRange& keys = change->keys;
   if (!keys.end.empty() && keys.begin >= keys.end) in.Fail();
@@ -109,8 +105,7 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
     default:
       in.Fail();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed change of a shard");
+  return in.Finish("change of a shard");
 }
 
 bool IsImport(Slice change) {
@@ -125,12 +120,9 @@ void EncodeChangeResult(const ChangeResult& result, std::string* out) {
 
 absl::Status DecodeChangeResult(Slice bytes, ChangeResult* result) {
   Reader in(bytes);
-  const std::uint8_t status = in.U8();
-  if (status > std::uint8_t(ChangeResult::Status::kDiffers)) in.Fail();
-  result->status = ChangeResult::Status(status);
+  result->status = in.Enum(ChangeResult::Status::kDiffers);
   result->more = in.Bool();
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed result of a change");
+  return in.Finish("result of a change");
 }
 
 }  // namespace wringer::shard

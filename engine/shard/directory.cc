@@ -22,10 +22,6 @@ std::string RowKey(const Row& row) {
   return absl::StrCat(kRowPrefix, row.keys.begin);
 }
 
-std::string Text(Slice bytes) {
-  return std::string(bytes.data(), bytes.size());
-}
-
 std::string EncodeRow(const Row& row) {
   std::string bytes;
   Writer writer(&bytes);
@@ -67,14 +63,12 @@ bool DecodeHead(Slice bytes, ShardEpoch* last, bool* paused,
   *paused = in.Bool();
   for (std::size_t n = in.Count(9); n > 0 && in.ok(); --n) {
     Task& task = tasks->emplace_back();
-    const std::uint8_t kind = in.U8();
-    if (kind > std::uint8_t(Order::Kind::kMerge)) in.Fail();
-    task.order.kind = Order::Kind(kind);
-    task.order.key = Text(in.Bytes());
+    task.order.kind = in.Enum(Order::Kind::kMerge);
+    task.order.key = in.String();
     task.order.to = in.As<GroupId>();
     task.epoch = in.As<ShardEpoch>();
-    task.keys.begin = Text(in.Bytes());
-    task.keys.end = Text(in.Bytes());
+    task.keys.begin = in.String();
+    task.keys.end = in.String();
     task.from = in.As<GroupId>();
     task.to = in.As<GroupId>();
     task.published = in.Bool();
@@ -353,7 +347,7 @@ absl::Status DirectoryRead::TakeRow(const txn::ReadItem& item) {
   Reader in(item.value);
   Row& row = rows_.emplace_back();
   row.keys.begin = item.key.substr(kRowPrefix.size());
-  row.keys.end = Text(in.Bytes());
+  row.keys.end = in.String();
   row.group = in.As<GroupId>();
   row.since = in.As<ShardEpoch>();
   return in.done() ? absl::OkStatus() : damaged;

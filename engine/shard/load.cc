@@ -75,11 +75,10 @@ absl::Status DecodeRanges(Slice bytes, std::vector<KeyRange>* ranges) {
   ranges->clear();
   for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
     KeyRange& range = ranges->emplace_back();
-    range.begin = std::string(in.Bytes());
-    range.end = std::string(in.Bytes());
+    range.begin = in.String();
+    range.end = in.String();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed key ranges");
+  return in.Finish("key ranges");
 }
 
 void EncodeLoads(const std::vector<Load>& loads, std::string* out) {
@@ -100,11 +99,10 @@ absl::Status DecodeLoads(Slice bytes, std::vector<Load>* loads) {
     Load& load = loads->emplace_back();
     load.bytes = in.Varint();
     load.requests = in.Varint();
-    load.middle_record = std::string(in.Bytes());
-    load.middle_request = std::string(in.Bytes());
+    load.middle_record = in.String();
+    load.middle_request = in.String();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed loads of shards");
+  return in.Finish("loads of shards");
 }
 
 }  // namespace wringer::shard

@@ -79,8 +79,7 @@ absl::Status DecodeMembers(Slice bytes, std::vector<GroupMembers>* rows) {
     row.group = in.As<GroupId>();
     DecodeRow(in, &row);
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed members of groups");
+  return in.Finish("members of groups");
 }
 
 void EncodeReports(const std::vector<GroupReport>& reports, std::string* out) {
@@ -103,8 +102,7 @@ absl::Status DecodeReports(Slice bytes, std::vector<GroupReport>* reports) {
     report.voters = DecodeNodes(in);
     if (report.voters.empty()) in.Fail();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed report of a node");
+  return in.Finish("report of a node");
 }
 
 void EncodeAnswer(const MembersAnswer& answer, std::string* out) {
@@ -121,8 +119,7 @@ absl::Status DecodeAnswer(Slice bytes, MembersAnswer* answer) {
   answer->term = in.As<Term>();
   answer->voters = DecodeNodes(in);
   answer->others = DecodeNodes(in);
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed members of a group");
+  return in.Finish("members of a group");
 }
 
 }  // namespace wringer::shard

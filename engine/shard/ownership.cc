@@ -204,11 +204,8 @@ void EncodeInterval(const Interval& interval, std::string* out) {
 
 bool DecodeInterval(Slice bytes, Interval* interval) {
   Reader in(bytes);
-  const std::uint8_t holding = in.U8();
-  if (holding > std::uint8_t(Holding::kClosing)) in.Fail();
-  interval->holding = Holding(holding);
-  const Slice end = in.Bytes();
-  interval->end.assign(end.data(), end.size());
+  interval->holding = in.Enum(Holding::kClosing);
+  interval->end = in.String();
   interval->epoch = in.As<ShardEpoch>();
   interval->term = in.As<Term>();
   interval->next_part = in.Varint();

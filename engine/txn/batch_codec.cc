@@ -6,19 +6,6 @@
 namespace wringer::txn {
 namespace {
 
-std::string Text(Reader& in, std::size_t most) {
-  const Slice bytes = in.Bytes();
-  if (bytes.size() > most) in.Fail();
-  return in.ok() ? std::string(bytes.data(), bytes.size()) : std::string();
-}
-
-template <typename Kind>
-Kind KindUpTo(Reader& in, Kind last) {
-  const std::uint8_t kind = in.U8();
-  if (kind > std::uint8_t(last)) in.Fail();
-  return in.ok() ? Kind{kind} : Kind{};
-}
-
 bool HasValue(Op::Kind kind) {
   return kind == Op::Kind::kPut || kind == Op::Kind::kPutUntil ||
          kind == Op::Kind::kAppend || kind == Op::Kind::kPutPart ||
@@ -74,8 +61,8 @@ void DecodeHead(Reader& in, Format format, Op* op) {
 
 Expect DecodeExpect(Reader& in) {
   Expect expect;
-  expect.kind = KindUpTo(in, Expect::Kind::kNoWriter);
-  expect.key = Text(in, kMostKeyBytes);
+  expect.kind = in.Enum(Expect::Kind::kNoWriter);
+  expect.key = in.String(kMostKeyBytes);
   if (expect.kind == Expect::Kind::kTag) expect.tag = in.As<OpId>();
   return expect;
 }
@@ -84,8 +71,8 @@ void DecodeFields(Reader& in, Op* op) {
   const bool sets = SetsFields(op->kind);
   for (std::size_t n = in.Count(sets ? 2 : 1); n > 0 && in.ok(); --n) {
     Field& field = op->fields.emplace_back();
-    field.name = Text(in, kMostValueBytes);
-    if (sets) field.value = Text(in, kMostValueBytes);
+    field.name = in.String(kMostValueBytes);
+    if (sets) field.value = in.String(kMostValueBytes);
   }
   if (op->fields.empty()) in.Fail();
   if (op->kind == Op::Kind::kAddField && op->fields.size() != 1) in.Fail();
@@ -113,8 +100,8 @@ Op DecodeOp(Reader& in, Format format) {
   Op op;
   DecodeHead(in, format, &op);
   op.op = in.As<OpId>();
-  op.key = Text(in, kMostKeyBytes);
-  if (HasValue(op.kind)) op.value = Text(in, kMostValueBytes);
+  op.key = in.String(kMostKeyBytes);
+  if (HasValue(op.kind)) op.value = in.String(kMostValueBytes);
   if (op.is_record && !IsRecord(op.value)) in.Fail();
   if (HasNumber(op.kind)) op.number = in.SignedVarint();
   if (op.kind == Op::Kind::kPutPart && op.number < 0) in.Fail();
@@ -181,8 +168,7 @@ absl::Status DecodeBatch(Slice bytes, Batch* batch, Format format) {
   for (std::size_t n = in.Count(3); n > 0 && in.ok(); --n) {
     batch->ops.push_back(DecodeOp(in, format));
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed batch");
+  return in.Finish("batch");
 }
 
 bool DecodeBlindPuts(Slice bytes, std::vector<BlindPut>* puts) {
@@ -229,14 +215,13 @@ absl::Status DecodeBatchResult(Slice bytes, BatchResult* result) {
   result->results.reserve(n);
   for (; n > 0 && in.ok(); --n) {
     OpResult& one = result->results.emplace_back();
-    one.status = KindUpTo(in, OpResult::Status::kWrongType);
+    one.status = in.Enum(OpResult::Status::kWrongType);
     ReadPresence(in, &one.found, &one.is_record);
     one.tag = in.As<OpId>();
-    one.value = Text(in, kMostReturnedBytes);
+    one.value = in.String(kMostReturnedBytes);
     one.number = in.SignedVarint();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed batch result");
+  return in.Finish("batch result");
 }
 
 }  // namespace wringer::txn

@@ -1,22 +1,9 @@
 #include "engine/txn/multi_read.h"
 
-#include <limits>
-
 #include "engine/base/coding.h"
 #include "engine/base/presence.h"
 
 namespace wringer::txn {
-namespace {
-
-std::string Owned(Slice bytes) {
-  return std::string(bytes.data(), bytes.size());
-}
-
-absl::Status DoneOr(const Reader& in, const char* error) {
-  return in.done() ? absl::OkStatus() : absl::InvalidArgumentError(error);
-}
-
-}  // namespace
 
 void EncodeMultiRead(const MultiRead& read, std::string* out) {
   Writer writer(out);
@@ -32,16 +19,14 @@ absl::Status DecodeMultiRead(Slice bytes, MultiRead* read) {
   Reader in(bytes);
   *read = {};
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-    read->keys.push_back(Owned(in.Bytes()));
+    read->keys.push_back(in.String());
   }
-  read->begin = Owned(in.Bytes());
-  read->end = Owned(in.Bytes());
-  const std::uint64_t limit = in.Varint();
-  if (limit > std::numeric_limits<std::uint32_t>::max()) in.Fail();
-  read->limit = static_cast<std::uint32_t>(limit);
+  read->begin = in.String();
+  read->end = in.String();
+  read->limit = in.Varint32();
   const std::uint64_t after = in.Varint();
   if (after > 0) read->moving_after = LogIndex(after - 1);
-  return DoneOr(in, "malformed read");
+  return in.Finish("read");
 }
 
 void EncodeMultiReadResult(const MultiReadResult& result, std::string* out) {
@@ -71,13 +56,13 @@ absl::Status DecodeMultiReadResult(Slice bytes, MultiReadResult* result) {
   Reader in(bytes);
   *result = {};
   result->more = in.Bool();
-  result->next = Owned(in.Bytes());
+  result->next = in.String();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     ReadItem& item = result->items.emplace_back();
-    item.key = Owned(in.Bytes());
+    item.key = in.String();
     ReadPresence(in, &item.found, &item.is_record);
     item.tag = in.As<OpId>();
-    item.value = Owned(in.Bytes());
+    item.value = in.String();
   }
   result->count = in.Varint();
   result->digest = in.U64();
@@ -88,7 +73,7 @@ absl::Status DecodeMultiReadResult(Slice bytes, MultiReadResult* result) {
     place += since;
     result->items[place - 1].expires = std::int64_t(in.Varint());
   }
-  return DoneOr(in, "malformed read result");
+  return in.Finish("read result");
 }
 
 }  // namespace wringer::txn

@@ -18,10 +18,6 @@ using Vote = StepResult::Vote;
 
 constexpr std::uint8_t kReadsAll = 4;
 
-std::string CopyOf(Slice bytes) {
-  return std::string(bytes.data(), bytes.size());
-}
-
 std::size_t BytesOf(const TxnRecord& record) {
   std::size_t bytes = 0;
   for (const Written& written : record.writes) {
@@ -99,7 +95,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
       BatchResult result,
       txn::Execute(step.part, read,
                    [&record](Slice key, const Version& version) {
-                     record.writes.push_back({CopyOf(key), version});
+                     record.writes.push_back({std::string(key), version});
                    }));
   if (result.failed.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
@@ -215,15 +211,15 @@ bool DecodeTxnRecord(Slice bytes, TxnRecord* record) {
   }
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Written& written = record->writes.emplace_back();
-    written.key = CopyOf(in.Bytes());
+    written.key = in.String();
     written.version.tag = in.As<OpId>();
     bool found = false;
     ReadPresence(in, &found, &written.version.is_record);
     const Slice value = in.Bytes();
-    if (found) written.version.value = CopyOf(value);
+    if (found) written.version.value = std::string(value);
   }
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-    record->reads.push_back(CopyOf(in.Bytes()));
+    record->reads.push_back(in.String());
   }
   if (in.ok() && in.remaining() > 0) {
     for (Written& written : record->writes) {

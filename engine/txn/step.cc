@@ -25,9 +25,7 @@ void EncodeStep(const Step& step, std::string* out) {
 absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
   Reader in(bytes);
   *step = {};
-  const std::uint8_t kind = in.U8();
-  if (kind > std::uint8_t(Step::Kind::kIndex)) in.Fail();
-  if (in.ok()) step->kind = Step::Kind{kind};
+  step->kind = in.Enum(Step::Kind::kIndex);
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
     step->txns.push_back(in.As<OpId>());
   }
@@ -49,11 +47,9 @@ absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
   } else if (step->kind == Step::Kind::kDecide) {
     step->commit = in.Bool();
   } else if (step->kind == Step::Kind::kIndex) {
-    const Slice order = in.Bytes();
-    step->index.assign(order.data(), order.size());
+    step->index = in.String();
   }
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed step");
+  return in.Finish("step");
 }
 
 void EncodeStepResult(const StepResult& result, std::string* out) {
@@ -67,13 +63,10 @@ void EncodeStepResult(const StepResult& result, std::string* out) {
 absl::Status DecodeStepResult(Slice bytes, StepResult* result) {
   Reader in(bytes);
   *result = {};
-  const std::uint8_t vote = in.U8();
-  if (vote > std::uint8_t(StepResult::Vote::kLocked)) in.Fail();
-  if (in.ok()) result->vote = StepResult::Vote{vote};
+  result->vote = in.Enum(StepResult::Vote::kLocked);
   const Slice batch = in.Bytes();
   if (in.ok() && !DecodeBatchResult(batch, &result->result).ok()) in.Fail();
-  return in.done() ? absl::OkStatus()
-                   : absl::InvalidArgumentError("malformed step result");
+  return in.Finish("step result");
 }
 
 }  // namespace wringer::txn

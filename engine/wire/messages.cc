@@ -38,9 +38,7 @@ WriteLevel DecodeWriteLevel(Reader& in) {
   WriteLevel level;
   level.kind = EnumIn(in, WriteLevelKind::kMem, WriteLevelKind::kAny);
   if (level.kind == WriteLevelKind::kCopies) {
-    const std::uint64_t copies = in.Varint();
-    if (copies > std::numeric_limits<std::uint32_t>::max()) in.Fail();
-    level.copies = static_cast<std::uint32_t>(copies);
+    level.copies = in.Varint32();
   }
   return level;
 }
@@ -85,8 +83,6 @@ void DecodeAttempt(Reader& in, std::uint32_t* attempt, std::uint32_t* boot) {
   *attempt = static_cast<std::uint32_t>(both);
   *boot = static_cast<std::uint32_t>(both >> 32);
 }
-
-std::string Owned(Slice s) { return std::string(s.data(), s.size()); }
 
 }  // namespace
 
@@ -168,7 +164,7 @@ absl::Status DecodeCommand(Slice bytes, CommandView* command) {
   command->value = in.Bytes();
   command->time.reset();
   if (in.ok() && in.remaining() > 0) command->time = std::int64_t(in.U64());
-  return in.done() ? absl::OkStatus() : Malformed("command");
+  return in.Finish("command");
 }
 
 absl::Status DecodeCommand(Slice bytes, Command* command) {
@@ -255,9 +251,9 @@ absl::Status DecodeReply(Slice body, ClientReply* reply) {
   reply->since = in.As<ShardEpoch>();
   const Slice value = in.Bytes();
   reply->others.clear();
-  while (in.ok() && !in.done()) reply->others.push_back(Owned(in.Bytes()));
+  while (in.ok() && !in.done()) reply->others.push_back(in.String());
   if (!in.done()) return Malformed("reply");
-  reply->value = Owned(value);
+  reply->value = std::string(value);
   return absl::OkStatus();
 }
 

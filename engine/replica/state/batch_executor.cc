@@ -166,7 +166,7 @@ bool DecodeEnded(Slice bytes, std::vector<EndedValue>* values) {
   for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
     EndedValue& value = values->emplace_back();
     value.end = std::int64_t(in.Varint());
-    value.key = std::string(in.Bytes());
+    value.key = in.String();
   }
   return in.done();
 }

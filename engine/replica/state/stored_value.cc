@@ -65,7 +65,7 @@ bool DecodeVersioned(Slice bytes, replication::Versioned* v) {
   v->version.node = in.As<NodeId>();
   v->version.op = in.As<OpId>();
   v->dots.clear();
-  if ((flags & kDots) != 0) v->dots = std::string(in.Bytes());
+  if ((flags & kDots) != 0) v->dots = in.String();
   v->expires = 0;
   if ((flags & kVersionedEnds) != 0) v->expires = std::int64_t(in.Varint());
   const Slice value = in.Raw(in.remaining());
