@@ -1,5 +1,5 @@
-// All commands that wringer supports, in one table. COMMAND shows the table to
-// clients, and the gateway validates commands against it.
+// All commands that wringer supports, in one table (commands.def). COMMAND
+// shows the table to clients, and the gateway validates commands against it.
 #ifndef WR_ENGINE_RESP_COMMANDS_H_
 #define WR_ENGINE_RESP_COMMANDS_H_
 
@@ -12,93 +12,16 @@
 namespace wringer::resp {
 
 enum class CommandId : std::uint8_t {
-  kAcl,
-  kAppend,
-  kAuth,
-  kClient,
-  kCluster,
-  kCommand,
-  kConfig,
-  kDbsize,
-  kDecr,
-  kDecrby,
-  kDel,
-  kDiscard,
-  kEcho,
-  kExec,
-  kExists,
-  kExpire,
-  kExpireat,
-  kExpiretime,
-  kFlushall,
-  kFlushdb,
-  kGet,
-  kGetdel,
-  kGetex,
-  kGetrange,
-  kGetset,
-  kGroup,
-  kHdel,
-  kHello,
-  kHexists,
-  kHget,
-  kHgetall,
-  kHincrby,
-  kHkeys,
-  kHlen,
-  kHmget,
-  kHmset,
-  kHscan,
-  kHset,
-  kHsetnx,
-  kHstrlen,
-  kHvals,
-  kIncr,
-  kIncrby,
-  kIncrbyfloat,
-  kInfo,
-  kKeys,
-  kLevels,
-  kMemory,
-  kMget,
-  kMset,
-  kMsetnx,
-  kMulti,
-  kObject,
-  kPersist,
-  kPexpire,
-  kPexpireat,
-  kPexpiretime,
-  kPing,
-  kPsetex,
-  kPttl,
-  kQuery,
-  kQuit,
-  kReadonly,
-  kReadwrite,
-  kRename,
-  kRenamenx,
-  kReset,
-  kScan,
-  kSelect,
-  kSet,
-  kSetex,
-  kSetnx,
-  kSetrange,
-  kSlowlog,
-  kStrlen,
-  kSubstr,
-  kTime,
-  kTouch,
-  kTtl,
-  kType,
-  kUnlink,
-  kUnwatch,
-  kVersions,
-  kWatch,
+#define WR_COMMAND(name, id, ...) id,
+#include "engine/resp/commands.def"
+#undef WR_COMMAND
 };
 
-inline constexpr std::size_t kCommandIds = std::size_t(CommandId::kWatch) + 1;
+inline constexpr std::size_t kCommandIds = 0
+#define WR_COMMAND(...) +1
+#include "engine/resp/commands.def"
+#undef WR_COMMAND
+    ;
 
 enum class Access : std::uint8_t {
   kConnection,  // uses no key: executed at once
