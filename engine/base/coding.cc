@@ -1,6 +1,7 @@
 #include "engine/base/coding.h"
 
 #include <algorithm>
+#include <charconv>
 
 namespace wringer {
 
@@ -92,6 +93,17 @@ std::size_t Reader::Count(std::size_t min_bytes) {
     return 0;
   }
   return static_cast<std::size_t>(n);
+}
+
+std::optional<std::int64_t> ParseLongInteger(Slice text) {
+  const Slice digits = text.substr(!text.empty() && text[0] == '-' ? 1 : 0);
+  const bool zero = !digits.empty() && digits[0] == '0';
+  if (zero && text.size() > 1) return std::nullopt;  // "007", "-0"
+  std::int64_t value = 0;
+  const char* const end = text.data() + text.size();
+  const auto [at, error] = std::from_chars(text.data(), end, value);
+  if (text.empty() || error != std::errc() || at != end) return std::nullopt;
+  return value;
 }
 
 }  // namespace wringer

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -203,6 +204,15 @@ class Reader {
   Slice rest_;
   bool ok_ = true;
 };
+
+// Reads a decimal integer as Redis does. Accepts only a 64-bit integer in its
+// shortest form: no space, no '+', no leading zero.
+std::optional<std::int64_t> ParseLongInteger(Slice text);
+// The same, but faster for one digit: most numbers are the sizes of arguments.
+inline std::optional<std::int64_t> ParseInteger(Slice text) {
+  const bool digit = text.size() == 1 && text[0] >= '0' && text[0] <= '9';
+  return digit ? text[0] - '0' : ParseLongInteger(text);
+}
 
 }  // namespace wringer
 

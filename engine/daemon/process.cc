@@ -350,7 +350,7 @@ std::string Process::Order(
   if (!LeadsAny()) return std::string(give(replica_));
   std::string refused;
   for (const auto& replica : node_->replicas()) {
-    if (!Leads(*replica)) continue;
+    if (!replica->leads()) continue;
     const Slice why = give(replica.get());
     if (refused.empty()) refused = std::string(why);
   }
@@ -509,15 +509,10 @@ NodeId Process::Leader() const {
   return status == nullptr ? kNoNode : status->leader;
 }
 
-bool Process::Leads(const replica::Replica& replica) {
-  const replication::Status* const status = replica.status();
-  return status != nullptr && status->role == replication::Role::kLeader;
-}
-
 bool Process::LeadsAny() const {
   const auto& all = node_->replicas();
   return std::any_of(all.begin(), all.end(),
-                     [](const auto& replica) { return Leads(*replica); });
+                     [](const auto& replica) { return replica->leads(); });
 }
 
 std::string Process::WhyNotServing() const {

@@ -120,8 +120,7 @@ class Process final : private replica::ReplicaObserver,
   // process_metrics.cc
   std::string Metrics() const;
   void AddReplica(MetricsText& text) const;
-  static bool Leads(const replica::Replica& replica);
-  bool Leads() const { return Leads(*replica_); }
+  bool Leads() const { return replica_->leads(); }
   bool LeadsAny() const;
   // Calls `give` for each group that this node leads. Returns the first
   // refusal, or "" if there is none.

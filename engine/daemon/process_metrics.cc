@@ -73,7 +73,7 @@ void Process::AddReplica(MetricsText& text) const {
     gauge("role", "1 if this node leads the group",
           [&](const replica::Replica& replica, Slice group) {
             text.Add(absl::StrCat(group, ",role=\"leader\""),
-                     Leads(replica) ? 1 : 0);
+                     replica.leads() ? 1 : 0);
           });
     gauge("leader", "Number of the node that leads; 0: none is known",
           [&](const replica::Replica& replica, Slice group) {

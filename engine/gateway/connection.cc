@@ -4,11 +4,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/gateway/key_tasks.h"
 #include "engine/gateway/listing.h"
 #include "engine/gateway/query_task.h"
 #include "engine/gateway/single_run.h"
-#include "engine/resp/number.h"
 
 namespace wringer::gateway {
 

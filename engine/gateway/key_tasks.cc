@@ -9,9 +9,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "engine/base/check.h"
+#include "engine/base/coding.h"
 #include "engine/client/batches.h"
 #include "engine/gateway/reply_stream.h"
-#include "engine/resp/number.h"
 #include "engine/resp/writer.h"
 #include "engine/txn/decimal.h"
 #include "engine/txn/record.h"
@@ -297,7 +297,7 @@ class Update final : public KeyTask {
 
   bool SetRange(const ReadItem& item, Op* op) {
     const std::string& part = words_[3];
-    const auto offset = std::size_t(*resp::ParseInteger(words_[2]));
+    const auto offset = std::size_t(*ParseInteger(words_[2]));
     std::string value = item.value;
     if (!part.empty()) {
       if (offset > txn::kMostValueBytes ||

@@ -11,10 +11,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "engine/base/coding.h"
 #include "engine/client/batches.h"
 #include "engine/gateway/glob.h"
 #include "engine/gateway/run.h"
-#include "engine/resp/number.h"
 #include "engine/resp/writer.h"
 #include "engine/shard/table.h"
 
@@ -165,8 +165,7 @@ std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
       listing->strings = absl::EqualsIgnoreCase(arguments[i + 1], "string");
       listing->records = absl::EqualsIgnoreCase(arguments[i + 1], "hash");
     } else if (word == "COUNT") {
-      const std::optional<std::int64_t> count =
-          resp::ParseInteger(arguments[i + 1]);
+      const std::optional<std::int64_t> count = ParseInteger(arguments[i + 1]);
       if (!count) return "ERR value is not an integer or out of range";
       if (*count < 1) return "ERR syntax error";
       listing->count =

@@ -10,9 +10,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "engine/base/coding.h"
 #include "engine/gateway/glob.h"
 #include "engine/gateway/times.h"
-#include "engine/resp/number.h"
 #include "engine/txn/decimal.h"
 #include "engine/txn/record.h"
 
@@ -89,7 +89,7 @@ std::string ReadNumber(const CommandInfo& command, const Parser& arguments,
   const bool down =
       command.id == CommandId::kDecr || command.id == CommandId::kDecrby;
   std::optional<std::int64_t> by = 1;
-  if (arguments.size() == 3) by = resp::ParseInteger(arguments[2]);
+  if (arguments.size() == 3) by = ParseInteger(arguments[2]);
   if (!by) return kNotInteger;
   if (down && *by == std::numeric_limits<std::int64_t>::min()) {
     return "ERR decrement would overflow";
@@ -115,7 +115,7 @@ std::string ReadFields(const CommandInfo& command, const Parser& arguments,
 }
 
 std::string ReadFieldNumber(const Parser& arguments, Op* op) {
-  const std::optional<std::int64_t> by = resp::ParseInteger(arguments[3]);
+  const std::optional<std::int64_t> by = ParseInteger(arguments[3]);
   if (!by) return kNotInteger;
   op->number = *by;
   op->fields = {{.name = std::string(arguments[2])}};
@@ -140,7 +140,7 @@ std::string ReadUpdate(const CommandInfo& command, const Parser& arguments,
   }
   op->kind = Op::Kind::kPutPart;
   op->value = std::string(arguments[3]);
-  const std::optional<std::int64_t> offset = resp::ParseInteger(arguments[2]);
+  const std::optional<std::int64_t> offset = ParseInteger(arguments[2]);
   if (!offset) return kNotInteger;
   if (*offset < 0) return "ERR offset is out of range";
   op->number = *offset;
@@ -148,8 +148,7 @@ std::string ReadUpdate(const CommandInfo& command, const Parser& arguments,
 }
 
 std::string CheckRange(const Parser& arguments) {
-  const bool valid =
-      resp::ParseInteger(arguments[2]) && resp::ParseInteger(arguments[3]);
+  const bool valid = ParseInteger(arguments[2]) && ParseInteger(arguments[3]);
   return valid ? "" : kNotInteger;
 }
 
@@ -354,8 +353,8 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
 // For GETRANGE. Both indexes are inclusive; negative ones count from the end.
 Slice PartOf(Slice value, const std::vector<std::string>& range) {
   const auto size = std::int64_t(value.size());
-  std::int64_t first = *resp::ParseInteger(range[0]);
-  std::int64_t last = *resp::ParseInteger(range[1]);
+  std::int64_t first = *ParseInteger(range[0]);
+  std::int64_t last = *ParseInteger(range[1]);
   if (first < 0 && last < 0 && first > last) return {};
   if (first < 0) first = std::max<std::int64_t>(first + size, 0);
   if (last < 0) last = std::max<std::int64_t>(last + size, 0);
@@ -379,7 +378,7 @@ void WriteObject(const Request& request, const OpResult& result,
   if (what == "REFCOUNT") return out.Integer(1);
   constexpr std::size_t kEmbedded = 44;  // the longest embstr
   out.Bulk(result.is_record                   ? "listpack"
-           : resp::ParseInteger(result.value) ? "int"
+           : ParseInteger(result.value)       ? "int"
            : result.value.size() <= kEmbedded ? "embstr"
                                               : "raw");
 }

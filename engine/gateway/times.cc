@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/resp/number.h"
+#include "engine/base/coding.h"
 
 namespace wringer::gateway {
 
@@ -25,7 +25,7 @@ std::optional<TimeUnit> UnitOf(Slice word) {
 
 std::string ReadTime(const CommandInfo& command, Slice text, TimeUnit unit,
                      std::int64_t now, std::int64_t least, Op* op) {
-  const std::optional<std::int64_t> number = resp::ParseInteger(text);
+  const std::optional<std::int64_t> number = ParseInteger(text);
   if (!number) return kNotInteger;
   std::int64_t time = 0;
   std::int64_t end = 0;

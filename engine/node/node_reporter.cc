@@ -85,11 +85,10 @@ void NodeReporter::Report() {
   env_->fibers->ArmTimer(options_.every, this, 0);
   std::vector<shard::GroupReport> reports;
   for (const auto& replica : replicas_->all()) {
+    if (!replica->leads()) continue;
     const replication::Status* const status = replica->status();
-    const bool leads =
-        status != nullptr && status->role == replication::Role::kLeader;
     // During a change the voters are not certain yet.
-    if (!leads || !status->settled || !status->demoted.empty()) continue;
+    if (!status->settled || !status->demoted.empty()) continue;
     reports.push_back({replica->group(), status->term, status->voters});
   }
   std::string body;
@@ -145,12 +144,8 @@ void NodeReporter::Follow(const shard::GroupMembers& row) {
              WR_MUTANT(kMemberLeavesEarly)) {
     return replicas_->Leave(row.group);
   }
-  const replication::Status* const status = replica->status();
-  if (row.wanted.empty() || status == nullptr ||
-      status->role != replication::Role::kLeader) {
-    return;
-  }
-  auto change = NextChange(*status, row.wanted, options_.joint);
+  if (row.wanted.empty() || !replica->leads()) return;
+  auto change = NextChange(*replica->status(), row.wanted, options_.joint);
   if (!change) return;
   // The leader may refuse, for example because the last change is not committed
   // yet. The manager's next answer then causes a retry.

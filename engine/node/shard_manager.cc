@@ -69,11 +69,8 @@ void ShardManager::OnTimer(std::uint64_t cookie) {
 }
 
 Term ShardManager::Leads() const {
-  if (directory_ == nullptr) return Term();
-  const replication::Status* const status = directory_->status();
-  const bool leads =
-      status != nullptr && status->role == replication::Role::kLeader;
-  return leads ? status->term : Term();
+  const bool leads = directory_ != nullptr && directory_->leads();
+  return leads ? directory_->status()->term : Term();
 }
 
 void ShardManager::GoTo(Term term) {

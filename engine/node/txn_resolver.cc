@@ -61,10 +61,8 @@ void TxnResolver::OnTimer(std::uint64_t) {
   const Nanos now = env_.clock->Monotonic();
   for (auto& [key, seen] : seen_) seen.present = false;
   for (const auto& replica : replicas_->all()) {
-    const replication::Status* const status = replica->status();
-    const bool leads =
-        status != nullptr && status->role == replication::Role::kLeader;
-    if (leads && replica->transactions() != nullptr) Look(*replica, now);
+    if (replica->leads() && replica->transactions() != nullptr)
+      Look(*replica, now);
   }
   absl::erase_if(seen_, [](const auto& one) { return !one.second.present; });
   if (HasRecords()) Arm();

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "engine/base/coding.h"
 
 namespace wringer::query {
 namespace {
@@ -23,7 +24,7 @@ std::optional<Number> WithDecimals(Slice text, std::size_t point) {
   const bool digits = !whole.empty() && IsDigit(whole[0]) &&
                       !decimals.empty() && decimals.size() <= kDecimals &&
                       std::all_of(decimals.begin(), decimals.end(), IsDigit);
-  const std::optional<std::int64_t> before = AsInteger(whole);
+  const std::optional<std::int64_t> before = ParseInteger(whole);
   if (!digits || !before) return std::nullopt;
   std::int64_t after = 0;
   for (std::size_t i = 0; i < kDecimals; ++i) {
@@ -59,7 +60,7 @@ std::string ToText(const Number& number) {
 
 std::optional<Number> AsNumber(Slice text) {
   if (text.empty() || text[0] > '9') return std::nullopt;  // fast path
-  if (const auto integer = AsInteger(text)) return Number(*integer);
+  if (const auto integer = ParseInteger(text)) return Number(*integer);
   const std::size_t point = text.find('.');
   if (point == Slice::npos || point == 0) return std::nullopt;
   return WithDecimals(text, point);

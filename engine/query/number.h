@@ -6,7 +6,6 @@
 #ifndef WR_ENGINE_QUERY_NUMBER_H_
 #define WR_ENGINE_QUERY_NUMBER_H_
 
-#include <charconv>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -45,18 +44,6 @@ class Number {
 // "7", "-0.25".
 std::string ToText(const Number& number);
 
-// Returns nullopt if the text is not an integer that fits into 64 bits.
-inline std::optional<std::int64_t> AsInteger(Slice text) {
-  const bool negative = !text.empty() && text[0] == '-';
-  const Slice digits = text.substr(negative ? 1 : 0);
-  const bool zero = !digits.empty() && digits[0] == '0';
-  if (zero && (negative || digits.size() > 1)) return std::nullopt;
-  std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
-  return number;
-}
 std::optional<Number> AsNumber(Slice text);
 
 }  // namespace wringer::query

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/suggest.h"
 #include "engine/query/number.h"
@@ -188,7 +189,7 @@ class Parser {
 
   void ReadLimit() {
     const Token limit = Take();
-    const std::optional<std::int64_t> number = AsInteger(limit.text);
+    const std::optional<std::int64_t> number = ParseInteger(limit.text);
     if (limit.kind != Token::Kind::kWord || !number || *number < 1 ||
         *number > kMostRows) {
       return Fail(limit, "a limit is a number from 1 to 10000",
@@ -229,7 +230,7 @@ class Parser {
     const std::size_t digits =
         std::min(word.text.find_first_not_of("0123456789"), word.text.size());
     const std::optional<std::int64_t> number =
-        AsInteger(Slice(word.text).substr(0, digits));
+        ParseInteger(Slice(word.text).substr(0, digits));
     for (const auto& [unit, length] : kUnits) {
       if (!number || Slice(word.text).substr(digits) != unit) continue;
       if (*number < 1 || *number > kLongestWithin / length) break;

@@ -83,6 +83,9 @@ class Replica {
   const replication::Status* status() const {
     return driver_->started() ? &parts_.replicator->status() : nullptr;
   }
+  bool leads() const {
+    return status() != nullptr && status()->role == replication::Role::kLeader;
+  }
   // If this number is unchanged, status(), election() and log() are unchanged.
   std::uint64_t changes() const { return driver_->changes(); }
   const log_store::LogStore& log() const { return *parts_.log; }

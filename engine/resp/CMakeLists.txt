@@ -2,7 +2,6 @@ wringer_library(
   engine_resp
   SOURCES
     commands.cc
-    number.cc
     parser.cc
     reply.cc
     writer.cc

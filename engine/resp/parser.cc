@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/resp/number.h"
+#include "engine/base/coding.h"
 
 namespace wringer::resp {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/base/status_macros.h"
-#include "engine/resp/number.h"
 
 namespace wringer::resp {
 namespace {

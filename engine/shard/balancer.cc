@@ -150,12 +150,8 @@ class NodeChooser {
               const std::vector<NodeState>& nodes)
       : nodes_(nodes) {
     for (const GroupMembers& group : groups) {
-      for (const NodeId node : TargetOf(group)) ++replicas_[node];
+      for (const NodeId node : group.Target()) ++replicas_[node];
     }
-  }
-
-  static const std::vector<NodeId>& TargetOf(const GroupMembers& group) {
-    return group.wanted.empty() ? group.members : group.wanted;
   }
 
   bool Dead(NodeId node) const {
@@ -174,7 +170,7 @@ class NodeChooser {
   // counting `without`.
   bool ZoneTaken(const GroupMembers& group, NodeId without,
                  const NodePlace& place) const {
-    const std::vector<NodeId>& target = TargetOf(group);
+    const std::vector<NodeId>& target = group.Target();
     return place.zone != 0 &&
            std::any_of(target.begin(), target.end(), [&](NodeId other) {
              const NodeState* const state = Find(other);
@@ -186,7 +182,7 @@ class NodeChooser {
 
   // The best node that can take the place of `old`; null if there is none.
   const NodeState* Best(const GroupMembers& group, NodeId old) const {
-    const std::vector<NodeId>& target = TargetOf(group);
+    const std::vector<NodeId>& target = group.Target();
     const auto rank = [&](const NodeState& node) {
       const auto replicas = replicas_.find(node.place.node);
       return std::tuple(ZoneTaken(group, old, node.place),
@@ -206,7 +202,7 @@ class NodeChooser {
   static GroupMembers Replaced(const GroupMembers& group, NodeId old,
                                NodeId by) {
     GroupMembers row = group;
-    row.wanted = TargetOf(group);
+    row.wanted = group.Target();
     std::replace(row.wanted.begin(), row.wanted.end(), old, by);
     std::sort(row.wanted.begin(), row.wanted.end());
     return row;
@@ -232,7 +228,7 @@ std::optional<GroupMembers> NextReplacement(
   const NodeChooser chooser(groups, nodes);
   for (const GroupMembers& group : groups) {
     if (!chooser.MayChange(group)) continue;
-    for (const NodeId node : NodeChooser::TargetOf(group)) {
+    for (const NodeId node : group.Target()) {
       if (!chooser.Dead(node)) continue;
       const NodeState* const best = chooser.Best(group, node);
       if (best == nullptr) continue;

@@ -1,12 +1,12 @@
 #include "engine/txn/batch.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <utility>
 
 #include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/txn/decimal.h"
@@ -14,15 +14,6 @@
 
 namespace wringer::txn {
 namespace {
-
-// Accepts only the canonical form of an int64: "07" and "+7" are text, as in
-// Redis.
-bool ParseNumber(const std::string& text, std::int64_t* number) {
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, *number);
-  return parsed.ec == std::errc() && parsed.ptr == end &&
-         absl::StrCat(*number) == text;
-}
 
 class Execution {
  public:
@@ -300,12 +291,13 @@ class Execution {
   // overflows.
   static bool Sum(const std::string* before, std::int64_t number,
                   OpResult* result) {
-    std::int64_t held = 0;
-    if (before != nullptr && !ParseNumber(*before, &held)) {
+    const std::optional<std::int64_t> held =
+        before == nullptr ? 0 : ParseInteger(*before);
+    if (!held) {
       result->status = OpResult::Status::kNotANumber;
       return false;
     }
-    if (__builtin_add_overflow(held, number, &result->number)) {
+    if (__builtin_add_overflow(*held, number, &result->number)) {
       result->status = OpResult::Status::kOverflow;
       result->number = 0;
       return false;

@@ -7,11 +7,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/gateway/connection.h"
 #include "engine/gateway/glob.h"
 #include "engine/gateway/times.h"
 #include "engine/query/index.h"
-#include "engine/resp/number.h"
 
 namespace wringer::gateway {
 
@@ -153,7 +153,7 @@ void Connection::Ping(Writer& out) const {
 }
 
 void Connection::Select(Writer& out) const {
-  const std::optional<std::int64_t> index = resp::ParseInteger(parser_[1]);
+  const std::optional<std::int64_t> index = ParseInteger(parser_[1]);
   if (!index) return out.Error("ERR value is not an integer or out of range");
   if (*index != 0) return out.Error("ERR DB index is out of range");
   out.Simple("OK");
@@ -447,8 +447,7 @@ void Connection::SetConfig(Writer& out) {
   }
   for (std::size_t i = 2; i < parser_.size(); i += 2) {
     const std::string name = absl::AsciiStrToLower(parser_[i]);
-    const std::optional<std::int64_t> value =
-        resp::ParseInteger(parser_[i + 1]);
+    const std::optional<std::int64_t> value = ParseInteger(parser_[i + 1]);
     const bool least = name == "slowlog-log-slower-than";
     if (!least && name != "slowlog-max-len") {
       return out.Error(
@@ -500,7 +499,7 @@ void Connection::ShowSlow(Writer& out) {
     return UnknownSubcommand("SLOWLOG", parser_[1], out);
   }
   std::optional<std::int64_t> count = 10;
-  if (parser_.size() == 3) count = resp::ParseInteger(parser_[2]);
+  if (parser_.size() == 3) count = ParseInteger(parser_[2]);
   if (!count || *count < -1) {
     return out.Error("ERR count should be greater than or equal to -1");
   }

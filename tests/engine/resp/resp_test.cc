@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/coding.h"
 #include "engine/resp/commands.h"
-#include "engine/resp/number.h"
 #include "engine/resp/parser.h"
 #include "engine/resp/reply.h"
 #include "engine/resp/writer.h"
