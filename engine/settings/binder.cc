@@ -99,7 +99,7 @@ bool ReportOtherKind(const DocEntry& entry, const Place& place,
   const EnumNames& names = place.table.kind_names();
   std::vector<Slice> takers;
   Slice kind;
-  for (std::size_t i = 0; i < names.count; ++i) {
+  for (std::size_t i = 0; i < names.choices.size(); ++i) {
     const std::uint32_t bit = std::uint32_t{1} << i;
     const Slice name = names.at(i).name;
     if (place.kinds == bit) {

@@ -232,9 +232,7 @@ struct FlagSetCodec {
   static constexpr bool kTextual = false;
   static std::vector<Slice> Words() {
     std::vector<Slice> out;
-    for (std::size_t i = 0; i < FlagsOf<T>().count; ++i) {
-      out.push_back(FlagsOf<T>().first[i].name);
-    }
+    for (const FlagName<T>& one : FlagsOf<T>().flags) out.push_back(one.name);
     return out;
   }
   static void Read(const DocValue& value, const Field& field, T* out,
@@ -245,30 +243,22 @@ struct FlagSetCodec {
       return;
     }
     T flags{};
-    for (std::size_t i = 0; i < names.count; ++i) {
-      flags.*names.first[i].flag = false;
-    }
+    for (const FlagName<T>& one : names.flags) flags.*one.flag = false;
     for (const DocValue* word : *strings) {
       bool found = false;
-      for (std::size_t i = 0; i < names.count; ++i) {
-        if (names.first[i].name == word->text) {
-          flags.*names.first[i].flag = true;
-          found = true;
-        }
+      for (const FlagName<T>& one : names.flags) {
+        if (one.name != word->text) continue;
+        flags.*one.flag = true;
+        found = true;
       }
-      if (!found) {
-        UnknownWord(*word, names.what, Words(), log);
-      }
+      if (!found) UnknownWord(*word, names.what, Words(), log);
     }
     *out = flags;
   }
   static std::optional<std::string> Write(const T& value) {
     std::vector<std::string> words;
-    for (std::size_t i = 0; i < FlagsOf<T>().count; ++i) {
-      const FlagName<T>& name = FlagsOf<T>().first[i];
-      if (value.*name.flag) {
-        words.emplace_back(name.name);
-      }
+    for (const FlagName<T>& one : FlagsOf<T>().flags) {
+      if (value.*one.flag) words.emplace_back(one.name);
     }
     return QuotedList(words);
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -68,23 +69,13 @@ std::string Describe(const DocValue& value) {
 }
 
 bool SameContents(const DocValue& a, const DocValue& b) {
-  if (a.kind != b.kind || a.text != b.text || a.integer != b.integer ||
-      a.boolean != b.boolean || a.items.size() != b.items.size() ||
-      a.entries.size() != b.entries.size()) {
-    return false;
-  }
-  for (std::size_t i = 0; i < a.items.size(); ++i) {
-    if (!SameContents(a.items[i], b.items[i])) {
-      return false;
-    }
-  }
-  for (std::size_t i = 0; i < a.entries.size(); ++i) {
-    if (a.entries[i].key != b.entries[i].key ||
-        !SameContents(a.entries[i].value, b.entries[i].value)) {
-      return false;
-    }
-  }
-  return true;
+  const auto same_entry = [](const auto& x, const auto& y) {
+    return x.key == y.key && SameContents(x.value, y.value);
+  };
+  return a.kind == b.kind && a.text == b.text && a.integer == b.integer &&
+         a.boolean == b.boolean &&
+         absl::c_equal(a.items, b.items, SameContents) &&
+         absl::c_equal(a.entries, b.entries, same_entry);
 }
 
 const DocValue& Locate(const DocValue& root, Slice path) {

@@ -24,7 +24,7 @@ constexpr bool OnlyUnbuiltFrom(const EnumName* name, const EnumName* end) {
     static_assert(kSize > std::size_t(Enum::last));                        \
     static_assert(OnlyUnbuiltFrom(kNames + std::size_t(Enum::last) + 1,    \
                                   kNames + kSize));                        \
-    static constexpr EnumNames kAll{what, kNames, kSize};                  \
+    static constexpr EnumNames kAll{what, kNames};                         \
     return kAll;                                                           \
   }
 

@@ -29,20 +29,16 @@ using storage::sqlite::Synchronous;
 using wal::SyncPolicy;
 
 std::optional<std::size_t> EnumNames::Find(Slice name) const {
-  for (std::size_t i = 0; i < count; ++i) {
-    if (first[i].name == name) {
-      return i;
-    }
+  for (std::size_t i = 0; i < choices.size(); ++i) {
+    if (choices[i].name == name) return i;
   }
   return std::nullopt;
 }
 
 std::vector<Slice> EnumNames::Built() const {
   std::vector<Slice> out;
-  for (std::size_t i = 0; i < count; ++i) {
-    if (first[i].built) {
-      out.push_back(first[i].name);
-    }
+  for (const EnumName& choice : choices) {
+    if (choice.built) out.push_back(choice.name);
   }
   absl::c_sort(out);
   return out;
@@ -50,9 +46,7 @@ std::vector<Slice> EnumNames::Built() const {
 
 std::vector<Slice> EnumNames::All() const {
   std::vector<Slice> out;
-  for (std::size_t i = 0; i < count; ++i) {
-    out.push_back(first[i].name);
-  }
+  for (const EnumName& choice : choices) out.push_back(choice.name);
   return out;
 }
 
@@ -66,7 +60,7 @@ const EnumNames& StorageEngineChoices() {
     }
     return names;
   }();
-  static constexpr EnumNames kAll{"storage engine", kNames.data(), kSize};
+  static constexpr EnumNames kAll{"storage engine", kNames};
   return kAll;
 }
 

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "engine/base/slice.h"
@@ -25,10 +26,9 @@ struct EnumName {
 
 struct EnumNames {
   Slice what;  // noun for messages: "storage engine"
-  const EnumName* first;
-  std::size_t count;
+  std::span<const EnumName> choices;
 
-  const EnumName& at(std::size_t i) const { return first[i]; }
+  const EnumName& at(std::size_t i) const { return choices[i]; }
   std::optional<std::size_t> Find(Slice name) const;
   std::vector<Slice> Built() const;  // in alphabetical order
   std::vector<Slice> All() const;
@@ -64,8 +64,7 @@ struct FlagName {
 template <typename T>
 struct FlagNames {
   Slice what;
-  const FlagName<T>* first;
-  std::size_t count;
+  std::span<const FlagName<T>> flags;
 };
 template <typename T>
 const FlagNames<T>& FlagsOf();

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <limits>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,19 +47,17 @@ struct DimensionInfo {
   Slice noun;
   Slice example;
   Slice units;
-  const Unit* first;
-  std::size_t count;
+  std::span<const Unit> list;
 };
 
 const DimensionInfo& InfoOf(Dimension dimension) {
   static constexpr std::array<DimensionInfo, 5> kInfo = {{
-      {"a duration", "\"30s\"", "ns, us, ms, s, min, h", kDurations, 6},
-      {"a size", "\"4KiB\"", "B, KiB, MiB, GiB", kSizes, 4},
-      {"a share", "\"0.1%\"", "%, ppm", kShares, 2},
-      {"a rate error", "\"80ppm\"", "ppm", kRateErrors, 1},
+      {"a duration", "\"30s\"", "ns, us, ms, s, min, h", kDurations},
+      {"a size", "\"4KiB\"", "B, KiB, MiB, GiB", kSizes},
+      {"a share", "\"0.1%\"", "%, ppm", kShares},
+      {"a rate error", "\"80ppm\"", "ppm", kRateErrors},
       {"a bandwidth", "\"1Gbit/s\"",
-       "bit/s, kbit/s, Mbit/s, Gbit/s, B/s, KiB/s, MiB/s, GiB/s", kBandwidths,
-       8},
+       "bit/s, kbit/s, Mbit/s, Gbit/s, B/s, KiB/s, MiB/s, GiB/s", kBandwidths},
   }};
   return kInfo[static_cast<std::size_t>(dimension)];
 }
@@ -102,10 +101,8 @@ bool ConsumeDecimal(Slice* text, Decimal* out) {
 }
 
 const Unit* FindUnit(const DimensionInfo& info, Slice suffix) {
-  for (std::size_t i = 0; i < info.count; ++i) {
-    if (info.first[i].suffix == suffix) {
-      return &info.first[i];
-    }
+  for (const Unit& unit : info.list) {
+    if (unit.suffix == suffix) return &unit;
   }
   return nullptr;
 }
@@ -132,11 +129,11 @@ Slice DurationMeant(Slice suffix) {
 
 // "MiB" for "M", "MB" or "mb", and "MiB/s" for "MB/s". Empty if there is none.
 Slice BinaryMeant(const DimensionInfo& info, Slice suffix) {
-  const bool size = info.first == kSizes;
-  if (!size && info.first != kBandwidths) return "";
+  const bool size = info.list.data() == kSizes;
+  if (!size && info.list.data() != kBandwidths) return "";
   if (!size && !absl::EndsWithIgnoreCase(suffix, "b/s")) return "";
-  for (std::size_t i = 0; i < info.count; ++i) {
-    const Slice unit = info.first[i].suffix;
+  for (const Unit& one : info.list) {
+    const Slice unit = one.suffix;
     if (unit.size() < 3 || unit[1] != 'i' || unit[2] != 'B') continue;
     const std::string letter = absl::AsciiStrToLower(unit.substr(0, 1));
     const std::string word = absl::AsciiStrToLower(suffix);
@@ -152,7 +149,7 @@ Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
             absl::StrCat(info.noun, " is written like ", info.example,
                          "; units: ", info.units)};
   }
-  if (info.first == kDurations) {
+  if (info.list.data() == kDurations) {
     if (const Slice meant = DurationMeant(suffix); !meant.empty()) {
       return {absl::StrCat("unknown unit \"", suffix, "\""),
               absl::StrCat("did you mean \"", number, meant, "\"? units of ",
@@ -160,9 +157,7 @@ Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
     }
   }
   std::vector<Slice> known;
-  for (std::size_t i = 0; i < info.count; ++i) {
-    known.push_back(info.first[i].suffix);
-  }
+  for (const Unit& unit : info.list) known.push_back(unit.suffix);
   std::string help = absl::StrCat("units of ", info.noun, ": ", info.units);
   const Slice trimmed = absl::StripAsciiWhitespace(suffix);
   if (trimmed.size() < suffix.size() && FindUnit(info, trimmed) != nullptr) {
@@ -170,7 +165,7 @@ Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
   } else if (const Slice meant = BinaryMeant(info, trimmed); !meant.empty()) {
     help =
         absl::StrCat("sizes count in powers of 1024: \"", number, meant, "\"");
-  } else if (info.first == kBandwidths && absl::EndsWith(suffix, "bps")) {
+  } else if (info.list.data() == kBandwidths && absl::EndsWith(suffix, "bps")) {
     help = absl::StrCat("did you mean \"", number,
                         suffix.substr(0, suffix.size() - 3), "bit/s\"? ", help);
   } else if (auto near = Nearest(suffix, known); near && suffix.size() > 2) {
@@ -218,8 +213,8 @@ Mistake ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
   }
   if (scaled % divisor != 0) {
     return {absl::StrCat("\"", text, "\" is not a whole number of ",
-                         info.first[0].suffix),
-            absl::StrCat("the finest step is \"1", info.first[0].suffix,
+                         info.list[0].suffix),
+            absl::StrCat("the finest step is \"1", info.list[0].suffix,
                          "\"; drop some decimals")};
   }
   scaled /= divisor;
@@ -239,7 +234,7 @@ std::string FormatQuantity(std::int64_t value, Dimension dimension) {
            : dimension == Dimension::kDuration ? "0s"
            : dimension == Dimension::kShare
                ? "0%"
-               : absl::StrCat("0", info.first[0].suffix);
+               : absl::StrCat("0", info.list[0].suffix);
   }
   if (dimension == Dimension::kShare) {  // percent; 4 decimals are exact
     const std::int64_t rest = value % 10'000;
@@ -251,15 +246,15 @@ std::string FormatQuantity(std::int64_t value, Dimension dimension) {
     }
     return text + "%";
   }
-  for (std::size_t i = info.count; i-- > 0;) {
-    const Unit& unit = info.first[i];
+  for (std::size_t i = info.list.size(); i-- > 0;) {
+    const Unit& unit = info.list[i];
     const __int128 scaled = static_cast<__int128>(value) * unit.denominator;
     if (scaled % unit.numerator == 0) {
       return absl::StrCat(static_cast<std::int64_t>(scaled / unit.numerator),
                           unit.suffix);
     }
   }
-  return absl::StrCat(value, info.first[0].suffix);
+  return absl::StrCat(value, info.list[0].suffix);
 }
 
 Mistake ParseRange(Slice text, Dimension dimension,

@@ -31,7 +31,7 @@ const Design& DesignOf(ReplicationModel model) {
 std::vector<ReplicationModel> AllModels() {
   std::vector<ReplicationModel> models;
   const EnumNames& names = NamesOf<ReplicationModel>();
-  for (std::size_t i = 0; i < names.count; ++i) {
+  for (std::size_t i = 0; i < names.choices.size(); ++i) {
     if (names.at(i).built) models.push_back(ReplicationModel(i));
   }
   return models;

@@ -66,7 +66,7 @@ const EnumNames& NamesOf<FaultKind>() {
     }
     return names;
   }();
-  static constexpr EnumNames kAll{"fault", kNames.data(), kFaultKindCount};
+  static constexpr EnumNames kAll{"fault", kNames};
   return kAll;
 }
 WR_ENUM_NAMES(FaultEvent, kShardGranted, "event",
@@ -128,7 +128,7 @@ const FlagNames<IoCalls>& FlagsOf<IoCalls>() {
       {"sync", &IoCalls::sync},
       {"names", &IoCalls::names},
       {"journal", &IoCalls::journal}};
-  static constexpr FlagNames<IoCalls> kAll{"file call", kNames, 5};
+  static constexpr FlagNames<IoCalls> kAll{"file call", kNames};
   return kAll;
 }
 
@@ -139,8 +139,7 @@ const FlagNames<PartitionShapes>& FlagsOf<PartitionShapes>() {
       {"halves", &PartitionShapes::halves},
       {"bridge", &PartitionShapes::bridge},
       {"one-way", &PartitionShapes::one_way}};
-  static constexpr FlagNames<PartitionShapes> kAll{"partition shape", kNames,
-                                                   4};
+  static constexpr FlagNames<PartitionShapes> kAll{"partition shape", kNames};
   return kAll;
 }
 
@@ -152,7 +151,7 @@ const FlagNames<SessionGuarantees>& FlagsOf<SessionGuarantees>() {
       {"monotonic-writes", &SessionGuarantees::monotonic_writes},
       {"writes-follow-reads", &SessionGuarantees::writes_follow_reads}};
   static constexpr FlagNames<SessionGuarantees> kAll{"session guarantee",
-                                                     kNames, 4};
+                                                     kNames};
   return kAll;
 }
 

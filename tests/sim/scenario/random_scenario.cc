@@ -33,8 +33,8 @@ class Draw {
   E Any() {
     E out{};
     do {
-      out = static_cast<E>(
-          random_.Below(static_cast<std::uint64_t>(NamesOf<E>().count)));
+      out = static_cast<E>(random_.Below(
+          static_cast<std::uint64_t>(NamesOf<E>().choices.size())));
     } while (!NamesOf<E>().at(static_cast<std::size_t>(out)).built);
     return out;
   }
@@ -64,9 +64,7 @@ class Draw {
   template <typename T>
   T Flags() {
     T out{};
-    for (std::size_t i = 0; i < FlagsOf<T>().count; ++i) {
-      out.*FlagsOf<T>().first[i].flag = Coin();
-    }
+    for (const auto& one : FlagsOf<T>().flags) out.*one.flag = Coin();
     return out;
   }
 
