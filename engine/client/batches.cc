@@ -1,6 +1,7 @@
 #include "engine/client/batches.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/status_macros.h"
 
@@ -29,6 +30,16 @@ Operation ReadOperation(OpId op, const txn::MultiRead& read,
   return operation;
 }
 
+Operation StepOperation(OpId op, const txn::Step& step,
+                        wire::WriteLevel level) {
+  Operation operation;
+  operation.op = op;
+  operation.kind = wire::OpKind::kTxn;
+  operation.write_level = level;
+  txn::EncodeStep(step, &operation.value);
+  return operation;
+}
+
 absl::StatusOr<txn::BatchResult> BatchResultOf(const Completion& completion) {
   txn::BatchResult result;
   WR_RETURN_IF_ERROR(txn::DecodeBatchResult(completion.reply.value, &result));
@@ -41,6 +52,22 @@ absl::StatusOr<txn::MultiReadResult> ReadResultOf(
   WR_RETURN_IF_ERROR(
       txn::DecodeMultiReadResult(completion.reply.value, &result));
   return result;
+}
+
+std::optional<txn::StepResult> StepResultOf(const Completion& completion) {
+  txn::StepResult result;
+  if (completion.fate != Fate::kOk ||
+      !txn::DecodeStepResult(completion.reply.value, &result).ok()) {
+    return std::nullopt;
+  }
+  return result;
+}
+
+txn::Version VersionOf(txn::ReadItem item) {
+  txn::Version version{
+      .tag = item.tag, .is_record = item.is_record, .expires = item.expires};
+  if (item.found) version.value = std::move(item.value);
+  return version;
 }
 
 }  // namespace wringer::client

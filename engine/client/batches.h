@@ -10,10 +10,13 @@
 #ifndef WR_ENGINE_CLIENT_BATCHES_H_
 #define WR_ENGINE_CLIENT_BATCHES_H_
 
+#include <optional>
+
 #include "absl/status/statusor.h"
 #include "engine/client/operation.h"
 #include "engine/txn/batch.h"
 #include "engine/txn/multi_read.h"
+#include "engine/txn/step.h"
 
 namespace wringer::client {
 
@@ -21,11 +24,15 @@ Operation BatchOperation(OpId op, const txn::Batch& batch,
                          wire::WriteLevel level);
 Operation ReadOperation(OpId op, const txn::MultiRead& read,
                         wire::ReadLevel level);
+Operation StepOperation(OpId op, const txn::Step& step, wire::WriteLevel level);
 
 // Decode the answer of the cluster. REQUIRES: completion.fate is kOk, and the
 // operation was of this kind.
 absl::StatusOr<txn::BatchResult> BatchResultOf(const Completion& completion);
 absl::StatusOr<txn::MultiReadResult> ReadResultOf(const Completion& completion);
+// Returns nullopt if the step got no answer, or one that cannot be decoded.
+std::optional<txn::StepResult> StepResultOf(const Completion& completion);
+txn::Version VersionOf(txn::ReadItem item);
 
 }  // namespace wringer::client
 

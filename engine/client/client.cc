@@ -380,8 +380,7 @@ void Client::AwaitUnlock(Requests::iterator it) {
     return GiveUp(it);
   }
   const Nanos bound =
-      std::min(options_.backoff_max,
-               kUnlockPause << std::min<std::uint32_t>(request.locked, 10));
+      Doubled(kUnlockPause, request.locked, options_.backoff_max);
   ++request.locked;
   request.waiting = true;
   Rearm(it->first, request,

@@ -5,6 +5,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
+#include "engine/client/batches.h"
 #include "engine/txn/step.h"
 
 namespace wringer::client {
@@ -78,16 +79,12 @@ void IndexRunner::Start(OpId op, Done done) {
 }
 
 void IndexRunner::Send(GroupId group, const IndexOrder& order) {
-  Operation operation;
-  operation.op = op_;
-  operation.kind = wire::OpKind::kTxn;
-  operation.write_level = level_;
+  const txn::Step step{.kind = txn::Step::Kind::kIndex,
+                       .txns = {},
+                       .index = query::EncodeIndexOrder(order)};
+  Operation operation = StepOperation(op_, step, level_);
   operation.epoch = groups_->Table().epoch();
   operation.cookie = group.value();
-  txn::EncodeStep({.kind = txn::Step::Kind::kIndex,
-                   .txns = {},
-                   .index = query::EncodeIndexOrder(order)},
-                  &operation.value);
   groups_->SubmitTo(group, std::move(operation));
 }
 

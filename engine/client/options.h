@@ -76,6 +76,11 @@ struct ClientOptions {
   std::size_t max_outstanding = 256;
 };
 
+// A pause that begins at `first` and has doubled `times` times, up to `most`.
+constexpr Nanos Doubled(Nanos first, std::uint32_t times, Nanos most) {
+  return std::min(most, first << std::min<std::uint32_t>(times, 10));
+}
+
 // The pause before the shard table is read again, after an operation was
 // refused `attempts` times because its range is being moved. A move usually
 // takes milliseconds. If it waits for a failed group it takes seconds, so the

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/random.h"
+#include "engine/client/batches.h"
 #include "engine/client/options.h"
 #include "engine/query/page.h"
 
@@ -75,24 +76,17 @@ std::vector<GroupId> QueryRunner::GroupsToPin() const {
 void QueryRunner::SendSteps() {
   const ShardEpoch epoch = groups_->Table().epoch();
   for (const auto& [group, step] : pin_->TakeSteps()) {
-    Operation operation;
-    operation.op = op_;
-    operation.kind = wire::OpKind::kTxn;
-    operation.write_level = options_.pin_level;
+    Operation operation = StepOperation(op_, step, options_.pin_level);
     operation.epoch = epoch;
     operation.cookie = CookieOf(round_, group);
-    txn::EncodeStep(step, &operation.value);
     groups_->SubmitTo(group, std::move(operation));
   }
 }
 
 void QueryRunner::OnStep(const Completion& completion) {
-  txn::StepResult result;
-  const bool answered =
-      completion.fate == Fate::kOk &&
-      txn::DecodeStepResult(completion.reply.value, &result).ok();
+  const auto result = StepResultOf(completion);
   pin_->OnAnswer(GroupId(std::uint32_t(completion.operation.cookie)),
-                 answered ? &result : nullptr);
+                 result ? &*result : nullptr);
   SendSteps();
   switch (pin_->state()) {
     case txn::Pin::State::kHolds:

@@ -6,6 +6,7 @@
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/client/batches.h"
+#include "engine/client/options.h"
 #include "engine/txn/step.h"
 
 namespace wringer::client {
@@ -127,11 +128,8 @@ void TxnClient::SendBatch(std::uint64_t id, GroupId group,
 
 void TxnClient::Ask(std::uint64_t id, Run& run) {
   for (Coordinator::Question& question : run.coordinator->TakeQuestions()) {
-    Operation operation;
-    operation.op = run.coordinator->txn();
-    operation.kind = OpKind::kTxn;
-    operation.write_level = options_.vote_level;
-    txn::EncodeStep(question.step, &operation.value);
+    Operation operation = StepOperation(run.coordinator->txn(), question.step,
+                                        options_.vote_level);
     const std::vector<txn::Op>& ops = question.step.part.ops;
     if (std::any_of(ops.begin(), ops.end(), txn::NeedsTime)) operation.time = 0;
     if (question.step.kind == txn::Step::Kind::kPrepare) {
@@ -217,9 +215,8 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
   }
   if (!asks_again) return Ask(id, same->second);
   if (same->second.timer.value() != 0) return;
-  const Nanos bound = std::min(
-      kAskAgainMost,
-      kAskAgain << std::min<std::uint32_t>(same->second.unanswered++, 10));
+  const Nanos bound =
+      Doubled(kAskAgain, same->second.unanswered++, kAskAgainMost);
   same->second.timer =
       env_->fibers->ArmTimer(pauses_.Between(bound / 2, bound), this, id);
 }
@@ -289,9 +286,7 @@ void TxnClient::Answer(Run& run, Fate fate) {
 // Retries the transaction after a pause, under a new id. The coordinator of the
 // aborted attempt stays under `id` until all groups know of the abort.
 void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
-  const Nanos bound =
-      std::min(kLongestPause,
-               kConflictPause << std::min<std::uint32_t>(run.conflicts, 10));
+  const Nanos bound = Doubled(kConflictPause, run.conflicts, kLongestPause);
   const Nanos pause = pauses_.Between(bound / 4, bound);
   run.result.reason = reason;
   const Nanos left =
@@ -338,13 +333,9 @@ void TxnClient::Forget(GroupId group, OpId txn) {
 void TxnClient::SendForgets() {
   forget_timer_ = env::TimerId{};
   for (auto& [group, txns] : std::exchange(forgets_, {})) {
-    Operation operation;
-    operation.op = txns.front();
-    operation.kind = OpKind::kTxn;
-    operation.write_level = options_.vote_level;
-    txn::EncodeStep({.kind = txn::Step::Kind::kForget, .txns = txns},
-                    &operation.value);
-    Submit(/*run=*/0, group, std::move(operation));
+    const txn::Step step{.kind = txn::Step::Kind::kForget, .txns = txns};
+    Submit(/*run=*/0, group,
+           StepOperation(txns.front(), step, options_.vote_level));
   }
 }
 

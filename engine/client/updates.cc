@@ -7,6 +7,7 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/client/batches.h"
+#include "engine/client/options.h"
 
 namespace wringer::client {
 namespace {
@@ -135,12 +136,7 @@ void Updates::OnRead(const Asked& asked, const Completion& completion) {
     update.result.reason = completion.reason;
   } else {
     for (std::size_t i = 0; i < asked.keys.size(); ++i) {
-      txn::ReadItem& item = items.items[i];
-      txn::Version& version = update.result.read[asked.keys[i]];
-      version = {.tag = item.tag,
-                 .is_record = item.is_record,
-                 .expires = item.expires};
-      if (item.found) version.value = std::move(item.value);
+      update.result.read[asked.keys[i]] = VersionOf(std::move(items.items[i]));
     }
   }
   if (update.unread == 0) OnAllRead(asked.update);
@@ -174,9 +170,8 @@ void Updates::OnAllRead(std::uint64_t id) {
 
 void Updates::ReadAgain(std::uint64_t id) {
   Update& update = updates_.at(id);
-  const Nanos bound = std::min(
-      kReadAgainWithin,
-      kReadAgainAfter << std::min<std::uint32_t>(update.result.attempts, 10));
+  const Nanos bound =
+      Doubled(kReadAgainAfter, update.result.attempts, kReadAgainWithin);
   const Nanos pause = pauses_.Between(bound / 4, bound);
   const Nanos end = update.began + options_.txn.deadline;
   if (env_->clock->Monotonic() + pause >= end) return Finish(id, Fate::kFailed);

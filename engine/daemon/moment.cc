@@ -73,12 +73,10 @@ class Stop final : private gateway::OperationSink {
 
   void Send() {
     for (const auto& [group, step] : pin_.TakeSteps()) {
-      client::Operation operation;
-      operation.kind = wire::OpKind::kTxn;
-      operation.write_level = {wire::WriteLevelKind::kQuorum, 0};
+      client::Operation operation =
+          client::StepOperation({}, step, {wire::WriteLevelKind::kQuorum, 0});
       operation.epoch = cluster_->Table(0).epoch();
       operation.cookie = group.value();
-      txn::EncodeStep(step, &operation.value);
       ++open_;
       cluster_->SubmitTo(0, group, std::move(operation), this);
     }
@@ -87,14 +85,11 @@ class Stop final : private gateway::OperationSink {
   void OnOperation(client::Completion& completion) override {
     --open_;
     const GroupId group(std::uint32_t(completion.operation.cookie));
-    txn::StepResult result;
-    const bool answered =
-        completion.fate == client::Fate::kOk &&
-        txn::DecodeStepResult(completion.reply.value, &result).ok();
-    if (answered && result.vote == txn::StepResult::Vote::kYes) {
+    const auto result = client::StepResultOf(completion);
+    if (result && result->vote == txn::StepResult::Vote::kYes) {
       ends_.try_emplace(group, completion.reply.position.index);
     }
-    pin_.OnAnswer(group, answered ? &result : nullptr);
+    pin_.OnAnswer(group, result ? &*result : nullptr);
     Send();
   }
 

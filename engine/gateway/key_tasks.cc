@@ -130,11 +130,7 @@ class Renames final : public KeyTask {
       const std::string& key = keys_[tags_.size()];
       read_ += item.value.size();
       tags_.push_back({Expect::Kind::kTag, key, item.tag});
-      txn::Version& version = state_[key];
-      version = {.tag = item.tag,
-                 .is_record = item.is_record,
-                 .expires = item.expires};
-      if (item.found) version.value = std::move(item.value);
+      state_[key] = client::VersionOf(std::move(item));
     }
     if (read_ > 2 * kMostBatchBytes) return Refuse(kTooLarge);
     if (tags_.size() < keys_.size()) {
