@@ -31,10 +31,9 @@ constexpr char kTooLarge[] =
 constexpr char kContested[] =
     "TRYAGAIN not executed: other clients change these keys all the time";
 
-class KeyTask : public Task, protected OperationSink {
+class KeyTask : public ClusterTask {
  protected:
-  KeyTask(Gateway* gateway, const Caller& caller)
-      : Task(caller.owner), gateway_(gateway), caller_(caller) {}
+  using ClusterTask::ClusterTask;
 
   void Read(const txn::MultiRead& read) {
     writes_ = false;
@@ -53,30 +52,10 @@ class KeyTask : public Task, protected OperationSink {
   virtual void OnRead(txn::MultiReadResult result) = 0;
   virtual void OnWritten(const txn::BatchResult& result) = 0;
 
-  template <typename WriteReply>
-  void Reply(WriteReply write) {
-    std::string reply;
-    resp::Writer out(caller_.protocol, &reply);
-    write(out);
-    Finish(reply);
-  }
-  void Refuse(Slice error) {
-    Reply([&](resp::Writer& out) { out.Error(error); });
-  }
-
  private:
-  void Submit(client::Operation operation) {
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
-  }
-
   void OnOperation(Completion& completion) override {
     if (abandoned()) return Finish({});
-    if (completion.fate != client::Fate::kOk) {
-      GatewayStats& stats = gateway_->stats;
-      ++(completion.fate == client::Fate::kUnknown ? stats.unknown
-                                                   : stats.failed);
-      return Refuse(FailureText(*gateway_, completion));
-    }
+    if (completion.fate != client::Fate::kOk) return RefuseFailed(completion);
     if (writes_) {
       const auto result = client::BatchResultOf(completion);
       WR_CHECK(result.ok());
@@ -87,8 +66,6 @@ class KeyTask : public Task, protected OperationSink {
     OnRead(*std::move(result));
   }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   bool writes_ = false;  // the current operation is a write
 };
 
@@ -373,7 +350,7 @@ class Flush final : public KeyTask {
 
   void Continue() {
     if (more_) return Look();
-    Reply([](resp::Writer& out) { out.Simple("OK"); });
+    Finish("+OK\r\n");
   }
 
   std::string next_;

@@ -42,13 +42,10 @@ std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   return {};
 }
 
-class ListingTask final : public Task, private OperationSink {
+class ListingTask final : public ClusterTask {
  public:
   ListingTask(Gateway* gateway, const Caller& caller, Listing listing)
-      : Task(caller.owner),
-        gateway_(gateway),
-        caller_(caller),
-        listing_(std::move(listing)) {
+      : ClusterTask(gateway, caller), listing_(std::move(listing)) {
     const std::string prefix = PrefixOf(listing_.pattern);
     next_ = std::max(listing_.from, prefix);
     end_ = shard::RangeOfPrefix(prefix).end;
@@ -59,18 +56,13 @@ class ListingTask final : public Task, private OperationSink {
   void Read() {
     const txn::MultiRead read{
         .keys = {}, .begin = next_, .end = end_, .limit = listing_.count};
-    gateway_->cluster->Submit(
-        caller_.spread, client::ReadOperation({}, read, caller_.read_level),
-        this);
+    Submit(client::ReadOperation({}, read, caller_.read_level));
   }
 
  private:
   void OnOperation(client::Completion& completion) override {
     if (abandoned()) return Finish({});
-    if (completion.fate != client::Fate::kOk) {
-      ++gateway_->stats.failed;
-      return Refuse(FailureText(*gateway_, completion));
-    }
+    if (completion.fate != client::Fate::kOk) return RefuseFailed(completion);
     const absl::StatusOr<txn::MultiReadResult> result =
         client::ReadResultOf(completion);
     WR_CHECK(result.ok());
@@ -98,12 +90,6 @@ class ListingTask final : public Task, private OperationSink {
     resp::Writer(caller_.protocol, &head).Array(found_);
     parts_.front().insert(0, head);
     Send();
-  }
-
-  void Refuse(Slice error) {
-    std::string reply;
-    resp::Writer(caller_.protocol, &reply).Error(error);
-    Finish(reply);
   }
 
   void ReplyToScan(std::uint64_t cursor, const std::string& keys) {
@@ -134,8 +120,6 @@ class ListingTask final : public Task, private OperationSink {
   }
   void OnResume() override { Send(); }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   const Listing listing_;
   std::string next_;  // the first key of the next step
   std::string end_;

@@ -19,14 +19,7 @@ using query::Answer;
 using query::Total;
 using query::Verb;
 
-// A task that asks each group for its part.
-class GroupTask : public Task {
- public:
-  virtual void OnPart(client::Completion& completion) = 0;
-
- protected:
-  using Task::Task;
-};
+class GroupTask;
 
 // Sends the requests of a task. A request cannot be cancelled, so this object
 // deletes itself only when the task and all its requests have ended.
@@ -57,6 +50,24 @@ class Pages final : public client::QueryGroups, private OperationSink {
   const std::uint64_t spread_;
   GroupTask* task_;
   std::size_t open_ = 0;
+};
+
+// A task that asks each group for its part.
+class GroupTask : public Task {
+ public:
+  virtual void OnPart(client::Completion& completion) = 0;
+
+ protected:
+  GroupTask(Gateway* gateway, const Caller& caller)
+      : Task(caller.owner),
+        gateway_(gateway),
+        protocol_(caller.protocol),
+        pages_(new Pages(gateway, caller.spread, this)) {}
+  ~GroupTask() override { pages_->Leave(); }
+
+  Gateway* const gateway_;
+  const int protocol_;
+  Pages* const pages_;
 };
 
 void WriteRow(const query::Row& row, resp::Writer& out) {
@@ -124,11 +135,8 @@ std::string ReplyTo(const absl::StatusOr<Answer>& answer, bool by,
 class QueryTask final : public GroupTask {
  public:
   QueryTask(Gateway* gateway, const Caller& caller, const query::Query& query)
-      : GroupTask(caller.owner),
-        gateway_(gateway),
-        protocol_(caller.protocol),
+      : GroupTask(gateway, caller),
         by_(query.select.by.has_value()),
-        pages_(new Pages(gateway, caller.spread, this)),
         runner_(
             query,
             {.level = caller.read_level, .deadline = gateway->options.deadline},
@@ -150,12 +158,7 @@ class QueryTask final : public GroupTask {
   }
 
  private:
-  ~QueryTask() override { pages_->Leave(); }
-
-  Gateway* const gateway_;
-  const int protocol_;
   const bool by_;
-  Pages* const pages_;
   client::QueryRunner runner_;
 };
 
@@ -164,10 +167,7 @@ class IndexTask final : public GroupTask {
  public:
   IndexTask(Gateway* gateway, const Caller& caller,
             const query::IndexOrder& order)
-      : GroupTask(caller.owner),
-        gateway_(gateway),
-        protocol_(caller.protocol),
-        pages_(new Pages(gateway, caller.spread, this)),
+      : GroupTask(gateway, caller),
         runner_(order, caller.write_level, pages_) {}
 
   void Start() {
@@ -191,11 +191,6 @@ class IndexTask final : public GroupTask {
   }
 
  private:
-  ~IndexTask() override { pages_->Leave(); }
-
-  Gateway* const gateway_;
-  const int protocol_;
-  Pages* const pages_;
   client::IndexRunner runner_;
 };
 

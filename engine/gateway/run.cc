@@ -91,6 +91,18 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
   }
 }
 
+void ClusterTask::Refuse(Slice error) {
+  std::string reply;
+  resp::Writer(caller_.protocol, &reply).Error(error);
+  Finish(reply);
+}
+
+void ClusterTask::RefuseFailed(const Completion& completion) {
+  GatewayStats& stats = gateway_->stats;
+  ++(completion.fate == Fate::kUnknown ? stats.unknown : stats.failed);
+  Refuse(FailureText(*gateway_, completion));
+}
+
 namespace {
 
 // Limits for the keys of one read, because the read is one message and a
@@ -98,12 +110,10 @@ namespace {
 constexpr std::size_t kMostKeysAtOnce = 16 << 10;
 constexpr std::size_t kMostKeyBytesAtOnce = 3 << 20;
 
-class RunTask final : public Task, private OperationSink {
+class RunTask final : public ClusterTask {
  public:
   RunTask(Gateway* gateway, const Caller& caller, Run run)
-      : Task(caller.owner),
-        gateway_(gateway),
-        caller_(caller),
+      : ClusterTask(gateway, caller),
         run_(std::move(run)),
         replies_(&run_, caller.protocol) {}
 
@@ -137,7 +147,7 @@ class RunTask final : public Task, private OperationSink {
 
   void Submit(client::Operation operation) {
     kind_ = operation.kind;
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+    ClusterTask::Submit(std::move(operation));
   }
 
   void Put(const Op& put) {
@@ -280,48 +290,34 @@ class RunTask final : public Task, private OperationSink {
     Finish(replies);
   }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   Run run_;
   ReplyStream replies_;
   OpKind kind_ = OpKind::kGet;  // of the current operation
   std::size_t done_ = 0;        // keys that were read
 };
 
-class OneKeyTask final : public Task, private OperationSink {
+class OneKeyTask final : public ClusterTask {
  public:
-  OneKeyTask(Gateway* gateway, const Caller& caller)
-      : Task(caller.owner), gateway_(gateway), caller_(caller) {}
+  using ClusterTask::ClusterTask;
 
   void Start(client::Operation operation) {
     operation.write_level = caller_.write_level;
     operation.read_level = caller_.read_level;
     reads_ = operation.kind == wire::OpKind::kGet;
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+    Submit(std::move(operation));
   }
 
  private:
   void OnOperation(client::Completion& done) override {
     if (abandoned()) return Finish({});
+    if (done.fate != Fate::kOk) return RefuseFailed(done);
+    if (!reads_) return Finish("+OK\r\n");
     std::string reply;
-    {
-      resp::Writer out(caller_.protocol, &reply);
-      if (done.fate != client::Fate::kOk) {
-        GatewayStats& stats = gateway_->stats;
-        ++(done.fate == client::Fate::kUnknown ? stats.unknown : stats.failed);
-        out.Error(FailureText(*gateway_, done));
-      } else if (!reads_) {
-        out.Simple("OK");
-      } else {
-        WriteGot({done.reply.found, done.reply.is_record, done.reply.value},
-                 out);
-      }
-    }
+    resp::Writer out(caller_.protocol, &reply);
+    WriteGot({done.reply.found, done.reply.is_record, done.reply.value}, out);
     Finish(reply);
   }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   bool reads_ = false;
 };
 

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/gateway/gateway.h"
@@ -74,6 +75,25 @@ void WriteGot(const NearValue& got, resp::Writer& out);
 // get such an error.
 std::string FailureText(const Gateway& gateway,
                         const client::Completion& completion);
+
+// A task that sends operations to the cluster, and gets their results.
+class ClusterTask : public Task, protected OperationSink {
+ public:
+  ClusterTask(Gateway* gateway, const Caller& caller)
+      : Task(caller.owner), gateway_(gateway), caller_(caller) {}
+
+ protected:
+  void Submit(client::Operation&& operation) {
+    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+  }
+  // Ends the task with an error reply.
+  void Refuse(Slice error);
+  // Counts an operation that got no result, and ends the task with its error.
+  void RefuseFailed(const client::Completion& completion);
+
+  Gateway* const gateway_;
+  const Caller caller_;
+};
 
 }  // namespace wringer::gateway
 

@@ -26,12 +26,10 @@ std::string NotOffered(Slice what, Slice why, Slice remedy) {
                       why, "; ", remedy, "a cluster with model = \"raft\"");
 }
 
-class SingleRun final : public Task, private OperationSink {
+class SingleRun final : public ClusterTask {
  public:
   SingleRun(Gateway* gateway, const Caller& caller, Run run)
-      : Task(caller.owner),
-        gateway_(gateway),
-        caller_(caller),
+      : ClusterTask(gateway, caller),
         run_(std::move(run)),
         replies_(&run_, caller.protocol) {}
 
@@ -59,14 +57,14 @@ class SingleRun final : public Task, private OperationSink {
     operation.kind = OpKind::kGet;
     operation.key = op.key;
     operation.read_level = caller_.read_level;
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+    Submit(std::move(operation));
   }
 
   void Add(const Op& op) {
     client::Operation operation = client::BatchOperation(
         op.op, {.expects = {}, .ops = {op}}, caller_.write_level);
     operation.key = op.key;
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+    Submit(std::move(operation));
   }
 
   void Write(OpKind kind, const Op& op) {
@@ -80,7 +78,7 @@ class SingleRun final : public Task, private OperationSink {
       const Nanos now = op.end.from_now ? gateway_->env->clock->Wall() : 0;
       operation.time = op.end.time + now / kMillisecond;
     }
-    gateway_->cluster->Submit(caller_.spread, std::move(operation), this);
+    Submit(std::move(operation));
   }
 
   void OnOperation(Completion& completion) override {
@@ -169,8 +167,6 @@ class SingleRun final : public Task, private OperationSink {
     Finish(replies);
   }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   Run run_;
   ReplyStream replies_;
   std::size_t item_ = 0;     // the current command

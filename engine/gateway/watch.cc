@@ -10,13 +10,11 @@
 namespace wringer::gateway {
 namespace {
 
-class WatchTask final : public Task, private OperationSink {
+class WatchTask final : public ClusterTask {
  public:
   WatchTask(Gateway* gateway, const Caller& caller,
             std::vector<std::string> keys, std::shared_ptr<Watched> watched)
-      : Task(caller.owner),
-        gateway_(gateway),
-        caller_(caller),
+      : ClusterTask(gateway, caller),
         keys_(std::move(keys)),
         watched_(std::move(watched)) {}
 
@@ -24,24 +22,18 @@ class WatchTask final : public Task, private OperationSink {
   void Read() {
     txn::MultiRead read;
     read.keys.assign(keys_.begin() + std::ptrdiff_t(next_), keys_.end());
-    gateway_->cluster->Submit(
-        caller_.spread, client::ReadOperation({}, read, caller_.read_level),
-        this);
+    Submit(client::ReadOperation({}, read, caller_.read_level));
   }
 
  private:
   void OnOperation(client::Completion& completion) override {
     if (completion.fate != client::Fate::kOk) {
-      ++gateway_->stats.failed;
-      std::string reply;
-      resp::Writer(caller_.protocol, &reply)
-          .Error(FailureText(*gateway_, completion));
       // Many clients ignore an error of WATCH. So store a tag that no version
       // has, which makes EXEC fail.
       for (; next_ < keys_.size(); ++next_) {
         watched_->try_emplace(keys_[next_], OpId{~std::uint64_t{0}});
       }
-      return Finish(reply);
+      return RefuseFailed(completion);
     }
     const absl::StatusOr<txn::MultiReadResult> result =
         client::ReadResultOf(completion);
@@ -53,8 +45,6 @@ class WatchTask final : public Task, private OperationSink {
     Finish("+OK\r\n");
   }
 
-  Gateway* const gateway_;
-  const Caller caller_;
   const std::vector<std::string> keys_;
   std::size_t next_ = 0;
   const std::shared_ptr<Watched> watched_;  // the connection may drop it
