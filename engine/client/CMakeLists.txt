@@ -24,7 +24,6 @@ wringer_library(
     engine_wire
     absl::any_invocable
     absl::status
-    absl::btree
   PRIVATE_DEPS
     absl::function_ref
     absl::strings)

@@ -26,10 +26,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/base/random.h"
 #include "engine/base/types.h"
@@ -82,7 +82,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     wire::Outcome last_refusal = wire::Outcome::kUnknown;
     env::TimerId timer;
   };
-  using Requests = absl::btree_map<RequestSeq, Pending>;
+  using Requests = std::map<RequestSeq, Pending>;
 
   struct Queued {
     Operation operation;
@@ -144,7 +144,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.
-  absl::btree_map<NodeId, std::uint32_t> boots_;
+  std::map<NodeId, std::uint32_t> boots_;
 
   Requests pending_;  // includes registrations of sessions
   std::deque<Queued> queued_;

@@ -1,10 +1,11 @@
 #include "engine/client/index_runner.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/maps.h"
 #include "engine/client/batches.h"
 #include "engine/txn/step.h"
 
@@ -70,7 +71,7 @@ void IndexRunner::Start(OpId op, Done done) {
   done_ = std::move(done);
   // A group without keys needs the index too: a shard may move there later.
   const std::vector<GroupId> all = groups_->Groups();
-  absl::btree_set<GroupId> groups(all.begin(), all.end());
+  std::set<GroupId> groups(all.begin(), all.end());
   for (const shard::Row& row : groups_->Table().rows()) {
     groups.insert(row.group);
   }
@@ -114,7 +115,7 @@ void IndexRunner::OnCompleted(const Completion& completion) {
 }
 
 std::vector<std::string> IndexRunner::Lines() const {
-  absl::btree_map<std::string, std::string> lines;
+  StringMap<std::string> lines;
   for (const auto& [group, indexes] : indexes_) {
     for (const Index& index : indexes) {
       const query::IndexSpec& spec = index.spec;

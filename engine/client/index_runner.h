@@ -10,10 +10,10 @@
 #define WR_ENGINE_CLIENT_INDEX_RUNNER_H_
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -59,7 +59,7 @@ class IndexRunner final {
   std::size_t open_ = 0;  // groups that have not finished
   bool found_ = false;    // a group has executed the command
   // The indexes of each group.
-  absl::btree_map<GroupId, std::vector<query::Index>> indexes_;
+  std::map<GroupId, std::vector<query::Index>> indexes_;
 };
 
 }  // namespace wringer::client

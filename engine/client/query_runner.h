@@ -17,8 +17,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 
-#include "absl/container/btree_set.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "engine/base/group.h"
@@ -107,10 +107,8 @@ class QueryRunner final : private env::TimerTarget {
   std::unique_ptr<query::Run> run_;  // null in the pause before a restart
   std::uint32_t round_ = 0;          // counts starts, to drop old answers
   std::optional<txn::Pin> pin_;
-  absl::btree_set<GroupId>
-      locked_;  // groups that have refused because of locks
-  absl::btree_set<GroupId>
-      unread_;                  // pinned groups whose first page is missing
+  std::set<GroupId> locked_;    // groups that have refused because of locks
+  std::set<GroupId> unread_;    // pinned groups whose first page is missing
   std::uint32_t pin_from_ = 0;  // the first round that may pin `locked_`
   env::TimerId deadline_;
   env::TimerId pause_;

@@ -4,10 +4,10 @@
 #define WR_ENGINE_CLIENT_ROUTER_H_
 
 #include <cstddef>
+#include <map>
+#include <set>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/base/random.h"
 #include "engine/base/types.h"
@@ -75,8 +75,8 @@ class Router {
   NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
   NodeId home_;    // never 0
   // Nodes that did not answer an attempt and have sent nothing since.
-  absl::btree_set<NodeId> silent_;
-  absl::btree_map<NodeId, Shunned> shunned_;  // for leaderless models only
+  std::set<NodeId> silent_;
+  std::map<NodeId, Shunned> shunned_;  // for leaderless models only
 };
 
 }  // namespace wringer::client

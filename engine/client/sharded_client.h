@@ -16,10 +16,10 @@
 #ifndef WR_ENGINE_CLIENT_SHARDED_CLIENT_H_
 #define WR_ENGINE_CLIENT_SHARDED_CLIENT_H_
 
+#include <map>
 #include <memory>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/group.h"
 #include "engine/client/client.h"
 #include "engine/client/directory_client.h"
@@ -98,7 +98,7 @@ class ShardedClient final : public env::MessageReceiver,
   const ShardedOptions options_;
   env::Env* const env_;
   CompletionSink* const sink_;
-  absl::btree_map<GroupId, std::unique_ptr<Client>> lanes_;
+  std::map<GroupId, std::unique_ptr<Client>> lanes_;
   std::unique_ptr<DirectoryClient> directory_;
   // Operations refused by a group that does not own their key, oldest first.
   std::vector<Completion> refused_;

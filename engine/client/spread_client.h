@@ -12,13 +12,13 @@
 #define WR_ENGINE_CLIENT_SPREAD_CLIENT_H_
 
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "engine/client/operation.h"
 #include "engine/client/query_runner.h"
 #include "engine/client/sharded_client.h"
@@ -66,8 +66,8 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   CompletionSink* const sink_;
   ShardedClient client_;
   Updates updates_;
-  absl::btree_map<OpId, std::unique_ptr<QueryRunner>> scans_;
-  absl::btree_set<OpId> sent_;  // operations sent by SendTo
+  std::map<OpId, std::unique_ptr<QueryRunner>> scans_;
+  std::set<OpId> sent_;  // operations sent by SendTo
 };
 
 }  // namespace wringer::client

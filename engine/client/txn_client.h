@@ -18,10 +18,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "engine/base/random.h"
 #include "engine/client/operation.h"
@@ -101,7 +101,7 @@ class TxnClient final : private env::TimerTarget {
     bool begins_anew = false;      // the timer will begin a new attempt
     std::uint32_t unanswered = 0;  // how often requests got no answer
   };
-  using Runs = absl::btree_map<std::uint64_t, Run>;
+  using Runs = std::map<std::uint64_t, Run>;
   struct Sent {
     std::uint64_t run = 0;
     GroupId group;
@@ -131,9 +131,9 @@ class TxnClient final : private env::TimerTarget {
   std::uint64_t last_run_ = 0;
   std::uint64_t last_sent_ = 0;
   Runs runs_;
-  absl::btree_map<std::uint64_t, Sent> sent_;  // by cookie
+  std::map<std::uint64_t, Sent> sent_;  // by cookie
   // Transactions that groups may forget. One message names many of them.
-  absl::btree_map<GroupId, std::vector<OpId>> forgets_;
+  std::map<GroupId, std::vector<OpId>> forgets_;
   env::TimerId forget_timer_;
 };
 

@@ -82,7 +82,7 @@ void Updates::ReadKeys(std::uint64_t id) {
     txn::MultiRead read;
     std::vector<std::size_t> keys;
   };
-  absl::btree_map<GroupId, Part> parts;
+  std::map<GroupId, Part> parts;
   for (std::size_t i = 0; i < update.keys.size(); ++i) {
     std::string key = shard::RoutingKey(table.placement(), update.keys[i]);
     Part& part = parts[table.Find(key).group];

@@ -25,10 +25,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "engine/client/txn_client.h"
 #include "engine/txn/isolation.h"
@@ -119,8 +119,8 @@ class Updates final : private env::TimerTarget {
   RandomStream pauses_;
   std::uint64_t last_ = 0;
   std::uint64_t last_asked_ = 0;
-  absl::btree_map<std::uint64_t, Update> updates_;
-  absl::btree_map<std::uint64_t, Asked> asked_;  // by cookie
+  std::map<std::uint64_t, Update> updates_;
+  std::map<std::uint64_t, Asked> asked_;  // by cookie
 };
 
 }  // namespace wringer::client

@@ -9,5 +9,4 @@ wringer_library(
     engine_base
     engine_failure_detector
     engine_replication
-    absl::btree
     absl::status)

@@ -9,7 +9,7 @@ wringer_library(
 wringer_library(
   engine_export_summary
   SOURCES export_summary.cc
-  DEPS engine_base absl::btree
+  DEPS engine_base
   PRIVATE_DEPS absl::strings)
 
 wringer_library(
@@ -34,7 +34,6 @@ wringer_library(
     engine_posix
     engine_node
     engine_node_file
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

@@ -10,11 +10,11 @@
 #define WR_ENGINE_DAEMON_BACKUP_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,7 +28,7 @@ namespace wringer::daemon {
 // after "@" is the Unix time of the read in milliseconds.
 struct BackupPlace {
   std::uint64_t cluster = 0;
-  absl::btree_map<GroupId, LogIndex> entries{};
+  std::map<GroupId, LogIndex> entries{};
   std::int64_t unix_ms = 0;  // 0 if written by an older version of Wringer
 };
 std::string PlaceText(const BackupPlace& place);

@@ -5,10 +5,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "engine/env/fibers.h"
 #include "engine/gateway/gateway.h"
@@ -75,7 +75,7 @@ class ClientServer final : private env::TimerTarget {
   std::size_t held_ = 0;  // bytes used by all connections
   std::uint64_t last_ = 0;
   env::TimerId timer_;
-  absl::btree_map<std::uint64_t, std::unique_ptr<Link>> links_;
+  std::map<std::uint64_t, std::unique_ptr<Link>> links_;
   std::unique_ptr<posix::Listener> listener_;
   std::unique_ptr<posix::Listener> admin_;
 };

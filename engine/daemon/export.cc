@@ -20,8 +20,8 @@
 namespace wringer::daemon {
 namespace {
 
-absl::btree_map<OpId, YesVote> VotesOf(const replica::Replica& replica) {
-  absl::btree_map<OpId, YesVote> votes;
+std::map<OpId, YesVote> VotesOf(const replica::Replica& replica) {
+  std::map<OpId, YesVote> votes;
   if (replica.transactions() == nullptr) return votes;
   for (const auto& [txn, record] : *replica.transactions()) {
     if (record.state == txn::TxnRecord::State::kAborted) continue;

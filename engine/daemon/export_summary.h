@@ -12,20 +12,20 @@
 #define WR_ENGINE_DAEMON_EXPORT_SUMMARY_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "engine/base/group.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 
 namespace wringer::daemon {
 
 // Commands that create indexes, such as "create index a on user:* field city".
-using IndexOrders = absl::btree_set<std::string>;
+using IndexOrders = StringSet;
 
 // Returns one line `index = ORDER` for each index, where ORDER is the command
 // with C escapes. Backups have these lines, too.
@@ -45,11 +45,11 @@ struct ExportedGroup {
   std::uint64_t keys = 0;
   std::uint64_t offset = 0;  // file offset of the group's commands
   std::uint64_t bytes = 0;
-  absl::btree_map<OpId, YesVote> votes{};
+  std::map<OpId, YesVote> votes{};
   // The node had acknowledged entries after `upto`, or may have, and lost them.
   bool incomplete = false;
 };
-using ExportedGroups = absl::btree_map<GroupId, ExportedGroup>;
+using ExportedGroups = std::map<GroupId, ExportedGroup>;
 
 // Returns the writes of transactions in which all groups have voted yes. These
 // are committed, even if some groups do not know the outcome yet. Append the

@@ -10,11 +10,11 @@
 #define WR_ENGINE_DAEMON_GROUPS_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
@@ -53,7 +53,7 @@ class Groups {
   const shard::Table born_;
   const std::string folder_;
   const HaltHandler on_halted_;
-  absl::btree_map<GroupId, std::unique_ptr<Watch>> watches_;
+  std::map<GroupId, std::unique_ptr<Watch>> watches_;
 };
 
 }  // namespace wringer::daemon

@@ -1,10 +1,10 @@
 #include "engine/daemon/moment.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "engine/client/batches.h"
 #include "engine/txn/pin.h"
@@ -97,7 +97,7 @@ class Stop final : private gateway::OperationSink {
   gateway::Cluster* const cluster_;
   txn::Pin pin_;
   int open_ = 0;
-  absl::btree_map<GroupId, LogIndex> ends_;
+  std::map<GroupId, LogIndex> ends_;
 };
 
 // Returns the group's applied log index as seen by a strong read, or nullopt if

@@ -15,12 +15,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -169,7 +169,7 @@ class Process final : private replica::ReplicaObserver,
     // When the group last executed an entry, or had nothing to execute.
     Nanos at = 0;
   };
-  absl::btree_map<GroupId, Progress> progress_;
+  std::map<GroupId, Progress> progress_;
   int exit_code_ = kExitStopped;
   Again again_ = Again::kNo;
   bool backs_up_ = false;

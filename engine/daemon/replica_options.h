@@ -2,9 +2,9 @@
 #ifndef WR_ENGINE_DAEMON_REPLICA_OPTIONS_H_
 #define WR_ENGINE_DAEMON_REPLICA_OPTIONS_H_
 
+#include <map>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "engine/daemon/data_folder.h"
 #include "engine/daemon/node_file.h"
@@ -15,7 +15,7 @@ namespace wringer::daemon {
 
 // All nodes of the cluster, with their addresses for node-to-node traffic. A
 // cluster of one node needs no address.
-using Members = absl::btree_map<NodeId, std::string>;
+using Members = std::map<NodeId, std::string>;
 // Reads "ann:read:secret bob:write(orders:,stock:):secret": bob may use only
 // keys with these prefixes. Returns kInvalidArgument, with the remedy, if it is
 // malformed.

@@ -4,10 +4,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/posix/loop.h"
@@ -38,7 +38,7 @@ class StatusServer {
   posix::Loop* const loop_;
   const std::function<Page(Slice path)> page_;
   std::uint64_t last_ = 0;
-  absl::btree_map<std::uint64_t, std::unique_ptr<Visit>> visits_;
+  std::map<std::uint64_t, std::unique_ptr<Visit>> visits_;
   std::unique_ptr<posix::Listener> listener_;
 };
 

@@ -36,7 +36,6 @@ wringer_library(
     engine_export_summary
     engine_node_file
     engine_posix_calls
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/daemon/node_file.h"
 
@@ -35,7 +35,7 @@ struct NodeState {
   bool hangs = false;
   // The values of /metrics, by name without the prefix "wringer_". Empty if the
   // node does not answer.
-  absl::btree_map<std::string, std::uint64_t> metrics;
+  StringMap<std::uint64_t> metrics;
 
   std::uint64_t Metric(const std::string& metric) const {
     const auto it = metrics.find(metric);

@@ -34,8 +34,8 @@ namespace {
 // The latest state of each group, and the node that has it.
 struct Latest {
   daemon::ExportedGroups groups;
-  absl::btree_map<GroupId, const DeployedNode*> nodes;
-  absl::btree_map<std::string, daemon::IndexOrders> indexes;  // by node
+  std::map<GroupId, const DeployedNode*> nodes;
+  StringMap<daemon::IndexOrders> indexes;  // by node
 
   void Add(const DeployedNode& node, GroupId id,
            const daemon::ExportedGroup& group) {

@@ -9,5 +9,4 @@ wringer_library(
     options.h
   DEPS
     engine_base
-    absl::btree
     absl::status)

@@ -5,7 +5,8 @@
 #ifndef WR_ENGINE_FAILURE_DETECTOR_HEARTBEAT_DETECTOR_H_
 #define WR_ENGINE_FAILURE_DETECTOR_HEARTBEAT_DETECTOR_H_
 
-#include "absl/container/btree_map.h"
+#include <map>
+
 #include "engine/failure_detector/detector.h"
 #include "engine/failure_detector/phi_estimator.h"
 
@@ -33,7 +34,7 @@ class HeartbeatDetector final : public FailureDetector {
   bool Silent(const Peer& peer, Nanos now) const;
 
   const DetectorOptions options_;
-  absl::btree_map<NodeId, Peer> peers_;
+  std::map<NodeId, Peer> peers_;
   Nanos next_heartbeat_ = 0;
 };
 

@@ -20,11 +20,11 @@
 #ifndef WR_ENGINE_FAILURE_DETECTOR_SWIM_DETECTOR_H_
 #define WR_ENGINE_FAILURE_DETECTOR_SWIM_DETECTOR_H_
 
+#include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "engine/base/coding.h"
 #include "engine/base/random.h"
 #include "engine/failure_detector/detector.h"
@@ -86,18 +86,18 @@ class SwimDetector final : public FailureDetector {
   RandomStream random_;
   std::uint64_t incarnation_ = 0;
   std::uint32_t self_told_ = 0;
-  absl::btree_map<NodeId, Member> members_;  // without self
-  absl::btree_set<NodeId> suspects_;
+  std::map<NodeId, Member> members_;  // without self
+  std::set<NodeId> suspects_;
   // Members with news that must still be sent, ordered by how often it was
   // sent.
-  absl::btree_set<std::pair<std::uint32_t, NodeId>> fresh_;
+  std::set<std::pair<std::uint32_t, NodeId>> fresh_;
   std::vector<NodeId> order_;  // order of pings in this round
   std::size_t next_in_order_ = 0;
   std::uint64_t sequence_ = 0;
   Probe probe_;
   Nanos period_ends_ = 0;
   // The key is the sequence number of our ping.
-  absl::btree_map<std::uint64_t, IndirectPing> indirect_pings_;
+  std::map<std::uint64_t, IndirectPing> indirect_pings_;
 };
 
 }  // namespace wringer::failure_detector

@@ -35,7 +35,6 @@ wringer_library(
     engine_txn
     engine_wire
     absl::any_invocable
-    absl::btree
     absl::flat_hash_map
   PRIVATE_DEPS
     absl::strings)

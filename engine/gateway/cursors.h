@@ -9,9 +9,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/types.h"
 #include "engine/env/clock.h"
 
@@ -38,7 +38,7 @@ class Cursors {
 
   const env::Clock* const clock_;
   std::uint64_t last_;
-  absl::btree_map<std::uint64_t, Place> places_;
+  std::map<std::uint64_t, Place> places_;
 };
 
 }  // namespace wringer::gateway

@@ -11,12 +11,13 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
+#include "engine/base/maps.h"
 #include "engine/env/duration_counts.h"
 #include "engine/env/env.h"
 #include "engine/gateway/cluster.h"
@@ -58,7 +59,7 @@ struct GatewayOptions {
   std::vector<wire::WriteLevelKind> write_levels;
   std::vector<wire::ReadLevelKind> read_levels;
   // The answers of CONFIG GET, by name.
-  absl::btree_map<std::string, std::string> config;
+  StringMap<std::string> config;
 };
 
 // Information that only the process has.
@@ -133,7 +134,7 @@ struct Gateway {
   GatewayStats stats;
   SlowLog slow;
   std::size_t listed_bytes = 0;  // bytes buffered for replies to KEYS
-  absl::btree_map<std::uint64_t, Connection*> connections;  // by CLIENT ID
+  std::map<std::uint64_t, Connection*> connections;  // by CLIENT ID
 };
 
 }  // namespace wringer::gateway

@@ -4,12 +4,11 @@
 #include <optional>
 #include <utility>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
+#include "engine/base/maps.h"
 #include "engine/client/batches.h"
 #include "engine/gateway/reply_stream.h"
 #include "engine/resp/writer.h"
@@ -77,7 +76,7 @@ class Renames final : public KeyTask {
  public:
   Renames(Gateway* gateway, const Caller& caller, Run run)
       : KeyTask(gateway, caller), run_(std::move(run)) {
-    absl::btree_set<std::string> keys;
+    StringSet keys;
     for (const Run::Item& item : run_.items) {
       for (const Op& op : item.request.ops) {
         const bool returns = op.returns || op.kind == Op::Kind::kGet ||
@@ -221,8 +220,8 @@ class Renames final : public KeyTask {
   std::size_t read_ = 0;           // bytes of values read so far
   // The translated run, and the state that it is expected to produce.
   Run plan_;
-  absl::btree_map<std::string, txn::Version> state_;
-  absl::btree_map<std::string, std::int64_t> given_;  // times to live, in ms
+  StringMap<txn::Version> state_;
+  StringMap<std::int64_t> given_;  // times to live, in ms
   std::int64_t now_ = 0;
   std::size_t returned_ = 0;
   int tries_ = 0;

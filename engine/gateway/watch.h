@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/types.h"
 #include "engine/gateway/gateway.h"
 #include "engine/gateway/task.h"
@@ -19,7 +19,7 @@
 namespace wringer::gateway {
 
 // The version of each watched key when WATCH was executed.
-using Watched = absl::btree_map<std::string, OpId>;
+using Watched = StringMap<OpId>;
 
 // Adds the current versions of `keys` to `*watched`, except for keys that are
 // watched already. REQUIRES: `keys` is not empty.

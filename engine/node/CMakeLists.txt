@@ -20,7 +20,6 @@ wringer_library(
     engine_env
     engine_replica
     engine_shard
-    absl::btree
     absl::function_ref
     absl::status
     absl::statusor

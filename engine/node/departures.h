@@ -10,9 +10,9 @@
 #define WR_ENGINE_NODE_DEPARTURES_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/env/env.h"
 #include "engine/replica/replica.h"
 #include "engine/shard/members.h"
@@ -42,7 +42,7 @@ class Departures {
   struct Question {
     std::uint64_t number = 0;
     Nanos asked_at = 0;
-    absl::btree_map<NodeId, shard::MembersAnswer> answers;
+    std::map<NodeId, shard::MembersAnswer> answers;
   };
 
   const std::uint64_t cluster_;
@@ -51,7 +51,7 @@ class Departures {
   // Begins at a random number, so that answers to questions from before a
   // restart do not count.
   std::uint64_t last_question_;
-  absl::btree_map<GroupId, Question> questions_;
+  std::map<GroupId, Question> questions_;
 };
 
 }  // namespace wringer::node

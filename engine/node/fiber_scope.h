@@ -15,10 +15,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "engine/env/fibers.h"
 
 namespace wringer::node {
@@ -78,7 +78,7 @@ class FiberScope final : public env::Fibers, private env::TimerTarget {
   env::Fibers* const fibers_;
   bool closed_ = false;
   std::size_t running_ = 0;
-  absl::btree_set<env::FiberId> parked_;
+  std::set<env::FiberId> parked_;
   std::vector<Timer> timers_;
   std::vector<std::size_t> free_;  // slots of timers_
   std::uint64_t last_timer_ = 0;

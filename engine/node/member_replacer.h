@@ -4,11 +4,11 @@
 #ifndef WR_ENGINE_NODE_MEMBER_REPLACER_H_
 #define WR_ENGINE_NODE_MEMBER_REPLACER_H_
 
+#include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "engine/client/sharded_client.h"
 #include "engine/env/env.h"
 #include "engine/node/options.h"
@@ -41,10 +41,10 @@ class MemberReplacer {
   client::ShardedClient* const client_;
   const Nanos began_;
   Nanos next_look_;
-  absl::btree_map<NodeId, Nanos> reported_;  // when each node last reported
-  absl::btree_map<GroupId, shard::GroupReport> reports_;  // newest per group
+  std::map<NodeId, Nanos> reported_;  // when each node last reported
+  std::map<GroupId, shard::GroupReport> reports_;  // newest per group
   // Groups in which a dead member is being replaced.
-  absl::btree_set<GroupId> replacing_;
+  std::set<GroupId> replacing_;
   // True while a directory change is in flight. Only one is allowed, because
   // more would queue up and delay moves of shards. Shared with the change's
   // callback, which may outlive this replacer.

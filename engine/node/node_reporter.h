@@ -14,10 +14,10 @@
 #define WR_ENGINE_NODE_NODE_REPORTER_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/env/env.h"
 #include "engine/node/departures.h"
 #include "engine/node/replica_set.h"
@@ -71,7 +71,7 @@ class NodeReporter final : private env::TimerTarget {
   ReplicaSet* const replicas_;
   Departures departures_;
   // The newest known row of each group that has changed.
-  absl::btree_map<GroupId, shard::GroupMembers> rows_;
+  std::map<GroupId, shard::GroupMembers> rows_;
 };
 
 }  // namespace wringer::node

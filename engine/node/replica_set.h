@@ -12,10 +12,10 @@
 #define WR_ENGINE_NODE_REPLICA_SET_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "engine/env/env.h"
 #include "engine/node/fiber_scope.h"
@@ -89,7 +89,7 @@ class ReplicaSet {
   const ObserverOf observer_of_;
   const OnDirectory on_directory_;
   bool found_ = false;  // the folders have been read
-  absl::btree_map<GroupId, std::unique_ptr<Place>> places_;
+  std::map<GroupId, std::unique_ptr<Place>> places_;
   Replicas all_;
   Replicas closing_;
 };

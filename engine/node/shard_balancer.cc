@@ -25,7 +25,7 @@ void ShardBalancer::Look() {
   next_look_ = now + options_.every;
   directory_ = directory;
   found_.clear();
-  absl::btree_map<GroupId, std::vector<shard::KeyRange>> ranges;
+  std::map<GroupId, std::vector<shard::KeyRange>> ranges;
   for (const shard::Row& row : directory_.table().rows()) {
     ranges[row.group].push_back(row.keys);
   }
@@ -68,7 +68,7 @@ void ShardBalancer::OnCompleted(const client::Completion& completion) {
 std::vector<shard::ShardLoad> ShardBalancer::Loads(const shard::Table& later,
                                                    Nanos now) {
   std::vector<shard::ShardLoad> loads;
-  absl::btree_map<std::string, Shard> known;
+  StringMap<Shard> known;
   for (const shard::Row& row : directory_.table().rows()) {
     const std::string& first = row.keys.begin;
     const auto old = shards_.find(first);

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/client/sharded_client.h"
 #include "engine/env/env.h"
 #include "engine/shard/balancer.h"
@@ -51,11 +51,11 @@ class ShardBalancer {
   client::ShardedClient* const client_;
 
   Nanos next_look_ = 0;
-  std::size_t open_ = 0;        // requests of the survey that have not ended
-  std::size_t missing_ = 0;     // groups whose loads are not known yet
-  shard::Directory directory_;  // as it was when the survey began
-  absl::btree_map<std::string, shard::Load> found_;  // by first key
-  absl::btree_map<std::string, Shard> shards_;       // by first key
+  std::size_t open_ = 0;          // requests of the survey that have not ended
+  std::size_t missing_ = 0;       // groups whose loads are not known yet
+  shard::Directory directory_;    // as it was when the survey began
+  StringMap<shard::Load> found_;  // by first key
+  StringMap<Shard> shards_;       // by first key
 };
 
 }  // namespace wringer::node

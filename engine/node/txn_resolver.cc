@@ -64,7 +64,7 @@ void TxnResolver::OnTimer(std::uint64_t) {
     if (replica->leads() && replica->transactions() != nullptr)
       Look(*replica, now);
   }
-  absl::erase_if(seen_, [](const auto& one) { return !one.second.present; });
+  std::erase_if(seen_, [](const auto& one) { return !one.second.present; });
   if (HasRecords()) Arm();
 }
 

@@ -11,11 +11,11 @@
 #define WR_ENGINE_NODE_TXN_RESOLVER_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/client/sharded_client.h"
 #include "engine/client/txn_client.h"
 #include "engine/env/env.h"
@@ -78,10 +78,10 @@ class TxnResolver final : private client::CompletionSink,
   std::vector<NodeId> nodes_;  // empty: use the nodes in `options_`
   env::TimerId timer_;
   // Transactions of the groups that this node leads.
-  absl::btree_map<Key, Seen> seen_;
+  std::map<Key, Seen> seen_;
   // How many transactions this node is ending, for each set of participating
   // groups. So a group that does not answer delays only its own transactions.
-  absl::btree_map<std::vector<GroupId>, std::size_t> ending_;
+  std::map<std::vector<GroupId>, std::size_t> ending_;
   // Created on first use.
   std::unique_ptr<client::ShardedClient> client_;
   std::unique_ptr<client::TxnClient> transactions_;

@@ -29,7 +29,6 @@ wringer_library(
     engine_posix_calls
     Threads::Threads
     absl::any_invocable
-    absl::btree
     absl::flat_hash_map
     absl::function_ref
     absl::status

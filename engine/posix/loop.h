@@ -24,12 +24,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -149,11 +149,11 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   std::vector<TurnEnd*> turn_ends_;  // null: removed by Forget
   std::vector<Watcher*> watchers_;   // indexed by file descriptor
   std::size_t watched_ = 0;          // number of non-null watchers
-  absl::btree_map<TimerKey, Timer> timers_;
+  std::map<TimerKey, Timer> timers_;
   absl::flat_hash_map<std::uint64_t, Nanos> deadlines_;  // by timer id
   std::uint64_t last_timer_ = 0;
   fiber::FiberPool pool_;
-  absl::btree_map<std::uint64_t, NamedFiber> fibers_;  // oldest first
+  std::map<std::uint64_t, NamedFiber> fibers_;  // oldest first
   std::uint64_t last_fiber_ = 0;
   std::string scratch_;
   LoopStats stats_;

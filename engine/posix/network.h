@@ -27,11 +27,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "engine/env/message_bus.h"
 #include "engine/env/trace.h"
@@ -59,7 +59,7 @@ struct NetworkOptions {
   std::shared_ptr<const TlsContext> tls{};  // null: nothing is encrypted
   std::string listen{};  // address for other nodes to connect to; empty: none
   // Addresses of the other nodes. Host names are allowed.
-  absl::btree_map<NodeId, std::string> peers{};
+  std::map<NodeId, std::string> peers{};
   std::size_t queue_bytes = 64 << 20;  // limit for the queue to one peer
   std::size_t message_bytes = 16 << 20;
   // Timeout for connecting and receiving the proof of the peer.
@@ -129,10 +129,10 @@ class Network {
   DiskPool* const pool_;
   env::Trace* const trace_;
   NetworkStats stats_;
-  absl::btree_map<NodeId, env::MessageReceiver*> parties_;
+  std::map<NodeId, env::MessageReceiver*> parties_;
   std::deque<LocalMessage> local_;  // between parties of this process
   std::vector<std::string> buffers_;
-  absl::btree_map<NodeId, std::unique_ptr<PeerLink>> links_;
+  std::map<NodeId, std::unique_ptr<PeerLink>> links_;
   std::vector<std::unique_ptr<IncomingLink>> incoming_;
   std::unique_ptr<Listener> listener_;
 };

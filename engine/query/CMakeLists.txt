@@ -22,7 +22,6 @@ wringer_library(
     engine_shard
     engine_txn
     engine_wire
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

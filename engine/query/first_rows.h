@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/query/page.h"
 
 namespace wringer::query {
@@ -41,7 +41,7 @@ class FirstRows {
   std::vector<Row> Take();
 
  private:
-  using Rows = absl::btree_map<std::string, Row>;
+  using Rows = StringMap<Row>;
 
   Rows::iterator Last();
   void DropLast();

@@ -4,10 +4,10 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
+#include "engine/base/maps.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/page_scan.h"
@@ -225,7 +225,7 @@ absl::Status Run::MergeTotals(Answer* answer) {
 }
 
 void Run::AddIndexes(std::vector<std::string>* plan) const {
-  absl::btree_map<std::string, std::vector<std::uint32_t>> groups;
+  StringMap<std::vector<std::uint32_t>> groups;
   for (const Part& part : parts_) {
     if (part.answer.index.empty()) continue;
     groups[part.answer.index].push_back(part.answer.group.value());

@@ -4,11 +4,11 @@
 #define WR_ENGINE_QUERY_TOTALS_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/query/condition.h"
 #include "engine/query/number.h"
 #include "engine/query/query.h"
@@ -52,7 +52,7 @@ class Totals {
 
   const Selection& select_;
   std::size_t bytes_ = 0;  // size of all `by` values and extremes
-  absl::btree_map<std::optional<std::string>, Total> totals_;
+  std::map<std::optional<std::string>, Total> totals_;
 };
 
 }  // namespace wringer::query

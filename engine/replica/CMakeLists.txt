@@ -53,7 +53,6 @@ wringer_library(
     engine_storage_contract
     engine_txn
     engine_wire
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

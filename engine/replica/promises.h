@@ -9,12 +9,12 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "engine/base/types.h"
 #include "engine/log_store/log_store.h"
 #include "engine/replication/replicator.h"
@@ -81,10 +81,10 @@ class Promises {
   Queue<MetaVersion> by_meta_;
   // Outputs by merge. Thousands may wait while one group of merges is written,
   // and each merge of the group releases only its own.
-  absl::btree_map<replication::StoreOp, Outputs> by_merge_;
+  std::map<replication::StoreOp, Outputs> by_merge_;
   std::size_t wait_for_merges_ = 0;  // outputs in by_merge_
   Outputs merged_;                   // outputs whose merge is done
-  absl::btree_set<replication::StoreOp> merging_;
+  std::set<replication::StoreOp> merging_;
   Outputs ready_;  // a member to reuse its memory
 };
 

@@ -4,11 +4,11 @@
 #define WR_ENGINE_REPLICA_TICKETS_H_
 
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/types.h"
 #include "engine/replication/replicator.h"
 #include "engine/wire/messages.h"
@@ -55,7 +55,7 @@ class Tickets {
 
  private:
   replication::Ticket next_{1};
-  absl::btree_map<replication::Ticket, OpenRequest> open_;
+  std::map<replication::Ticket, OpenRequest> open_;
 };
 
 // Replies that wait for the execution of a log entry, sorted by log index.

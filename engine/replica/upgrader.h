@@ -12,10 +12,10 @@
 #define WR_ENGINE_REPLICA_UPGRADER_H_
 
 #include <functional>
+#include <map>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/format.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/options.h"
@@ -69,7 +69,7 @@ class Upgrader final : private env::TimerTarget {
   const std::function<void(Format)> order_;
   bool armed_ = false;
   // Answers to the last question.
-  absl::btree_map<NodeId, Format> known_;
+  std::map<NodeId, Format> known_;
 };
 
 }  // namespace wringer::replica

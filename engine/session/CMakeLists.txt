@@ -8,5 +8,4 @@ wringer_library(
     engine_base
     engine_storage_contract
     engine_wire
-    absl::btree
     absl::flat_hash_map)

@@ -101,7 +101,7 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   sessions_.clear();
   by_use_.clear();
   evicted_.clear();
-  absl::btree_set<std::pair<LogIndex, ClientId>> open;
+  std::set<std::pair<LogIndex, ClientId>> open;
   const std::unique_ptr<storage::Iterator> it = engine->NewIterator();
   for (it->Seek(kRecordPrefix);
        it->Valid() && absl::StartsWith(it->key(), kRecordPrefix); it->Next()) {

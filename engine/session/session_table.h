@@ -31,13 +31,13 @@
 
 #include <cstddef>
 #include <list>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "engine/base/format.h"
@@ -117,8 +117,8 @@ class SessionTable {
     // The encoded results, as stored in the record, which is written after each
     // request.
     std::string bytes;
-    absl::btree_map<RequestSeq, Result> large;  // results with their own record
-    std::list<ClientId>::iterator place;        // in by_use_, if not evicted
+    std::map<RequestSeq, Result> large;   // results with their own record
+    std::list<ClientId>::iterator place;  // in by_use_, if not evicted
   };
 
   using Place = std::vector<Kept>::const_iterator;
@@ -142,7 +142,7 @@ class SessionTable {
   // Open sessions, least recently used first. Entries are executed in log
   // order, so a session that is used moves to the end.
   std::list<ClientId> by_use_;
-  absl::btree_set<std::pair<LogIndex, ClientId>> evicted_;
+  std::set<std::pair<LogIndex, ClientId>> evicted_;
 };
 
 }  // namespace wringer::session

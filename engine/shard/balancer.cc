@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <tuple>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/check.h"
 
 namespace wringer::shard {
@@ -140,7 +140,7 @@ class Plan {
   const std::vector<Row>& rows_;
   const std::vector<ShardLoad>& loads_;
   const BalancerOptions& options_;
-  absl::btree_map<GroupId, Total> totals_;
+  std::map<GroupId, Total> totals_;
 };
 
 // Chooses nodes for groups.
@@ -217,7 +217,7 @@ class NodeChooser {
 
  private:
   const std::vector<NodeState>& nodes_;
-  absl::btree_map<NodeId, std::size_t> replicas_;
+  std::map<NodeId, std::size_t> replicas_;
 };
 
 }  // namespace

@@ -29,8 +29,7 @@ std::vector<NodeId> GroupMembers::Places() const {
   return all;
 }
 
-bool HasLeft(NodeId self,
-             const absl::btree_map<NodeId, MembersAnswer>& answers) {
+bool HasLeft(NodeId self, const std::map<NodeId, MembersAnswer>& answers) {
   const auto has = [self](const std::vector<NodeId>& nodes) {
     return std::find(nodes.begin(), nodes.end(), self) != nodes.end();
   };

@@ -26,10 +26,10 @@
 #define WR_ENGINE_SHARD_MEMBERS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "engine/base/coding.h"
 #include "engine/base/group.h"
@@ -78,8 +78,7 @@ struct MembersAnswer {
 // group when it asked. The proof needs a leader that says so, and a majority of
 // its voters that were still in its term: then no newer leader can have added
 // the node again. A missing answer proves nothing.
-bool HasLeft(NodeId self,
-             const absl::btree_map<NodeId, MembersAnswer>& answers);
+bool HasLeft(NodeId self, const std::map<NodeId, MembersAnswer>& answers);
 
 // nodes:   count, then per node: id varint
 // row:     version varint · members (nodes) · wanted (nodes)

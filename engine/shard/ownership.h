@@ -37,8 +37,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/group.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/shard/change.h"
@@ -68,7 +68,7 @@ struct Interval {
 
 class Ownership {
  public:
-  using Intervals = absl::btree_map<std::string, Interval>;  // by first key
+  using Intervals = StringMap<Interval>;  // by first key
 
   // The group owns `born` since epoch 0; by default all keys.
   Ownership() : Ownership(std::vector<KeyRange>{KeyRange{}}) {}

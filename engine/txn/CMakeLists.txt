@@ -15,7 +15,6 @@ wringer_library(
     lock_table.h
   DEPS
     engine_base
-    absl::btree
     absl::function_ref
     absl::span
     absl::status

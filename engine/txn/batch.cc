@@ -4,9 +4,9 @@
 #include <limits>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/base/maps.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/txn/decimal.h"
@@ -354,7 +354,7 @@ class Execution {
 
   const Read read_;
   const std::int64_t now_;
-  absl::btree_map<std::string, Held> keys_;
+  StringMap<Held> keys_;
   Held stored_;  // only for the planted bug
   std::size_t returned_ = 0;
   std::size_t written_ = 0;  // bytes of the changed values

@@ -20,9 +20,9 @@
 #define WR_ENGINE_TXN_COORDINATOR_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "engine/txn/step.h"
@@ -31,7 +31,7 @@ namespace wringer::txn {
 
 class Coordinator {
  public:
-  using Parts = absl::btree_map<GroupId, Batch>;
+  using Parts = std::map<GroupId, Batch>;
   enum class Outcome : std::uint8_t { kOpen, kCommitted, kAborted, kUnknown };
   // Why the transaction was aborted.
   enum class Reason : std::uint8_t {
@@ -61,9 +61,7 @@ class Coordinator {
   Reason reason() const { return reason_; }
   // The results from the groups that have executed their part, and from the
   // group whose expectation failed.
-  const absl::btree_map<GroupId, BatchResult>& results() const {
-    return results_;
-  }
+  const std::map<GroupId, BatchResult>& results() const { return results_; }
   // True if no group needs to be told the outcome any more.
   bool done() const;
 
@@ -104,8 +102,8 @@ class Coordinator {
   bool one_by_one_ = false;
   Outcome outcome_ = Outcome::kOpen;
   Reason reason_ = Reason::kNone;
-  absl::btree_map<GroupId, Group> groups_;
-  absl::btree_map<GroupId, BatchResult> results_;
+  std::map<GroupId, Group> groups_;
+  std::map<GroupId, BatchResult> results_;
 };
 
 }  // namespace wringer::txn

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 
 namespace wringer::txn {
@@ -59,7 +59,7 @@ class LockTable {
     return false;
   }
 
-  absl::btree_map<std::string, Lock> locks_;
+  StringMap<Lock> locks_;
   std::uint32_t readers_of_all_ = 0;
 };
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "engine/base/coding.h"
+#include "engine/base/maps.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/presence.h"
@@ -90,7 +90,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
     if (record.reads_all) changes->records[step.txn()] = std::move(record);
     return StepResult{.vote = Vote::kLocked};
   }
-  absl::btree_set<std::string> reads;
+  StringSet reads;
   WR_ASSIGN_OR_RETURN(
       BatchResult result,
       txn::Execute(step.part, read,

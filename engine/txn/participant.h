@@ -37,11 +37,11 @@
 #define WR_ENGINE_TXN_PARTICIPANT_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/group.h"
@@ -82,11 +82,11 @@ bool DecodeTxnRecord(Slice bytes, TxnRecord* record);
 
 class Participant {
  public:
-  using Records = absl::btree_map<OpId, TxnRecord>;
+  using Records = std::map<OpId, TxnRecord>;
   struct Changes {
     std::vector<Written> writes{};  // to the data; each key once
     // By transaction; nullopt removes the record.
-    absl::btree_map<OpId, std::optional<TxnRecord>> records{};
+    std::map<OpId, std::optional<TxnRecord>> records{};
   };
 
   const Records& records() const { return records_; }

@@ -11,15 +11,15 @@
 #include <optional>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/coding.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 
 namespace wringer::txn {
 
 inline constexpr std::size_t kMostFields = 1000;
 
-using Fields = absl::btree_map<std::string, std::string>;
+using Fields = StringMap<std::string>;
 
 // Reads the fields in order, without copying them.
 class FieldReader {

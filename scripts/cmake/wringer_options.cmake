@@ -61,7 +61,6 @@ if(WR_PCH)
   set(WR_PCH_HEADERS
       <algorithm> <array> <deque> <functional> <map> <memory> <optional> <set>
       <string> <string_view> <utility> <variant> <vector>
-      <absl/container/btree_map.h> <absl/container/btree_set.h>
       <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
       <absl/container/inlined_vector.h> <absl/functional/any_invocable.h>
       <absl/functional/function_ref.h>

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/shard/directory.h"
 #include "engine/txn/batch.h"
 #include "sim/cluster/dated_table.h"
@@ -57,7 +57,7 @@ class DirectoryMirror final : public Oracle {
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
   LogIndex at_;
-  absl::btree_map<std::string, txn::Version> items_;
+  StringMap<txn::Version> items_;
 };
 
 }  // namespace wringer::sim

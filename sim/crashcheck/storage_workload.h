@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/storage/options.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/storage/write_batch.h"
@@ -26,7 +26,7 @@ struct StorageOperation {
   std::uint64_t sequence = 0;  // batch number; kCheckpoint: the last batch
 };
 
-using StorageContents = absl::btree_map<std::string, std::string>;
+using StorageContents = StringMap<std::string>;
 
 struct StorageWorkload {
   std::vector<StorageOperation> operations;

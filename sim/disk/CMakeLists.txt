@@ -26,7 +26,6 @@ wringer_library(
     engine_base
     engine_env
     sim_core
-    absl::btree
     absl::function_ref
     absl::status
     absl::statusor

@@ -2,9 +2,9 @@
 // see inode.h) that became durable are removed from the log, in order, and the
 // remaining units are adjusted.
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "sim/disk/sim_disk.h"
 
 namespace wringer::sim {
@@ -103,9 +103,9 @@ void SimDisk::PersistNames(const InFlight& request) {
 // remaining changes can still be committed in order.
 void SimDisk::PersistOwnNames(const InFlight& request) {
   using Entry = std::pair<InodeId, std::string>;
-  absl::btree_set<Entry> entries;
-  absl::btree_set<InodeId> directories;
-  absl::btree_set<UnitSeq> taken;
+  std::set<Entry> entries;
+  std::set<InodeId> directories;
+  std::set<UnitSeq> taken;
   const auto is_own = [&](const NameUnit& unit) {
     if (unit.seq > request.upto) return false;
     if (request.directory == InodeId()) {

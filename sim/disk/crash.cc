@@ -3,9 +3,9 @@
 // sectors that were being written.
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "engine/base/check.h"
 #include "engine/base/random.h"
 #include "sim/disk/sim_disk.h"
@@ -304,7 +304,7 @@ void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
   const Random bytes(options_.seed, Purpose("disk.crash.garbage"),
                      options_.disk, crashes_);
   const std::uint64_t physical = options_.device.physical_sector;
-  absl::btree_set<std::pair<InodeId, std::uint64_t>> held;
+  std::set<std::pair<InodeId, std::uint64_t>> held;
   for (const CrashUnit& u : units) {
     if (u.kind == Kind::kData && u.kept) held.insert({u.inode, u.sector});
   }

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <bitset>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "engine/base/check.h"
 
 namespace wringer::sim {
@@ -129,7 +129,7 @@ class StateSample {
   const DiskProfile& profile_;
   std::vector<CrashUnit> units_;
   const std::size_t bound_;
-  absl::btree_set<std::vector<bool>> states_;
+  std::set<std::vector<bool>> states_;
 };
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "sim/disk/durable_image.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -130,7 +130,7 @@ class ImageTaker {
   ContentsFn contents_;
   AttributesFn attributes_;
   DurableImage image_;
-  absl::btree_map<InodeId, std::size_t> numbers_;
+  std::map<InodeId, std::size_t> numbers_;
 };
 
 // The names after a crash: the durable ones, with the pending changes that
@@ -176,8 +176,8 @@ class NamesAfterCrash {
   }
 
   const FileTree& tree_;
-  absl::btree_map<InodeId, DirectoryEntries> changed_;
-  absl::btree_map<InodeId, std::string> attributes_;
+  std::map<InodeId, DirectoryEntries> changed_;
+  std::map<InodeId, std::string> attributes_;
 };
 
 }  // namespace

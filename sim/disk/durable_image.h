@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "sim/disk/page_table.h"
 
@@ -41,18 +41,16 @@ class DurableImage {
   std::size_t AddContents(PageTable bytes);
   void AddFile(std::string path, std::size_t contents);
   void SetAttributes(const std::string& path, const std::string& attributes);
-  const absl::btree_map<std::string, std::size_t>& files() const {
-    return files_;
-  }
+  const StringMap<std::size_t>& files() const { return files_; }
   const std::vector<PageTable>& contents() const { return contents_; }
 
  private:
   const PageTable* Find(Slice path) const;
 
   std::vector<std::string> directories_;  // parents before children
-  absl::btree_map<std::string, std::size_t> files_;
+  StringMap<std::size_t> files_;
   std::vector<PageTable> contents_;
-  absl::btree_map<std::string, std::string> attributes_;  // by path
+  StringMap<std::string> attributes_;  // by path
 };
 
 }  // namespace wringer::sim

@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/strong_int.h"
 #include "engine/base/types.h"
 #include "sim/disk/disk_fault.h"
@@ -138,7 +138,7 @@ struct PagesArriving {
   Nanos at = 0;
 };
 
-using DirectoryEntries = absl::btree_map<std::string, InodeId>;
+using DirectoryEntries = StringMap<InodeId>;
 
 struct Inode {
   InodeId id;

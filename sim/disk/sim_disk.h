@@ -17,13 +17,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -472,8 +472,8 @@ class SimDisk {
   std::uint64_t completions_ = 0;  // completed write requests
   std::uint64_t losses_ = 0;       // failed write-backs, for keyed draws
   std::uint64_t trace_hash_ = 0;
-  absl::btree_map<std::uint64_t, std::uint64_t> damaged_reads_;
-  absl::btree_map<std::uint64_t, WriteLosses> write_losses_;
+  std::map<std::uint64_t, std::uint64_t> damaged_reads_;
+  std::map<std::uint64_t, WriteLosses> write_losses_;
   std::vector<SeenLoss> seen_losses_;
   std::function<void(const SeenLoss&)> on_misread_;
   std::function<void(const std::string&)> on_damaged_read_;

@@ -10,9 +10,9 @@
 #ifndef WR_SIM_ORACLE_CONFIG_ORACLE_H_
 #define WR_SIM_ORACLE_CONFIG_ORACLE_H_
 
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
@@ -58,7 +58,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
                  const replication::ClusterView& view);
 
   FindingLog* const log_;
-  absl::btree_map<Epoch, replication::ClusterView> views_;
+  std::map<Epoch, replication::ClusterView> views_;
   ByNode<Leader> leaders_;
 };
 

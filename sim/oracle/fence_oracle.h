@@ -10,9 +10,9 @@
 #ifndef WR_SIM_ORACLE_FENCE_ORACLE_H_
 #define WR_SIM_ORACLE_FENCE_ORACLE_H_
 
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -32,9 +32,9 @@ class FenceOracle final : public Oracle {
  private:
   const OraclePromises promises_;
   FindingLog* const log_;
-  absl::btree_map<Term, NodeId> acknowledged_by_;
-  absl::btree_map<NodeId, Term> acting_;  // latest epoch since the last boot
-  absl::btree_map<Term, NodeId> granted_;
+  std::map<Term, NodeId> acknowledged_by_;
+  std::map<NodeId, Term> acting_;  // latest epoch since the last boot
+  std::map<Term, NodeId> granted_;
 };
 
 }  // namespace wringer::sim

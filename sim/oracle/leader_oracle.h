@@ -3,9 +3,9 @@
 #ifndef WR_SIM_ORACLE_LEADER_ORACLE_H_
 #define WR_SIM_ORACLE_LEADER_ORACLE_H_
 
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
@@ -34,7 +34,7 @@ class LeaderOracle final : public Oracle {
 
   const OraclePromises promises_;
   FindingLog* const log_;
-  absl::btree_map<Term, NodeId> leaders_;
+  std::map<Term, NodeId> leaders_;
   ByNode<Replica> replicas_;
 };
 

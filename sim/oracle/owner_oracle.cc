@@ -28,7 +28,7 @@ std::optional<KeyRange> Common(const KeyRange& a, const KeyRange& b) {
 
 OwnerOracle::OwnerOracle(const shard::Table& table, FindingLog* log)
     : log_(log), table_(table) {
-  absl::btree_map<GroupId, std::vector<KeyRange>> born;
+  std::map<GroupId, std::vector<KeyRange>> born;
   for (const shard::Row& row : table.rows()) {
     born[row.group].push_back(row.keys);
   }

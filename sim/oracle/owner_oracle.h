@@ -14,9 +14,9 @@
 #define WR_SIM_ORACLE_OWNER_ORACLE_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "engine/shard/ownership.h"
 #include "engine/shard/table.h"
 #include "sim/oracle/oracle.h"
@@ -41,7 +41,7 @@ class OwnerOracle final : public Oracle {
     LogIndex at;  // index of the newest change
     shard::Ownership owned;
     // The group's ownership after each freeze and grant, by log index.
-    absl::btree_map<LogIndex, shard::Ownership> history;
+    std::map<LogIndex, shard::Ownership> history;
   };
   void CheckContents(const replica::OwnershipChanged& change);
   void CheckRow(const shard::Row& row);
@@ -49,8 +49,8 @@ class OwnerOracle final : public Oracle {
 
   FindingLog* const log_;
   shard::Table table_;  // the directory's table
-  absl::btree_map<GroupId, Group> groups_;
-  absl::btree_map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch
+  std::map<GroupId, Group> groups_;
+  std::map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch
 };
 
 }  // namespace wringer::sim

@@ -13,9 +13,9 @@
 #ifndef WR_SIM_ORACLE_STATE_ORACLE_H_
 #define WR_SIM_ORACLE_STATE_ORACLE_H_
 
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -54,8 +54,8 @@ class StateOracle final : public Oracle {
   const OraclePromises promises_;
   bool final_;  // executed entries are final
   FindingLog* const log_;
-  std::vector<Slot> slots_;                       // by index, from 1
-  absl::btree_map<NodeId, LogPosition> cursors_;  // since the last boot
+  std::vector<Slot> slots_;                // by index, from 1
+  std::map<NodeId, LogPosition> cursors_;  // since the last boot
 };
 
 }  // namespace wringer::sim

@@ -9,9 +9,9 @@
 
 #include <cstdint>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "engine/base/maps.h"
 #include "engine/base/types.h"
 #include "engine/client/operation.h"
 #include "engine/client/updates.h"
@@ -113,7 +113,7 @@ class Recorder {
   absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
   absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
   // Routing keys, by key. Only for scans with hash placement.
-  absl::btree_map<std::string, std::string> by_name_;
+  StringMap<std::string> by_name_;
 };
 
 }  // namespace wringer::sim

@@ -21,11 +21,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/random.h"
 #include "engine/client/spread_client.h"
 #include "engine/env/env.h"
@@ -127,7 +127,7 @@ class RespClient final : private gateway::Cluster,
   // `executed_` of them.
   std::deque<Command> commands_;
   std::size_t executed_ = 0;
-  absl::btree_map<OpId, Running> running_;
+  std::map<OpId, Running> running_;
   std::uint64_t connections_ = 0;  // so far
   // The connection for which the gateway submits operations now. It may be a
   // broken connection whose unfinished command needs a further operation.

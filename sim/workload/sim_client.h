@@ -16,11 +16,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/client/index_runner.h"
 #include "engine/client/query_runner.h"
 #include "engine/client/sharded_client.h"
@@ -131,9 +131,9 @@ class SimClient final : private client::CompletionSink,
   // Key of each call under way, by op id. Never iterated, because the order of
   // a hash table is undefined.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> key_of_;
-  absl::btree_map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
+  std::map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
   // Merge operations that wait for their read, by the id of the read.
-  absl::btree_map<OpId, PlannedOp> changes_;
+  std::map<OpId, PlannedOp> changes_;
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
   std::optional<HeldLock> lock_;              // held lock, for the next `lock`

@@ -65,7 +65,7 @@ def find_hash_iteration(code, declarations):
             if match.group(1) in tables:
                 yield (match.start(), "hash-iteration",
                        f"iteration over {match.group(1)}",
-                       "look-up only; iterate a btree_map or a sorted vector")
+                       "look-up only; iterate a std::map or a sorted vector")
 
 
 def split_arguments(text):

@@ -28,8 +28,6 @@ THEIRS = """
 #include <string>
 #include <variant>
 #include <vector>
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"

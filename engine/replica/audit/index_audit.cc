@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/maps.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/index.h"
 #include "engine/replica/state/keyspace.h"
@@ -23,7 +23,7 @@ absl::Status Wrong(const Index& index, Slice what, Slice key) {
 absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
                         const storage::ReadView* view) {
   const auto it = engine->NewIterator(view);
-  absl::btree_set<std::string> due;
+  StringSet due;
   const std::string data(1, kDataPrefix);
   for (it->Seek(data); it->Valid() && IsDataKey(it->key()); it->Next()) {
     StoredValue held;

@@ -21,11 +21,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/config_service/config_judge.h"
 #include "engine/config_service/config_messages.h"
 #include "engine/env/env.h"
@@ -98,7 +98,7 @@ class ConfigMember : private env::TimerTarget {
   // executed, no other command is proposed, and no lease is granted that it
   // might break.
   RequestSeq proposed_;
-  absl::btree_map<RequestSeq, Asked> rounds_;
+  std::map<RequestSeq, Asked> rounds_;
   std::string body_;
 };
 

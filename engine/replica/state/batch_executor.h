@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/format.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
@@ -106,8 +106,8 @@ class BatchState {
   storage::WriteBatch* const effects_;
   StateDigest* const delta_;
   std::string found_;
-  absl::btree_map<std::string, std::string> before_;  // as stored
-  absl::btree_map<std::string, std::int64_t> ends_;   // expiry times as read
+  StringMap<std::string> before_;  // as stored
+  StringMap<std::int64_t> ends_;   // expiry times as read
 };
 
 // Sets `batch->now` to the time in the log entry. Returns false if the batch

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <memory>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
@@ -139,7 +139,7 @@ absl::Status IndexState::Follow(storage::StorageEngine* engine,
                                 storage::WriteBatch* effects) const {
   if (indexes_.empty()) return absl::OkStatus();
   // Keep only the last write of each key.
-  absl::btree_map<std::string, std::optional<std::string>> after;
+  StringMap<std::optional<std::string>> after;
   for (const storage::Write& write : effects->writes()) {
     if (!IsDataKey(write.key)) continue;
     auto& value = after[write.key];

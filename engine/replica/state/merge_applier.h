@@ -20,9 +20,9 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/maps.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
 #include "engine/replica/contract/options.h"
@@ -94,7 +94,7 @@ class MergeApplier {
   std::vector<replication::Merge> waiting_;
   env::WaitQueue writer_work_;
   // The group being written, by stored key.
-  absl::btree_map<std::string, Pending> writing_;
+  StringMap<Pending> writing_;
   std::vector<replication::StoreRead> after_group_;
   env::Mailbox<replication::StoreRead> reads_;
   env::Mailbox<replication::StoreScan> scans_;

@@ -242,8 +242,8 @@ void QueryReader::Keep(LogPosition at, View view, Nanos until) {
 void QueryReader::Expire() {
   const Nanos now = env_->clock->Monotonic();
   Nanos next = std::numeric_limits<Nanos>::max();
-  absl::erase_if(views_,
-                 [now](const auto& one) { return one.second.until <= now; });
+  std::erase_if(views_,
+                [now](const auto& one) { return one.second.until <= now; });
   for (const auto& [at, kept] : views_) next = std::min(next, kept.until);
   if (timer_.value() != 0) env_->fibers->CancelTimer(timer_);
   timer_ = views_.empty() ? env::TimerId{}

@@ -12,12 +12,12 @@
 
 #include <cstddef>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/env/env.h"
@@ -105,7 +105,7 @@ class QueryReader final : private env::TimerTarget {
   bool stopped_ = false;
   std::deque<QueryJob> waiting_;
   std::size_t running_ = 0;  // running fibers
-  absl::btree_map<LogPosition, Kept> views_;
+  std::map<LogPosition, Kept> views_;
   env::TimerId timer_;
 };
 

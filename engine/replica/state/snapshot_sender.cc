@@ -37,7 +37,7 @@ void SnapshotSender::OnTimer(std::uint64_t cookie) {
   if (stopped_) return;
   const Nanos now = env_->clock->Monotonic();
   if (!serving_) {
-    absl::erase_if(streams_, [now](const auto& item) {
+    std::erase_if(streams_, [now](const auto& item) {
       return item.second.last_asked + kKeptUnasked <= now;
     });
   }

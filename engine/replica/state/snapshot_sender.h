@@ -7,10 +7,10 @@
 #ifndef WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
 #define WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
 
+#include <map>
 #include <memory>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
@@ -60,7 +60,7 @@ class SnapshotSender : private env::TimerTarget {
   bool serving_ = false;
   env::TimerId timer_;
   env::Mailbox<replication::SnapshotRead> requests_;
-  absl::btree_map<NodeId, Stream> streams_;
+  std::map<NodeId, Stream> streams_;
 };
 
 }  // namespace wringer::replica

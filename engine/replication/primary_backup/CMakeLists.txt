@@ -12,5 +12,4 @@ wringer_library(
     snapshot.cc
   DEPS
     engine_base
-    engine_replication
-    absl::btree)
+    engine_replication)

@@ -450,7 +450,7 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
     round_ = 0;
     degraded_ = false;
   }
-  absl::btree_map<NodeId, Progress> former;
+  std::map<NodeId, Progress> former;
   former.swap(progress_);
   for (NodeId node : view_.members) {
     if (node == options_.self) continue;

@@ -41,10 +41,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <set>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
 #include "engine/replication/options.h"
@@ -306,7 +306,7 @@ class PrimaryBackup : public Replicator {
   std::int64_t idle_state_ = 0;
 
   // Primary.
-  absl::btree_map<NodeId, Progress> progress_;
+  std::map<NodeId, Progress> progress_;
   Broadcast broadcast_;
   std::deque<PendingWrite> writes_;  // by index
   std::deque<PendingRead> reads_;

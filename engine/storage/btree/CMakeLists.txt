@@ -19,7 +19,6 @@ wringer_library(
     engine_env
     engine_storage_contract
     engine_wal
-    absl::btree
     absl::flat_hash_map
     absl::span
   PRIVATE_DEPS

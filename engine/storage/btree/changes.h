@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/storage/write_batch.h"
 
@@ -139,8 +139,8 @@ class Changes {
     std::string end;
     Stamp stamp;
   };
-  absl::btree_map<std::string, Part> parts_;  // by first key
-  std::vector<std::uint64_t> filter_;         // Bloom filter of the keys
+  StringMap<Part> parts_;              // by first key
+  std::vector<std::uint64_t> filter_;  // Bloom filter of the keys
   std::vector<std::unique_ptr<char[]>> blocks_;
   char* free_ = nullptr;
   std::size_t free_bytes_ = 0;

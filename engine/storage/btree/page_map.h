@@ -19,10 +19,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "engine/base/slice.h"
 #include "engine/storage/btree/format.h"
@@ -115,7 +115,7 @@ class PageMap {
   std::uint32_t tree_pages_ = 0;
   std::uint32_t lowest_free_;  // no free page is below this one
 
-  absl::btree_map<std::uint64_t, Pinned> pinned_;  // by version
+  std::map<std::uint64_t, Pinned> pinned_;  // by version
   // For each extent of the tree, by its first page: the first version that uses
   // it. An extent that is missing here is in all pinned versions.
   absl::flat_hash_map<std::uint32_t, std::uint64_t> since_;

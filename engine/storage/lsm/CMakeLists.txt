@@ -23,7 +23,6 @@ wringer_library(
     engine_env
     engine_storage_contract
     engine_wal
-    absl::btree
     absl::flat_hash_set
   PRIVATE_DEPS
     absl::flat_hash_map

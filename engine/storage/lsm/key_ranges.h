@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/storage/lsm/key.h"
 
@@ -61,7 +61,7 @@ class OrderedRanges {
 
   // Each piece covers the keys from its map key up to the next map key. The
   // last piece has no ordinals.
-  absl::btree_map<std::string, Ordinals> pieces_;
+  StringMap<Ordinals> pieces_;
 };
 
 }  // namespace wringer::storage::lsm

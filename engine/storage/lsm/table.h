@@ -10,11 +10,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -81,7 +81,7 @@ struct TableSpace {
   OpenTables open;
   Zstd zstd;
   std::uint64_t next_number = 1;
-  absl::btree_set<std::uint64_t> dead;  // files that can be removed
+  std::set<std::uint64_t> dead;  // files that can be removed
   std::uint64_t bytes_written = 0;
   std::uint64_t syncs = 0;
 };

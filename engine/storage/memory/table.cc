@@ -136,7 +136,7 @@ void Table::Unpin(SequenceNumber at) {
   // Without pins, no reader can see anything but the newest versions.
   const SequenceNumber oldest =
       pins_.empty() ? SequenceNumber{~std::uint64_t{0}} : pins_.begin()->first;
-  const absl::btree_set<std::string> untidy = std::exchange(untidy_, {});
+  const StringSet untidy = std::exchange(untidy_, {});
   for (const std::string& key : untidy) Trim(key, oldest);
 }
 

@@ -11,13 +11,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/storage/write_batch.h"
@@ -140,10 +141,10 @@ class Table {
 
   Map map_;
   absl::flat_hash_map<Slice, Node*> by_key_;  // look-up only
-  absl::btree_map<SequenceNumber, std::uint64_t> pins_;
+  std::map<SequenceNumber, std::uint64_t> pins_;
   // Keys with older versions or tombstones, to be trimmed when pins are
   // removed.
-  absl::btree_set<std::string> untidy_;
+  StringSet untidy_;
   std::uint64_t shape_ = 0;  // grows when iterators become invalid
   std::uint64_t keys_ = 0;
   std::uint64_t live_bytes_ = 0;

@@ -16,7 +16,6 @@ wringer_library(
     engine_fiber
     engine_storage_contract
     engine_wal
-    absl::btree
     absl::function_ref
     absl::status
     absl::statusor

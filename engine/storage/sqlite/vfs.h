@@ -31,9 +31,9 @@
 #include <memory>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "engine/base/maps.h"
 #include "engine/env/env.h"
 #include "engine/storage/sqlite/database_locks.h"
 #include "engine/storage/sqlite/guest_stack.h"
@@ -95,8 +95,8 @@ class Vfs {
   const std::string name_;
   sqlite3_vfs registered_{};
   GuestStack stack_;
-  absl::btree_map<std::string, std::unique_ptr<DatabaseLocks>> locks_;
-  absl::btree_map<std::string, std::unique_ptr<LogSeal>> seals_;
+  StringMap<std::unique_ptr<DatabaseLocks>> locks_;
+  StringMap<std::unique_ptr<LogSeal>> seals_;
   absl::Status error_;
   std::uint64_t seeds_ = 0;
   std::uint64_t temporary_files_ = 0;

@@ -18,7 +18,6 @@ wringer_library(
     engine_base
     sim_disk
     sim_tracer
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

@@ -1,9 +1,9 @@
 #include "sim/crashcheck/program/explain.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -125,7 +125,7 @@ class Describer {
   const Recording& recording_;
   Replay& replay_;
   LossStory story_;
-  absl::btree_map<InodeId, LostBytes> bytes_;
+  std::map<InodeId, LostBytes> bytes_;
   bool any_lost_ = false;
 };
 

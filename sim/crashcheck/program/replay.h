@@ -4,12 +4,12 @@
 #define WR_SIM_CRASHCHECK_PROGRAM_REPLAY_H_
 
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/tracer/recording.h"
@@ -74,15 +74,15 @@ class Replay {
   UntimedDisk disk_;
   std::unique_ptr<SimFileSystem> files_;
   // All files of the recording stay open, with or without a name.
-  absl::btree_map<FileNumber, std::unique_ptr<SimFile>> open_;
-  absl::btree_set<FileNumber> partly_synced_;  // files ever synced in part
+  std::map<FileNumber, std::unique_ptr<SimFile>> open_;
+  std::set<FileNumber> partly_synced_;  // files ever synced in part
   const FileOperation* widened_sync_ = nullptr;
   std::size_t done_ = 0;
   std::vector<UnitSeq> changes_;  // last change of each operation
   // For btrfs. synced_ maps each file that is unchanged since its last sync to
   // the index of that sync. logged_names_ has the new names that these files
   // got since then; any sync makes these names durable.
-  absl::btree_map<FileNumber, std::size_t> synced_;
+  std::map<FileNumber, std::size_t> synced_;
   std::vector<LoggedName> logged_names_;
   std::vector<LoggedName> written_names_;
 };

@@ -7,11 +7,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/crash_points.h"
 #include "sim/crashcheck/program/explain.h"
@@ -54,7 +54,7 @@ class LossReducer {
 
  private:
   // Changes that are lost, by their numbers.
-  using Lost = absl::btree_set<UnitSeq>;
+  using Lost = std::set<UnitSeq>;
 
   absl::Status GoTo(std::size_t operation);
   std::vector<CrashUnit> Without(const Lost& lost);

@@ -16,7 +16,6 @@ wringer_library(
   DEPS
     engine_base
     sim_disk
-    absl::btree
     absl::status
     absl::statusor
   PRIVATE_DEPS

@@ -36,9 +36,9 @@ bool AreSame(const OpenFile& a, const OpenFile& b) {
 }
 
 // Files with writes that no sync has covered.
-absl::btree_set<FileNumber> UnsyncedFiles(const Recording& recording) {
+std::set<FileNumber> UnsyncedFiles(const Recording& recording) {
   using Kind = FileOperation::Kind;
-  absl::btree_set<FileNumber> files;
+  std::set<FileNumber> files;
   for (const FileOperation& op : recording.operations) {
     if (op.kind == Kind::kWrite) {
       files.insert(op.file);
@@ -89,8 +89,8 @@ void LostWrites::NoteClose(const OpenFile& closed) {
   }
 }
 
-std::optional<long> CallFailures::ResultOf(
-    const TracedCall& call, const absl::btree_set<pid_t>& processes) {
+std::optional<long> CallFailures::ResultOf(const TracedCall& call,
+                                           const std::set<pid_t>& processes) {
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);
     if (result) return result;
@@ -103,7 +103,7 @@ std::optional<long> CallFailures::ResultOf(
 }
 
 std::optional<long> CallFailures::ResultOfSync(
-    const TracedCall& call, const absl::btree_set<pid_t>& processes) {
+    const TracedCall& call, const std::set<pid_t>& processes) {
   const bool fails = failing_.kind == FailingCalls::Kind::kSyncFails &&
                      recording_.sync_calls.size() == failing_.from;
   recording_.sync_calls.push_back(mirror_.operations());
@@ -121,7 +121,7 @@ std::optional<long> CallFailures::ResultOfSync(
 }
 
 void CallFailures::LoseWrites(const TracedCall& call,
-                              const absl::btree_set<pid_t>& processes) {
+                              const std::set<pid_t>& processes) {
   const std::optional<OpenFile> caller =
       OpenFile{call.thread, SyncedThrough(call)};
   if (call.number == SYS_sync || call.number == SYS_syncfs) {
@@ -144,7 +144,7 @@ void CallFailures::LoseWrites(const TracedCall& call,
 // Returns the descriptors that have `file` open. File 0 means any file of the
 // folder.
 std::vector<OpenFile> CallFailures::WhoHasOpen(
-    FileNumber file, const absl::btree_set<pid_t>& processes) const {
+    FileNumber file, const std::set<pid_t>& processes) const {
   std::vector<OpenFile> found;
   for (const pid_t process : processes) {
     const std::string folder = absl::StrCat("/proc/", process, "/fd");

@@ -7,9 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "sim/crashcheck/tracer/call_reader.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
 #include "sim/crashcheck/tracer/recording.h"
@@ -68,16 +68,15 @@ class CallFailures {
   // returns the result that the program gets; the kernel must then skip the
   // call. `processes` are all traced processes.
   std::optional<long> ResultOf(const TracedCall& call,
-                               const absl::btree_set<pid_t>& processes);
+                               const std::set<pid_t>& processes);
   void NoteClose(const TracedCall& call);
 
  private:
   std::optional<long> ResultOfSync(const TracedCall& call,
-                                   const absl::btree_set<pid_t>& processes);
-  void LoseWrites(const TracedCall& call,
-                  const absl::btree_set<pid_t>& processes);
+                                   const std::set<pid_t>& processes);
+  void LoseWrites(const TracedCall& call, const std::set<pid_t>& processes);
   std::vector<LostWrites::OpenFile> WhoHasOpen(
-      FileNumber file, const absl::btree_set<pid_t>& processes) const;
+      FileNumber file, const std::set<pid_t>& processes) const;
 
   const FailingCalls failing_;
   CallReader& reader_;

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
 #include "sim/crashcheck/tracer/printed_acks.h"
 
@@ -112,7 +112,7 @@ class CallReader {
   FolderMirror* mirror_;
   PrintedAcks* const printed_;
   // Source lines of scripts, by the path that the program gave to the kernel.
-  absl::btree_map<std::string, std::string> lines_;
+  StringMap<std::string> lines_;
   int acks_ = -1;
   FileKey acks_key_;
   std::uint64_t acks_read_ = 0;

@@ -15,13 +15,14 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
+#include "engine/base/maps.h"
 #include "sim/crashcheck/tracer/outside_files.h"
 #include "sim/crashcheck/tracer/recording.h"
 #include "sim/disk/page_table.h"
@@ -55,7 +56,7 @@ struct MirrorFile {
   std::uint32_t names = 0;
   SourcePlace made_at;
   // ---- only for folders ----
-  absl::btree_map<std::string, MirrorFile*> entries;
+  StringMap<MirrorFile*> entries;
   std::uint64_t name_bytes = 0;  // as Inode::name_bytes
 };
 
@@ -152,7 +153,7 @@ class FolderMirror {
   const std::string folder_;
   Recording* recording_;
   std::vector<std::unique_ptr<MirrorFile>> files_;  // by number - 1
-  absl::btree_map<FileKey, MirrorFile*> by_key_;
+  std::map<FileKey, MirrorFile*> by_key_;
   std::vector<MirrorFile*> mapped_;
   // Removed files, the oldest first. The program may still have them open.
   std::deque<MirrorFile*> removed_;

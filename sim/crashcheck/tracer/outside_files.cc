@@ -23,8 +23,8 @@ void OutsideFiles::NoteSync(const struct stat& file) {
 }
 
 void OutsideFiles::NoteSyncOfAll() {
-  absl::erase_if(
-      states_, [](const auto& file) { return file.second != State::kMapped; });
+  std::erase_if(states_,
+                [](const auto& file) { return file.second != State::kMapped; });
 }
 
 OutsideFiles::State OutsideFiles::StateOf(const struct stat& file) const {

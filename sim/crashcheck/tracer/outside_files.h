@@ -6,8 +6,7 @@
 #include <sys/stat.h>
 
 #include <cstdint>
-
-#include "absl/container/btree_map.h"
+#include <map>
 
 namespace wringer::sim {
 
@@ -36,7 +35,7 @@ class OutsideFiles {
 
  private:
   dev_t device_ = 0;
-  absl::btree_map<ino_t, State> states_;  // all but kSynced
+  std::map<ino_t, State> states_;  // all but kSynced
 };
 
 }  // namespace wringer::sim

@@ -7,11 +7,11 @@
 #include <cstddef>
 #include <cstdio>
 #include <cstring>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -147,7 +147,7 @@ std::string Shortened(std::string line) {
 // Maps a file and an address to a source line. The line is empty if it is
 // unknown or in a standard library.
 using SourceLines =
-    absl::btree_map<std::pair<std::string, std::uint64_t>, std::string>;
+    std::map<std::pair<std::string, std::uint64_t>, std::string>;
 
 // Looks up many addresses of one file in one call, because addr2line first
 // reads all debug information of the program.
@@ -203,8 +203,7 @@ std::vector<CodeAddress> ReadStack(pid_t thread, std::uint64_t stack_pointer,
 }
 
 void FindSourceLines(Recording* recording) {
-  std::vector<absl::btree_set<std::uint64_t>> addresses(
-      recording->code_files.size());
+  std::vector<std::set<std::uint64_t>> addresses(recording->code_files.size());
   for (const FileOperation& op : recording->operations) {
     for (const CodeAddress& caller : op.place.callers) {
       addresses[caller.file].insert(caller.offset);

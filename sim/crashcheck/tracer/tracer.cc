@@ -16,11 +16,11 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <map>
 #include <optional>
+#include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/tracer/call_failures.h"
@@ -377,10 +377,10 @@ class Tracer {
   CallReader reader_;
   CallFailures failures_;
   pid_t first_ = 0;
-  absl::btree_map<pid_t, TracedCall> under_way_;
+  std::map<pid_t, TracedCall> under_way_;
   std::vector<pid_t> waiting_;  // threads stopped at a call, oldest first
-  absl::btree_map<pid_t, std::uint32_t> origins_;
-  absl::btree_set<pid_t> processes_;
+  std::map<pid_t, std::uint32_t> origins_;
+  std::set<pid_t> processes_;
 };
 
 }  // namespace

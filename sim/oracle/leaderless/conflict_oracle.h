@@ -28,8 +28,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "engine/base/maps.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -76,14 +76,14 @@ class ConflictOracle final : public Oracle {
     replication::Versioned value{};  // set if with dots, a counter or a set
   };
   struct Key {
-    absl::btree_map<NodeId, Held> held;  // by store
+    std::map<NodeId, Held> held;  // by store
     // For each write without dots: the version that its coordinator held
     // before.
-    absl::btree_map<replication::Version, replication::Version> before;
+    std::map<replication::Version, replication::Version> before;
     std::vector<replication::Version> answered;
     // For each store: the versions of the values that it held, and the event in
     // which each one arrived.
-    absl::btree_map<NodeId, std::map<replication::Version, std::uint64_t>> came;
+    std::map<NodeId, std::map<replication::Version, std::uint64_t>> came;
     std::vector<Held> collected;  // removed tombstones
     std::set<replication::Version> dropped;
   };
@@ -97,7 +97,7 @@ class ConflictOracle final : public Oracle {
   std::uint64_t CountRevived(const Key& key, const CalledAt& called) const;
 
   const World* const world_;
-  absl::btree_map<std::string, Key> keys_;
+  StringMap<Key> keys_;
   std::set<NodeId> damaged_;  // nodes that lost data at some time
 };
 

@@ -19,11 +19,11 @@
 #define WR_SIM_ORACLE_LEADERLESS_HINT_ORACLE_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
@@ -75,9 +75,9 @@ class HintOracle final : public Oracle {
   const World* const world_;
   FindingLog* const log_;
   // The newest version that a node ever held durably.
-  absl::btree_map<Place, replication::Version> ever_;
+  std::map<Place, replication::Version> ever_;
   // The hints that each node keeps, by owner and key.
-  absl::btree_map<std::pair<NodeId, Place>, Hint> hints_;
+  std::map<std::pair<NodeId, Place>, Hint> hints_;
   ByNode<Life> lives_;
 };
 

@@ -24,8 +24,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "engine/base/maps.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 
@@ -116,7 +116,7 @@ class OverlapOracle final : public Oracle {
   StoreMirror* const mirror_;
   const World* const world_;
   FindingLog* const log_;
-  absl::btree_map<std::string, Copies> keys_;
+  StringMap<Copies> keys_;
   std::set<NodeId> damaged_;  // nodes damaged since their last boot
   // The greatest version that each write got. Never iterated.
   absl::flat_hash_map<OpId, Version> versions_;

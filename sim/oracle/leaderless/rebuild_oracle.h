@@ -19,7 +19,7 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 
@@ -55,7 +55,7 @@ class RebuildOracle final : public Oracle {
   FindingLog* const log_;
   NodeId rebuilding_ = kNoNode;  // the last node that lost its disk
   // The oldest version that `rebuilding_` may return, by key.
-  absl::btree_map<std::string, Expected> expected_;
+  StringMap<Expected> expected_;
 };
 
 }  // namespace wringer::sim

@@ -11,12 +11,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "engine/base/maps.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
@@ -29,9 +30,9 @@ class StoreMirror final : public Oracle {
     replication::Version version;
     bool tombstone = false;
   };
-  using Items = absl::btree_map<std::string, Held>;
+  using Items = StringMap<Held>;
   using HintKey = std::pair<NodeId, std::string>;  // owner, key
-  using Hints = absl::btree_map<HintKey, replication::Version>;
+  using Hints = std::map<HintKey, replication::Version>;
 
   // REQUIRES: `owners_of` always returns the same owners for a key.
   explicit StoreMirror(OwnersOf owners_of) : owners_of_(std::move(owners_of)) {}
@@ -85,7 +86,7 @@ class StoreMirror final : public Oracle {
 
   const OwnersOf owners_of_;
   ByNode<Store> stores_;
-  absl::btree_map<std::string, KeyState> keys_;
+  StringMap<KeyState> keys_;
   std::uint64_t newer_versions_ = 0;
   std::size_t apart_ = 0;  // keys whose owners hold different versions
   ByNode<std::size_t> behind_;

@@ -8,10 +8,10 @@
 #define WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 
 #include <cstddef>
+#include <map>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/log/term_runs.h"
 #include "sim/oracle/oracle.h"
 
@@ -56,10 +56,10 @@ class HeldLogs : public Oracle {
 
  private:
   struct Copy {
-    TermRuns log;                             // all entries, durable or not
-    absl::btree_map<Term, LogIndex> durable;  // last entry of older terms
-    LogPosition newest;                       // durable end of the newest term
-    LogIndex covered;                         // end of the last snapshot
+    TermRuns log;                      // all entries, durable or not
+    std::map<Term, LogIndex> durable;  // last entry of older terms
+    LogPosition newest;                // durable end of the newest term
+    LogIndex covered;                  // end of the last snapshot
   };
   // Null if the node is not a replica.
   Copy* Find(NodeId node) {

@@ -12,9 +12,9 @@
 #ifndef WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 #define WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/log/term_runs.h"
 #include "sim/oracle/oracle.h"
@@ -50,7 +50,7 @@ class LeaderLogs final : public Oracle {
 
   ByNode<Log> logs_;
   // For each term, the log of its leader when the term began.
-  absl::btree_map<Term, TermRuns> terms_;
+  std::map<Term, TermRuns> terms_;
 };
 
 }  // namespace wringer::sim

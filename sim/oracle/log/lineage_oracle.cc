@@ -1,9 +1,9 @@
 #include "sim/oracle/log/lineage_oracle.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
 #include "engine/txn/batch.h"
 #include "engine/wire/messages.h"
@@ -162,7 +162,7 @@ std::vector<LineageOracle::Place> LineageOracle::ForksOf(
 }
 
 std::vector<Term> LineageOracle::TermsOf(const Line& line) const {
-  absl::btree_set<Term> terms;
+  std::set<Term> terms;
   for (Place place = 1; place < entries_.size(); ++place) {
     if (line.kept[place]) terms.emplace(entries_[place].term);
   }

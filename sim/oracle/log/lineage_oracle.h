@@ -14,11 +14,11 @@
 #define WR_SIM_ORACLE_LOG_LINEAGE_ORACLE_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "sim/oracle/oracle.h"
 
@@ -125,7 +125,7 @@ class LineageOracle final : public Oracle {
   std::vector<Entry> entries_ = {Entry{}};
   std::vector<Place> at_index_;  // by index; 0: none yet
   // The last entry that each replica executed.
-  absl::btree_map<NodeId, Place> last_executed_;
+  std::map<NodeId, Place> last_executed_;
   std::vector<std::pair<Place, OpId>> ops_;  // sorted by Place
   std::vector<std::pair<OpId, Place>> answered_;
 };

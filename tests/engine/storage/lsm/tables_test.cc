@@ -137,7 +137,7 @@ TEST_F(TablesTest, RetiredFilesStayUntilTheLastReaderLeaves) {
   EXPECT_EQ(Merged({run}).size(), 1u);
   EXPECT_TRUE(space_->dead.empty());
   run.reset();
-  EXPECT_EQ(space_->dead, absl::btree_set<std::uint64_t>{number});
+  EXPECT_EQ(space_->dead, std::set<std::uint64_t>{number});
 }
 
 // Standard libraries destroy the elements of a vector in different orders.
