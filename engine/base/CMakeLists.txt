@@ -23,7 +23,6 @@ wringer_library(
     format.h
     mul_div.h
     planted.h
-    maps.h
     presence.h
     quantities.h
     shared_bytes.h

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/client/batches.h"
 #include "engine/txn/step.h"
 

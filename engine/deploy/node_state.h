@@ -12,7 +12,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/daemon/node_file.h"
 

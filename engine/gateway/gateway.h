@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/env/duration_counts.h"
 #include "engine/env/env.h"
 #include "engine/gateway/cluster.h"

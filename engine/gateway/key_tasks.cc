@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/client/batches.h"
 #include "engine/gateway/reply_stream.h"
 #include "engine/resp/writer.h"

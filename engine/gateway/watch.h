@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/gateway/gateway.h"
 #include "engine/gateway/task.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/client/sharded_client.h"
 #include "engine/env/env.h"
 #include "engine/shard/balancer.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/query/page.h"
 
 namespace wringer::query {

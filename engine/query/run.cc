@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
-#include "engine/base/maps.h"
 #include "engine/base/marks.h"
+#include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/page_scan.h"
 

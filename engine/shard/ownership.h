@@ -38,7 +38,6 @@
 #include <vector>
 
 #include "engine/base/group.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/shard/change.h"

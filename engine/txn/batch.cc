@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
-#include "engine/base/maps.h"
 #include "engine/base/planted.h"
+#include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/txn/decimal.h"
 #include "engine/txn/record.h"

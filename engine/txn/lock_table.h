@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 
 namespace wringer::txn {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "engine/base/coding.h"
-#include "engine/base/maps.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/presence.h"
+#include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 
 namespace wringer::txn {

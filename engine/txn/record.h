@@ -12,7 +12,6 @@
 #include <string>
 
 #include "engine/base/coding.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 
 namespace wringer::txn {

@@ -218,6 +218,8 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build", action="append", required=True,
                         metavar="NAME=BINARY")
+    parser.add_argument("--swarm-seeds", type=int, default=0,
+                        help="compare so many scenarios of the swarm, too")
     parser.add_argument("scenarios", nargs="*")
     arguments = parser.parse_args()
     # Names may contain '=', paths do not.
@@ -227,6 +229,20 @@ def parse_arguments():
     return arguments
 
 
+def first_other_draw(builds, seeds):
+    """The first command that prints another scenario of the swarm than the
+    reference does, or None."""
+    for seed in range(1, seeds + 1):
+        commands = [(binary, "scenario", "dump", "--swarm", "--seed", str(seed))
+                    for _, binary in builds]
+        texts = [subprocess.run(command, capture_output=True, check=True).stdout
+                 for command in commands]
+        for command, text in zip(commands, texts):
+            if text != texts[0]:
+                return shlex.join(command)
+    return None
+
+
 def main():
     arguments = parse_arguments()
     scenarios = [s for s in arguments.scenarios if os.path.isfile(s)]
@@ -234,6 +250,10 @@ def main():
         gone = set(arguments.scenarios) - set(scenarios)
         print("determinism matrix: no such scenario file: "
               + (", ".join(sorted(gone)) or "(none given)"))
+        return 1
+    other = first_other_draw(arguments.build, arguments.swarm_seeds)
+    if other:
+        print(f"FAIL: this build draws another scenario: {other}")
         return 1
     rows, remarks = make_rows(arguments.build)
     cells = run_all(rows, scenarios)

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/shard/directory.h"
 #include "engine/txn/batch.h"
 #include "sim/cluster/dated_table.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/storage/options.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/storage/write_batch.h"

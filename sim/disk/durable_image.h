@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "sim/disk/page_table.h"
 

@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
 #include "engine/base/types.h"
 #include "sim/disk/disk_fault.h"

@@ -11,7 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/client/operation.h"
 #include "engine/client/updates.h"

@@ -199,6 +199,7 @@ class Banned(LintTest):
         "hash-iteration": "absl::flat_hash_map<int, int> m;\n"
                           "void F() { for (auto& [k, v] : m) Use(k, v); }",
         "two-draws": "F(r.Below(2), r.Below(3));",
+        "unflushed-writer": "  Writer w(&s);\n  w.U8(1);\n  return s;",
         "unfinished": "// TO" "DO: finish",
     }
 

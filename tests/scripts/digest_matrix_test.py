@@ -66,6 +66,11 @@ class Matrix(unittest.TestCase):
                                "under clang: digest cccc, the reference has "
                                "bbbb", "clang run b.toml --json")
 
+    def test_another_scenario_of_the_swarm_is_named_with_its_seed(self):
+        self.scenarios[:0] = ["--swarm-seeds", "3"]
+        self.expect_difference(GOOD, f'[ "$5" != 2 ] || echo other\n{GOOD}',
+                               "clang scenario dump --swarm --seed 2")
+
     def test_a_failed_run_is_no_digest(self):
         self.expect_difference(GOOD, "echo boom >&2; exit 3",
                                "exit code 3", "boom")

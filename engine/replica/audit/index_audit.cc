@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/index.h"
 #include "engine/replica/state/keyspace.h"

@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/format.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"

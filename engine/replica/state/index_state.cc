@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <memory>
 
-#include "engine/base/maps.h"
 #include "engine/base/marks.h"
+#include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"

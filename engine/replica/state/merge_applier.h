@@ -22,7 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
 #include "engine/replica/contract/options.h"

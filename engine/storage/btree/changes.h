@@ -14,7 +14,6 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/storage/write_batch.h"
 

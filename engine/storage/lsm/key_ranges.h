@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/storage/lsm/key.h"
 

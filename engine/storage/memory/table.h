@@ -18,7 +18,6 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
-#include "engine/base/maps.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/storage/write_batch.h"

@@ -33,7 +33,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/env/env.h"
 #include "engine/storage/sqlite/database_locks.h"
 #include "engine/storage/sqlite/guest_stack.h"

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
 #include "sim/crashcheck/tracer/printed_acks.h"
 

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/crashcheck/tracer/outside_files.h"
 #include "sim/crashcheck/tracer/recording.h"
 #include "sim/disk/page_table.h"

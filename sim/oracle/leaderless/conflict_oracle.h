@@ -29,7 +29,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {

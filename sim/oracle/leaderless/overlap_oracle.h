@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 

@@ -19,7 +19,7 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 

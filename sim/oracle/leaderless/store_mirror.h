@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
