@@ -1,9 +1,11 @@
 #include "engine/replica/expirer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
+#include "engine/txn/step.h"
 
 namespace wringer::replica {
 namespace {
@@ -53,6 +55,23 @@ void Expirer::OnTimer(std::uint64_t) {
   });
 }
 
+void Expirer::BeforeStep(Slice encoded) {
+  if (overdue_.empty() || !Leads()) return;
+  txn::Step step;
+  if (!txn::DecodeStep(encoded, &step).ok()) return;
+  std::vector<EndedValue> values;
+  StringSet keys;
+  for (const txn::Expect& expect : step.part.expects) keys.insert(expect.key);
+  for (const txn::Op& op : step.part.ops) keys.insert(op.key);
+  for (const std::string& key : keys) {
+    const auto found = overdue_.find(key);
+    if (found == overdue_.end()) continue;
+    values.push_back({found->second, key});
+    if (values.size() == kMostKeysInEntry) break;
+  }
+  if (!values.empty()) order_(values);
+}
+
 absl::Status Expirer::Look() {
   // Seek to the earliest expiry time, to skip the records of deleted values.
   std::string from;
@@ -72,6 +91,13 @@ absl::Status Expirer::Look() {
     due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
   }
   WR_RETURN_IF_ERROR(it->status());
+  const std::int64_t before = std::exchange(looked_at_, now);
+  overdue_.clear();
+  for (const std::vector<EndedValue>& values : due) {
+    for (const EndedValue& value : values) {
+      if (value.end <= before) overdue_[value.key] = value.end;
+    }
+  }
   if (due.empty() || stopped_ || !Leads()) return absl::OkStatus();
   awaited_ = applier_->expiries() + due.size();
   lost_at_ = env_->clock->Monotonic() + kOrderAgain;

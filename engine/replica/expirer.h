@@ -5,6 +5,10 @@
 // log position. Clients may still read a value for a few milliseconds after it
 // expires, and for as long as the group has no leader.
 //
+// The entry has no effect on a locked key, and transactions may lock a busy key
+// nearly all the time. So if the deletion of a key has failed, it is proposed
+// again directly before each transaction that uses the key.
+//
 // Costs nothing while no value has an expiry time.
 #ifndef WR_ENGINE_REPLICA_EXPIRER_H_
 #define WR_ENGINE_REPLICA_EXPIRER_H_
@@ -14,6 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/maps.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
 #include "engine/replica/state/applier.h"
@@ -42,6 +47,9 @@ class Expirer final : private env::TimerTarget {
     const std::int64_t end = applier_->first_end();
     if (end != 0 && (armed_for_ == 0 || end < armed_for_)) Arm(0);
   }
+  // Call before a client's step of a transaction is appended to the log. Does
+  // not yield.
+  void BeforeStep(Slice encoded);
   void Stop() { stopped_ = true; }
 
  private:
@@ -68,6 +76,9 @@ class Expirer final : private env::TimerTarget {
   // `lost_at_`.
   std::uint64_t awaited_ = 0;  // expiries() after the last proposal
   Nanos lost_at_ = 0;
+  std::int64_t looked_at_ = 0;  // Now() of the last Look
+  // Expiry times by key, of the values that two Looks in a row have found.
+  StringMap<std::int64_t> overdue_;
 };
 
 }  // namespace wringer::replica

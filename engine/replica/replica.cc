@@ -298,6 +298,9 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
   if (parts_.options.born_with.has_value() && !request.command.key.empty()) {
     parts_.meter.Add(request.command.key, parts_.env->clock->Monotonic());
   }
+  if (request.command.kind == wire::OpKind::kTxn && parts_.expirer != nullptr) {
+    parts_.expirer->BeforeStep(request.command.value);
+  }
   driver_->Submit(from, std::move(request), command);
 }
 

@@ -9,6 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/shard/change.h"
+#include "engine/txn/step.h"
 #include "tests/engine/replica/test_cluster.h"
 
 namespace wringer::replica {
@@ -120,6 +121,28 @@ TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
   cluster.Run(2 * kSecond);
   EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
   EXPECT_LT(cluster.recorder().applies.size(), 20u);
+}
+
+TEST(Expiry, AValueEndsBetweenTwoTransactionsThatLockIt) {
+  TestCluster cluster({.model = "raft", .nodes = 3});
+  cluster.BootAll();
+  cluster.Batch({.expects = {}, .ops = {PutFor(901, "a", 100)}});
+  const auto start = [&](txn::Step::Kind kind, std::uint64_t number) {
+    std::string step;
+    txn::EncodeStep({.kind = kind,
+                     .txns = {OpId{number}},
+                     .groups = {GroupId{2}, GroupId{3}},
+                     .part = {.expects = {}, .ops = {{.key = "a"}}}},
+                    &step);
+    cluster.Start(wire::OpKind::kTxn, "", step);
+  };
+  start(txn::Step::Kind::kPrepare, 7001);
+  cluster.Run(300 * kMillisecond);
+  ASSERT_TRUE(Look(cluster, "a").found);  // it is locked
+  start(txn::Step::Kind::kDecide, 7001);
+  start(txn::Step::Kind::kPrepare, 7002);
+  cluster.Run(300 * kMillisecond);
+  EXPECT_FALSE(Look(cluster, "a").found);
 }
 
 // A replica sends no heartbeats while it executes one entry.
