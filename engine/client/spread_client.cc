@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "engine/client/batches.h"
@@ -27,6 +28,17 @@ MultiReadResult ItemsOf(query::Answer answer) {
   result.more = answer.next.has_value();
   if (result.more) result.next = *answer.next + '\0';
   return result;
+}
+
+// Returns `asked` if it may need more copies than the level `usual`. Raft
+// answers a write of level k(n) only after a quorum has it, even if n is small.
+std::optional<wire::WriteLevel> IfStronger(wire::WriteLevel asked,
+                                           wire::WriteLevel usual) {
+  using Kind = wire::WriteLevelKind;
+  const bool stronger =
+      asked.kind == Kind::kAll ||
+      (asked.kind == Kind::kCopies && usual.kind == Kind::kQuorum);
+  return stronger ? std::optional(asked) : std::nullopt;
 }
 
 }  // namespace
@@ -79,6 +91,8 @@ void SpreadClient::SubmitBatch(Operation operation) {
   }
   const OpId op = operation.op;
   const Nanos called = env_->clock->Monotonic();
+  const std::optional<wire::WriteLevel> level =
+      IfStronger(operation.write_level, options_.client.register_level);
   updates_.transactions().Execute(
       op, std::move(batch),
       [this, called, operation = std::move(operation)](TxnResult done) mutable {
@@ -90,7 +104,8 @@ void SpreadClient::SubmitBatch(Operation operation) {
         completion.reply.cas_applied = !done.batch.failed.has_value();
         txn::EncodeBatchResult(done.batch, &completion.reply.value);
         Finish(std::move(operation), called, std::move(completion));
-      });
+      },
+      level);
 }
 
 void SpreadClient::SubmitRead(Operation operation) {

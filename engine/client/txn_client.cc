@@ -60,12 +60,14 @@ TxnClient::~TxnClient() {
   if (forget_timer_.value() != 0) env_->fibers->CancelTimer(forget_timer_);
 }
 
-void TxnClient::Execute(OpId op, txn::Batch batch, Done done) {
+void TxnClient::Execute(OpId op, txn::Batch batch, Done done,
+                        std::optional<wire::WriteLevel> level) {
   WR_CHECK(!batch.expects.empty() || !batch.ops.empty());
   const std::uint64_t id = ++last_run_;
   Run& run = runs_[id];
   run.op = op;
   run.batch = std::move(batch);
+  run.level = level;
   run.done = std::move(done);
   run.began = env_->clock->Monotonic();
   Begin(id, run);
@@ -121,7 +123,8 @@ void TxnClient::Begin(std::uint64_t id, Run& run) {
 void TxnClient::SendBatch(std::uint64_t id, GroupId group,
                           const txn::Batch& batch) {
   Run& run = runs_.at(id);
-  Operation operation = BatchOperation(run.op, batch, options_.write_level);
+  Operation operation =
+      BatchOperation(run.op, batch, run.level.value_or(options_.write_level));
   operation.called = run.began;
   Submit(id, group, std::move(operation));
 }
@@ -134,6 +137,7 @@ void TxnClient::Ask(std::uint64_t id, Run& run) {
     if (std::any_of(ops.begin(), ops.end(), txn::NeedsTime)) operation.time = 0;
     if (question.step.kind == txn::Step::Kind::kPrepare) {
       operation.called = run.began;
+      if (run.level) operation.write_level = *run.level;
     }
     Submit(id, question.group, std::move(operation));
   }
@@ -299,6 +303,7 @@ void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
   }
   Run next{.op = run.op,
            .batch = std::move(run.batch),
+           .level = run.level,
            .done = std::exchange(run.done, {}),
            .began = run.began,
            .result = run.result,

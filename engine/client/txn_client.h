@@ -20,6 +20,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -63,7 +64,10 @@ class TxnClient final : private env::TimerTarget {
 
   // `batch` contains user keys, and `op` must not be used elsewhere. `done` is
   // called once, in a later event. REQUIRES: the batch is not empty.
-  void Execute(OpId op, txn::Batch batch, Done done);
+  // `level` replaces both write levels of the options for the batch or its
+  // parts, so it must not be weaker than they are.
+  void Execute(OpId op, txn::Batch batch, Done done,
+               std::optional<wire::WriteLevel> level = {});
   // Ends a transaction whose coordinator seems to be gone, and calls `done`
   // when all its groups know the outcome. `committed`: the transaction is known
   // to be committed.
@@ -87,6 +91,7 @@ class TxnClient final : private env::TimerTarget {
   struct Run {
     OpId op;
     txn::Batch batch{};
+    std::optional<wire::WriteLevel> level{};
     Done done{};  // empty once the caller has its answer
     absl::AnyInvocable<void()> ended{};
     Nanos began = 0;
