@@ -13,7 +13,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/daemon/backup.h"
 #include "engine/gateway/connection.h"
-#include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
 
 namespace wringer::daemon {
@@ -28,8 +27,6 @@ constexpr Nanos kDrainStep = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
 // entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
-// Number of keys to count before other fibers run.
-constexpr std::uint64_t kCountSlice = 1024;
 constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation id. It is random because a counter in the folder could
@@ -575,31 +572,6 @@ std::string Process::WhyBehind(const replica::Replica& replica) const {
 }
 
 // ---- information for clients and monitoring ----
-
-void Process::CountKeys(absl::AnyInvocable<void(std::uint64_t)> done) {
-  world_->loop().Spawn("count", [this, done = std::move(done)]() mutable {
-    std::uint64_t keys = 0;
-    for (const auto& replica : node_->replicas()) {
-      if (replica->group() != kClusterGroup) keys += KeysOf(replica->engine());
-    }
-    done(keys);
-  });
-}
-
-std::uint64_t Process::KeysOf(storage::StorageEngine* engine) const {
-  std::uint64_t keys = 0;
-  std::uint64_t seen = 0;
-  const auto view = engine->NewReadView();
-  const auto it = engine->NewIterator(view.get());
-  for (it->Seek(Slice(&replica::kDataPrefix, 1));
-       it->Valid() && replica::IsDataKey(it->key()); it->Next()) {
-    replica::StoredValue stored;
-    const bool read = replica::DecodeStored(it->value(), &stored);
-    if (read && !stored.tombstone) ++keys;
-    if (++seen % kCountSlice == 0) world_->loop().Sleep(0);
-  }
-  return keys;
-}
 
 std::vector<gateway::GatewayHost::Section> Process::Info() {
   const Nanos up = world_->loop().Monotonic() - started_;

@@ -107,15 +107,12 @@ class Process final : private replica::ReplicaObserver,
   std::vector<Section> Info() override;
   NodeId Self() override { return self_; }
   std::vector<Member> Nodes() override;
-  void CountKeys(absl::AnyInvocable<void(std::uint64_t)> done) override;
   std::string ChangeMembers(std::vector<NodeId> voters,
                             std::vector<NodeId> learners) override;
   std::string TransferLeadership(NodeId to) override;
   std::string BackUp(Slice after) override;
   void OnWebRequest(Slice from) override;
 
-  // May yield.
-  std::uint64_t KeysOf(storage::StorageEngine* engine) const;
   Page PageOf(Slice path) const;
   // process_metrics.cc
   std::string Metrics() const;

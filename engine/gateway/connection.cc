@@ -32,12 +32,6 @@ bool IsWebRequest(Slice word) {
          absl::EqualsIgnoreCase(word, "Host:");
 }
 
-class KeyCount final : public Task {
- public:
-  explicit KeyCount(TaskOwner* owner) : Task(owner) {}
-  void Tell(std::uint64_t keys) { Finish(absl::StrCat(":", keys, "\r\n")); }
-};
-
 }  // namespace
 
 Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
@@ -234,9 +228,9 @@ bool Connection::Begin() {
     transaction_->broken |= !error.empty();
     error.empty() ? Reply("+QUEUED\r\n") : ReplyError(error);
   } else if (command->id == CommandId::kDbsize) {
-    CountKeys();
+    StartQuery("count * within 60s");  // millions of keys take seconds
   } else if (command->id == CommandId::kQuery) {
-    StartQuery();
+    StartQuery(parser_[1]);
   } else if (command->access == Access::kKeyspace && command->first_key > 0) {
     StartChange(*command);
   } else if (command->id == CommandId::kFlushall ||
@@ -325,10 +319,9 @@ void Connection::StartList() {
   Await(StartListing(gateway_, AsCaller(), std::move(listing)), Work::kScan);
 }
 
-void Connection::StartQuery() {
+void Connection::StartQuery(Slice text) {
   std::string reply;
-  Task* const task =
-      gateway::StartQuery(gateway_, AsCaller(), parser_[1], &reply);
+  Task* const task = gateway::StartQuery(gateway_, AsCaller(), text, &reply);
   task == nullptr ? Reply(std::move(reply)) : Await(task, Work::kScan);
 }
 
@@ -349,12 +342,6 @@ void Connection::StartChange(const CommandInfo& command) {
   }
   Await(StartUpdate(gateway_, AsCaller(), command.id, std::move(words)),
         Work::kWrite);
-}
-
-void Connection::CountKeys() {
-  auto* const count = new KeyCount(this);
-  Await(count, Work::kScan);
-  gateway_->host->CountKeys([count](std::uint64_t keys) { count->Tell(keys); });
 }
 
 void Connection::Reply(std::string reply) {

@@ -69,7 +69,8 @@ class Connection final : private TaskOwner {
   // Call when the client has read all replies.
   void OnRead();
   // Call when the list of users has changed. The connection gets the new rights
-  // of its user, or ends if that user no longer exists.
+  // of its user, or ends if that user no longer exists. New rights make its
+  // open transaction fail.
   void OnUsersChanged();
 
   // Ends the connection without further replies.
@@ -115,9 +116,8 @@ class Connection final : private TaskOwner {
   bool StartAlone(const resp::CommandInfo& command);
   void AddToRun(const resp::CommandInfo& command);
   void StartList();
-  void StartQuery();
+  void StartQuery(Slice text);
   void StartChange(const resp::CommandInfo& command);
-  void CountKeys();
   // Sends `reply` after the replies of all earlier commands.
   void Reply(std::string reply);
   void ReplyError(Slice text);

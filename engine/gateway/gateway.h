@@ -16,8 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
-#include "engine/base/slice.h"
 #include "engine/env/duration_counts.h"
 #include "engine/env/env.h"
 #include "engine/gateway/cluster.h"
@@ -69,8 +67,6 @@ class GatewayHost {
   // Sections of INFO: (name, lines "key:value").
   using Section = std::pair<std::string, std::vector<std::string>>;
   virtual std::vector<Section> Info() = 0;
-  // Calls `done` with the number of keys, in a later event.
-  virtual void CountKeys(absl::AnyInvocable<void(std::uint64_t)> done) = 0;
   struct Member {
     NodeId node;
     std::string address{};  // for clients: "127.0.0.1:6379"

@@ -50,11 +50,14 @@ class KeyTask : public ClusterTask {
 
   virtual void OnRead(txn::MultiReadResult result) = 0;
   virtual void OnWritten(const txn::BatchResult& result) = 0;
+  virtual void OnFailed(const Completion& completion) {
+    RefuseFailed(completion);
+  }
 
  private:
   void OnOperation(Completion& completion) override {
     if (abandoned()) return Finish({});
-    if (completion.fate != client::Fate::kOk) return RefuseFailed(completion);
+    if (completion.fate != client::Fate::kOk) return OnFailed(completion);
     if (writes_) {
       const auto result = client::BatchResultOf(completion);
       WR_CHECK(result.ok());
@@ -345,7 +348,16 @@ class Flush final : public KeyTask {
     Write(batch);
   }
 
-  void OnWritten(const txn::BatchResult&) override { Continue(); }
+  void OnWritten(const txn::BatchResult&) override {
+    deleted_ = true;
+    Continue();
+  }
+
+  void OnFailed(const Completion& completion) override {
+    if (!deleted_) return RefuseFailed(completion);
+    ++gateway_->stats.unknown;
+    Refuse("UNKNOWN only some keys were deleted: repeat the command");
+  }
 
   void Continue() {
     if (more_) return Look();
@@ -354,6 +366,7 @@ class Flush final : public KeyTask {
 
   std::string next_;
   bool more_ = false;
+  bool deleted_ = false;  // an earlier step has deleted keys
 };
 
 }  // namespace

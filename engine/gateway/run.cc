@@ -80,7 +80,10 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
              "deletions and reads still work";
     case wire::Outcome::kLocked:
       return absl::StrCat(
-          "TRYAGAIN not executed: transactions have locked a key for ", waited);
+          "TRYAGAIN not executed: transactions have locked a key for ", waited,
+          wire::IsRead(completion.operation.kind)
+              ? "; after LEVELS READ local, reads do not wait for locks"
+              : "");
     case wire::Outcome::kUnsupported:
       return "ERR not executed: too large, or not offered by this cluster; "
              "during "

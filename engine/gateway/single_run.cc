@@ -144,6 +144,12 @@ class SingleRun final : public ClusterTask {
                           " of the keys are certainly deleted: too few nodes "
                           "answered for the others");
     }
+    if (completion.reason == wire::Outcome::kUnsupported &&
+        completion.operation.kind == OpKind::kPut &&
+        completion.operation.time) {
+      return "ERR not executed: a time to live is not offered with versions = "
+             "\"keep\" or \"merge\"";
+    }
     if (completion.reason == wire::Outcome::kNoSpace ||
         completion.reason == wire::Outcome::kUnsupported) {
       return FailureText(*gateway_, completion);

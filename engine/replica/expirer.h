@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/maps.h"
+#include "engine/base/slice.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
 #include "engine/replica/state/applier.h"

@@ -393,8 +393,4 @@ void RespClient::DateKey(Slice key, ShardEpoch routed,
   reply->position = {};
 }
 
-void RespClient::CountKeys(absl::AnyInvocable<void(std::uint64_t)>) {
-  WR_CHECK(false);
-}
-
 }  // namespace wringer::sim

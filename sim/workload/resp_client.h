@@ -107,9 +107,8 @@ class RespClient final : private gateway::Cluster,
   // `routed`: the version of the shard table that was used to choose the group.
   void DateKey(Slice key, ShardEpoch routed, wire::ClientReply* reply);
 
-  // gateway::GatewayHost. The workload sends neither INFO nor DBSIZE.
+  // gateway::GatewayHost. The workload does not send INFO.
   std::vector<Section> Info() override { return {}; }
-  void CountKeys(absl::AnyInvocable<void(std::uint64_t)> done) override;
 
   env::Env* const env_;
   client::CompletionSink* const sink_;

@@ -18,7 +18,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Client, Node, free_ports  # noqa: E402
+from real_cluster import Client, Node, free_ports, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -198,11 +198,13 @@ class ThreeNodesTest(unittest.TestCase):
 
         def connect(data):
             node = Node(WRINGERD, data)
-            self.addCleanup(node.end, signal.SIGKILL)
+            self.addCleanup(lambda: node.log.closed or node.end(signal.SIGKILL))
             client = Client(int(node.port))
             self.addCleanup(client.close)
+            self.nodes[client] = node
             return client
 
+        self.nodes = {}
         # A node serves only when a majority runs, so start them together.
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             return list(pool.map(connect, folders))
@@ -218,6 +220,23 @@ class ThreeNodesTest(unittest.TestCase):
                 self.assertEqual(client.ask("MGET", "a", "z"), [two, two])
                 self.assertEqual(client.ask("MSET", "b" + one, "", "y" + one, ""), "OK")
                 self.assertEqual(client.ask("KEYS", "?" + one), ["b" + one, "y" + one])
+
+    def test_a_transaction_waits_for_the_copies_of_its_level(self):
+        client, _, last = self.connect_to_new_nodes("m")
+        self.assertEqual(client.ask("LEVELS", "WRITE", "all"), "OK")
+        self.assertEqual(client.ask("MSET", "a", "1", "z", "1"), "OK")
+        self.nodes[last].end(signal.SIGKILL)
+        for level in ("all", "k(3)"):
+            client.ask("LEVELS", "WRITE", "quorum")
+            wait_for("leaders", lambda: client.ask("MSET", "a", "2", "z", "2") == "OK")
+            client.ask("LEVELS", "WRITE", level)
+            self.assertIn("UNKNOWN", client.ask("MSET", "a", "3", "z", "3"))
+
+    def test_dbsize_counts_the_writes_of_other_nodes(self):
+        clients = self.connect_to_new_nodes("m")
+        for count in range(1, 31):
+            self.assertEqual(clients[count % 3].ask("SET", f"k{count}", ""), "OK")
+            self.assertEqual([one.ask("DBSIZE") for one in clients], [count] * 3)
 
     def test_readonly_reads_its_own_writes_in_one_group(self):
         self.read_own_writes("")

@@ -90,7 +90,7 @@ std::string Choose(Slice text, const std::vector<Kind>& offered, Parse parse,
 
 bool Connection::ChangesLevels(resp::CommandId id) {
   return id == resp::CommandId::kLevels || id == resp::CommandId::kReadonly ||
-         id == resp::CommandId::kReadwrite;
+         id == resp::CommandId::kReadwrite || id == resp::CommandId::kReset;
 }
 
 std::string Connection::ChooseRead(Slice level) {

@@ -64,13 +64,18 @@ bool MayHavePassword(resp::CommandId id) {
          id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;
 }
 
-// CLIENT LIST separates its fields with spaces, and its clients with newlines.
-bool IsPlain(Slice name) {
-  return std::all_of(name.begin(), name.end(),
-                     [](char c) { return c > ' ' && c <= '~'; });
+// Returns the error if a client may not give itself this name, else null.
+const char* WhyNoName(Slice name) {
+  // Names do not count for the memory limit of clients.
+  if (name.size() > 1024) return "ERR Client names have at most 1024 bytes.";
+  // CLIENT LIST separates its fields with spaces, and its clients with
+  // newlines.
+  const bool plain = std::all_of(name.begin(), name.end(),
+                                 [](char c) { return c > ' ' && c <= '~'; });
+  if (plain) return nullptr;
+  return "ERR Client names cannot contain spaces, newlines or special "
+         "characters.";
 }
-constexpr char kNotPlain[] =
-    "ERR Client names cannot contain spaces, newlines or special characters.";
 
 }  // namespace
 
@@ -211,7 +216,11 @@ void Connection::Become(const User& user) {
 void Connection::OnUsersChanged() {
   if (user_ == "default") return;
   for (const User& user : gateway_->options.users) {
-    if (user.name == user_) return Become(user);
+    if (user.name != user_) continue;
+    // The queued commands were checked against the old rights.
+    const bool same = user.writes == may_write_ && user.prefixes == prefixes_;
+    if (transaction_ && !same) transaction_->broken = true;
+    return Become(user);
   }
   Kill();
 }
@@ -277,7 +286,7 @@ void Connection::Hello(Writer& out) {
       i += 3;
     } else if (word == "SETNAME" && i + 1 < parser_.size()) {
       name = parser_[i + 1];
-      if (!IsPlain(*name)) return out.Error(kNotPlain);
+      if (const char* why = WhyNoName(*name)) return out.Error(why);
       i += 2;
     } else {
       return out.Error(absl::StrCat("ERR Syntax error in HELLO option '",
@@ -315,7 +324,7 @@ void Connection::Hello(Writer& out) {
 }
 
 void Connection::SetName(Slice name, Writer& out) {
-  if (!IsPlain(name)) return out.Error(kNotPlain);
+  if (const char* why = WhyNoName(name)) return out.Error(why);
   name_ = std::string(name);
   out.Simple("OK");
 }
@@ -348,7 +357,7 @@ void Connection::Client(Writer& out) {
     if (field != "LIB-NAME" && field != "LIB-VER") {
       return out.Error("ERR Unrecognized option");
     }
-    if (!IsPlain(parser_[3])) return out.Error(kNotPlain);
+    if (const char* why = WhyNoName(parser_[3])) return out.Error(why);
     (field == "LIB-NAME" ? library_ : library_version_) =
         std::string(parser_[3]);
     out.Simple("OK");

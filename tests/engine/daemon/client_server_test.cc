@@ -93,7 +93,6 @@ class ClientServerTest : public testing::Test, private gateway::GatewayHost {
 
  private:
   std::vector<Section> Info() override { return {}; }
-  void CountKeys(absl::AnyInvocable<void(std::uint64_t)>) override {}
 };
 
 TEST_F(ClientServerTest, TooManyClientsAreTurnedAwayWithAnError) {

@@ -60,6 +60,7 @@ class FakeClient final : public ReplySink, private GatewayHost {
   bool full() const override { return !reads; }
   // Sends a command in one piece, and returns its reply.
   std::string Ask(const std::vector<std::string>& words);
+  GatewayOptions& options() { return gateway_.options; }
 
   FakeClock clock;
   FakeCluster cluster;
@@ -72,7 +73,6 @@ class FakeClient final : public ReplySink, private GatewayHost {
 
  private:
   std::vector<Section> Info() override { return {}; }
-  void CountKeys(absl::AnyInvocable<void(std::uint64_t)>) override {}
   std::string ChangeMembers(std::vector<NodeId> voters,
                             std::vector<NodeId> learners) override;
   std::string TransferLeadership(NodeId to) override;
