@@ -81,6 +81,7 @@ absl::Status ReadOptions(const std::string& path, NodeFile* file) {
 
 absl::Status CheckOptions(const NodeFile& file, const Identity& identity) {
   WR_RETURN_IF_ERROR(CheckListening(file));
+  WR_RETURN_IF_ERROR(ReadUsers(file.users).status());
   return ReplicaOptionsOf(file, identity).status();
 }
 

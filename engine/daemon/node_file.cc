@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/check_design.h"
@@ -122,18 +124,39 @@ void Explain(const NodeFile& file, const Table& table, const void* object,
   }
 }
 
-void CollectDifferences(const Table& table, const void* a, const void* b,
+// `a` and `b` are parts of the files `one` and `other`.
+void CollectDifferences(const NodeFile& one, const NodeFile& other,
+                        const Table& table, const void* a, const void* b,
                         const std::string& path,
                         std::vector<std::string>* names) {
   for (const Field& field : table.fields) {
-    const std::string name = absl::StrCat(path, field.key);
-    if (field.form == Field::Form::kTable) {
-      CollectDifferences(field.table(), field.find(a), field.find(b),
-                         name + ".", names);
-    } else if (field.write(a) != field.write(b)) {
-      names->push_back(name);
+    const std::string name =
+        absl::StrCat(path, path.empty() ? "" : ".", field.key);
+    if (field.form != Field::Form::kTable) {
+      if (field.write(a) != field.write(b)) names->push_back(name);
+    } else if (!IsIdle(one, path, field.key) ||
+               !IsIdle(other, path, field.key)) {
+      CollectDifferences(one, other, field.table(), field.find(a),
+                         field.find(b), name, names);
     }
   }
+}
+
+// A node writes mistakes to its log, which must not contain passwords. If the
+// file is `malformed`, the message and the help may quote the line too.
+void HidePassword(bool malformed, settings::Diagnostic* mistake) {
+  const std::string text =
+      absl::AsciiStrToLower(mistake->source_line + mistake->help);
+  if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {
+    return;
+  }
+  mistake->source_line = "(not shown)";
+  mistake->column = mistake->length = 1;
+  if (!malformed) return;
+  mistake->message = "mistake in a line that may contain a password";
+  mistake->help =
+      "write password = \"...\" and users = \"...\" at most once, and before "
+      "the first table";
 }
 
 // Validates the settings, and rejects options that only the simulator supports.
@@ -157,6 +180,12 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
         "replication.model",
         absl::StrCat("model \"", model, "\" runs in the simulator only"),
         "use \"raft\" or \"quorum\"");
+  }
+  if (!file.users.empty() && file.password.empty()) {
+    diagnostics->Error("password",
+                       "`users` needs a password: without one, every client "
+                       "may do everything",
+                       "set `password`, which is that of the user default");
   }
   if (!file.tls.certificate.empty() && file.tls.key.empty()) {
     diagnostics->Error("tls.key", "a certificate needs its private key",
@@ -219,16 +248,19 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
   } else {
     settings::Bind(NodeTable(), document, file, &log);
-    DiagnosticsByPath diagnostics(&document, &log);
-    if (!log.has_errors()) Check(*file, &diagnostics);
   }
+  const bool malformed = log.has_errors();
+  DiagnosticsByPath diagnostics(&document, &log);
+  if (!malformed) Check(*file, &diagnostics);
   if (!log.has_errors()) return absl::OkStatus();
-  return absl::InvalidArgumentError(Render(DiagnosticsOf(log, text, name)));
+  std::vector<settings::Diagnostic> mistakes = DiagnosticsOf(log, text, name);
+  for (settings::Diagnostic& one : mistakes) HidePassword(malformed, &one);
+  return absl::InvalidArgumentError(Render(mistakes));
 }
 
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b) {
   std::vector<std::string> names;
-  CollectDifferences(NodeTable(), &a, &b, "", &names);
+  CollectDifferences(a, b, NodeTable(), &a, &b, "", &names);
   return names;
 }
 

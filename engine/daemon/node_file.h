@@ -65,7 +65,8 @@ std::string NodeFileText(const NodeFile& file);
 // Parses `text` into `*file`. Returns kInvalidArgument if there are mistakes;
 // the message lists each with its place in the file `name` and a remedy.
 absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file);
-// The names of the settings whose values differ.
+// The names of the settings whose values differ, except those of engines and
+// models that neither file selects.
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b);
 
 }  // namespace wringer::daemon

@@ -79,8 +79,8 @@ absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text) {
     if (!valid) {
       // The message must not show passwords.
       return absl::InvalidArgumentError(absl::StrCat(
-          "users: \"", user.name,
-          "\" is no valid user: write name:read:password or "
+          "users: word ", users.size() + 1,
+          " is no valid user: write name:read:password or "
           "name:write:password, with the prefixes of the allowed keys if there "
           "are others: name:write(orders:,stock:):password"));
     }

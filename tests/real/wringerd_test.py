@@ -77,6 +77,20 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(
             self.node.cli("-a", "secret", "--no-auth-warning", "PING"), "PONG")
 
+    def test_sighup_refuses_mistakes_and_logs_no_password(self):
+        file = pathlib.Path(self.folder, "node.toml")
+        for count, (line, error) in enumerate([
+                ('users = "ann:read:hidden"', "`users` needs a password"),
+                ('password = "hidden" x', "may contain a password"),
+                ('password = hidden', "may contain a password"),
+                ('pasword = "hidden"', "may contain a password"),
+                ('password = "p"\nusers = "ann:read:a hidden"', "no valid user")], 1):
+            file.write_text(line + "\n", encoding="utf-8")
+            self.node.process.send_signal(signal.SIGHUP)
+            wait_for(line, lambda n=count: self.node.said().count("node.reload") == n)
+            self.assertIn(error, self.node.said().split("node.reload")[-1])
+        self.assertNotIn("hidden", self.node.said())
+
     def test_commands_answer_as_in_redis(self):
         cli = self.node.cli
         self.assertEqual(cli("MSET", "a", "1", "b", "2"), "OK")
