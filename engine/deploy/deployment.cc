@@ -8,11 +8,6 @@
 namespace wringer::deploy {
 namespace {
 
-// Compares the text of node.toml, which omits unused engines and models.
-bool SameSettings(const daemon::NodeFile& a, const daemon::NodeFile& b) {
-  return daemon::NodeFileText(a) == daemon::NodeFileText(b);
-}
-
 void CheckFolder(const DeployedNode& node, const NodeState& state,
                  std::vector<Refusal>* refusals) {
   if (state.name.empty()) {
@@ -70,6 +65,8 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const Roster& roster) {
   daemon::NodeFile common = settings;
   common.password = spec.password;
+  common.users = spec.users;
+  common.redirect = spec.redirect;
   common.split_at = spec.split_at;
   common.format = spec.format;
   const std::vector<std::string> hosts = HostsOf(spec);
@@ -146,6 +143,11 @@ std::optional<Refusal> CheckSplit(const DeployedNode& node,
       "them, write a backup and restore it in another folder"};
 }
 
+std::string ChangedOptions(const DeployedNode& node, const NodeState& state) {
+  if (!state.formatted) return "";
+  return absl::StrJoin(daemon::Differences(state.options, node.options), ", ");
+}
+
 Plan MakePlan(const std::vector<DeployedNode>& nodes,
               const std::vector<NodeState>& states, std::size_t spare) {
   Plan plan;
@@ -171,7 +173,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
     CheckFolder(nodes[i], state, &plan.refusals);
     plan.steps.push_back(state.hangs      ? Step::kHangs
                          : state.pid == 0 ? Step::kStart
-                         : SameSettings(state.options, nodes[i].options)
+                         : ChangedOptions(nodes[i], state).empty()
                              ? Step::kNothing
                              : Step::kRestart);
   }

@@ -39,6 +39,10 @@ std::string PeerAddressOf(const DeployedNode& node);
 // can.
 std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes);
 
+// Names the settings in the node's node.toml that the next start by `wringer
+// deploy` overwrites: "password, users". Empty if there are none.
+std::string ChangedOptions(const DeployedNode& node, const NodeState& state);
+
 enum class Step : std::uint8_t {
   kNothing,
   kStart,

@@ -17,7 +17,10 @@ struct DeploymentSpec {
   std::string clients = "127.0.0.1:6379";
   std::string peers = "127.0.0.1:7379";
   std::string metrics = "127.0.0.1:9379";
+  // As in node.toml (daemon/node_file.h).
   std::string password;
+  std::string users;
+  bool redirect = false;
   // The ssh destinations of the machines, such as "10.0.0.1 ann@10.0.0.2:2222".
   // n1 runs on the first, n2 on the second, and so on. These hosts replace the
   // hosts in the addresses above. If empty, all nodes run on this machine.

@@ -133,7 +133,10 @@ Outcome Restart(const Order& order) {
                                   WhyItEnded(deployment, deployment.nodes[i])));
       return Outcome::kUnhealthy;
     }
-    order.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted\n"));
+    const std::string changed = ChangedOptions(deployment.nodes[i], states[i]);
+    order.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted",
+                           changed.empty() ? "" : "   changed: ", changed,
+                           "\n"));
   }
   return Outcome::kDone;
 }

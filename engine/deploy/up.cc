@@ -131,10 +131,14 @@ Outcome StartNodes(const Order& order) {
   for (const std::size_t i : order.chosen) {
     const DeployedNode& node = deployment.nodes[i];
     if (!status.ok()) return order.Fail(status);
-    if (plan.steps[i] == Step::kRestart) {
-      absl::StrAppend(&text, "  ", node.name,
-                      " runs with other options; to apply those of the file: ",
-                      order.CommandFor("restart"), "\n");
+    // Look again, because CreateFolders may have told the node new addresses.
+    const bool outdated = plan.steps[i] == Step::kRestart;
+    const std::string changed =
+        ChangedOptions(node, outdated ? deployment.Look(i) : states[i]);
+    if (outdated && !changed.empty()) {
+      absl::StrAppend(
+          &text, "  ", node.name, " runs with other options (", changed,
+          "); to apply those of the file: ", order.CommandFor("restart"), "\n");
     }
     if (plan.steps[i] == Step::kAway) {
       absl::StrAppend(&text, "  ! ", node.name, ": ", states[i].unreachable,
@@ -158,7 +162,8 @@ Outcome StartNodes(const Order& order) {
     status = Start(deployment, node);
     if (!changes) started.push_back(i);
     absl::StrAppend(&text, "  ", node.name, " started   ",
-                    node.options.listen.clients, "\n");
+                    node.options.listen.clients,
+                    changed.empty() ? "" : "   changed: ", changed, "\n");
   }
   if (!status.ok()) return order.Fail(status);
   if (!started.empty() && !deployment.authority.empty()) {

@@ -204,6 +204,29 @@ class DeployTest(RealTest):
         # The file still says 100ms.
         self.assertIn("runs with other options", cluster.deploy("plan")[1])
 
+    def test_users_are_deployed_and_changed_settings_are_named(self):
+        cluster = self.cluster
+        users = ("--set", 'deployment.users="ann:read:hidden"')
+        self.assertIn("needs a password", cluster.deploy("plan", *users, check=False)[1])
+        users += ("--set", 'deployment.password="hidden"',
+                  "--set", "deployment.redirect=true")
+        cluster.deploy("up", *users)
+        self.assertEqual(self.ask("n1", "AUTH", "ann", "hidden"), "OK")
+        self.assertEqual(os.stat(f"{cluster.folder}/n1/log.txt").st_mode & 0o077, 0)
+        for verb in ("plan", "up", "restart"):
+            text = cluster.deploy(verb)[1]
+            self.assertEqual(text.count("redirect, password, users"), 3, text)
+            self.assertNotIn("hidden", text)
+
+    def test_up_asks_for_no_restart_after_it_has_told_new_addresses(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        cluster.kill("n3")
+        file = pathlib.Path(cluster.folder, "n1", "node.toml")
+        text = file.read_text(encoding="utf-8")
+        file.write_text(text.replace("n3=127.0.0.1", "n3=127.0.0.2"), encoding="utf-8")
+        self.assertNotIn("other options", cluster.deploy("up")[1])
+
     def binary_that(self, first):
         """Options for a wringerd that runs a shell command before it starts."""
         script = pathlib.Path(self.cluster.folder + ".wringerd")

@@ -12,12 +12,15 @@ namespace {
 
 using namespace deploy;  // NOLINT(google-build-using-namespace)
 
-std::string TextOf(Step step, const NodeState& state) {
+std::string TextOf(Step step, const DeployedNode& node,
+                   const NodeState& state) {
+  const std::string changed = ChangedOptions(node, state);
   switch (step) {
     case Step::kNothing:
       return "runs; nothing to do";
     case Step::kStart:
-      return "is down: would be started";
+      return absl::StrCat("is down: would be started",
+                          changed.empty() ? "" : "; that changes ", changed);
     case Step::kCreate:
       return "new: would be created and started";
     case Step::kRestore:
@@ -25,7 +28,7 @@ std::string TextOf(Step step, const NodeState& state) {
              "from the others";
     case Step::kRestart:
       return absl::StrCat("runs with other options (pid ", state.pid,
-                          "): `restart` applies those of the file");
+                          "): `restart` changes ", changed);
     case Step::kAway:
       return state.unreachable;
     case Step::kHangs:
@@ -55,7 +58,7 @@ Outcome ShowPlan(const Order& order) {
   for (const std::size_t i : order.chosen) {
     absl::StrAppend(&text, "  ", reports::PadRight(nodes[i].name, 5),
                     reports::PadRight(nodes[i].options.listen.clients, 18),
-                    TextOf(plan.steps[i], states[i]), "\n");
+                    TextOf(plan.steps[i], nodes[i], states[i]), "\n");
   }
   if (nodes.size() != order.first_nodes) {
     absl::StrAppend(&text, "  ! the scenario has ", order.first_nodes,

@@ -127,6 +127,12 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "the folder of the nodes must be an absolute path",
                        "write, for example, \"/var/lib/wringer/orders\"");
   }
+  if (!s.deployment->users.empty() && s.deployment->password.empty()) {
+    diagnostics->Error("deployment.password",
+                       "`users` needs a password: without one, every client "
+                       "may do everything",
+                       "set deployment.password");
+  }
   if (!DesignOf(s).facts().real_processes) {
     diagnostics->Error(
         "replication.model",

@@ -361,6 +361,13 @@ const Table& DeploymentTable() {
                                      "address of n1 for /metrics and /health"),
        Value<TextCodec, &S::password>("password",
                                       "of Redis clients; \"\": none"),
+       Value<TextCodec, &S::users>(
+           "users", "more users, as in node.toml; needs a password",
+           "\"ann:read:secret1 bob:write:secret2\""),
+       Value<FlagCodec, &S::redirect>(
+           "redirect",
+           "nodes send clients to the leader by -MOVED; only for clients in "
+           "cluster mode"),
        Value<TextCodec, &S::hosts>(
            "hosts",
            "machines that ssh can reach, the first for n1 and so on; "
