@@ -118,6 +118,23 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   return absl::UnavailableError(absl::StrCat(to, ": ", error.message()));
 }
 
+// `restore` renames the folder of the deployment, with all that it contains.
+bool ComplainAboutInside(const Order& order) {
+  const auto whole = [](const std::string& folder) {
+    std::error_code error;
+    return fs::weakly_canonical(fs::absolute(folder) / "x", error)
+        .remove_filename()
+        .string();
+  };
+  for (const std::string& backup : order.backups) {
+    if (!whole(backup).starts_with(whole(order.spec.folder))) continue;
+    order.Complain(backup + " is inside the folder of the cluster",
+                   "keep backups outside " + order.spec.folder);
+    return true;
+  }
+  return false;
+}
+
 // Whether most nodes may have got their folder after the backup at `place`.
 // Only then can committed log entries of that backup have been replaced.
 bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
@@ -145,6 +162,7 @@ absl::Status WriteManifest(const std::string& folder,
 }
 
 Outcome BackUp(const Order& order) {
+  if (ComplainAboutInside(order)) return Outcome::kRefused;
   const std::string& folder = order.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
@@ -244,6 +262,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
 }  // namespace
 
 Outcome Restore(const Order& order) {
+  if (ComplainAboutInside(order)) return Outcome::kRefused;
   const std::optional<std::vector<Commands>> files = ReadBackups(order);
   if (!files) return Outcome::kRefused;
   const Deployment deployment = OldAndNewNodes(order);

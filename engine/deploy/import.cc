@@ -83,12 +83,11 @@ Deployment OldAndNewNodes(const Order& order) {
 
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
                   Slice why) {
-  std::string command = "restore " + order.file;
+  std::vector<std::string> backups;
   for (const Commands& commands : files) {
-    const std::filesystem::path file = std::filesystem::absolute(commands.file);
-    absl::StrAppend(&command, " ", file.parent_path().string());
+    backups.push_back(std::filesystem::absolute(commands.file).parent_path());
   }
-  const absl::Status noted = NoteUnfinished(order, command);
+  const absl::Status noted = NoteUnfinished(order, backups);
   if (!noted.ok()) return order.Fail(noted);
   const absl::StatusOr<std::string> moved =
       MoveAway(OldAndNewNodes(order), order.spec.folder, why);
@@ -104,7 +103,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
   fresh.chosen.resize(fresh.deployment.nodes.size());
   std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
-  const bool up = StartNodes(fresh) == Outcome::kDone;
+  const bool up = Up(fresh) == Outcome::kDone;
   if (up) CreateIndexes(fresh, files.back().indexes);
   for (const Commands& commands : files) {
     absl::Status done =
@@ -118,6 +117,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
     if (up && !imported()) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
       order.Complain(done.message());
+      Down(fresh);  // clients must not use a part of the data
       ComplainAboutUnfinished(order);
       return Outcome::kUnhealthy;
     }
@@ -125,7 +125,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
     order.say(absl::StrCat(
         "  ", Counted(commands.keys, first ? "key" : "change"), " imported\n"));
   }
-  NoteUnfinished(order, "").IgnoreError();
+  NoteFinished(order);
   return Outcome::kDone;
 }
 

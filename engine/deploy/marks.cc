@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
+#include "engine/deploy/program.h"
 #include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
@@ -55,28 +56,34 @@ std::optional<Refusal> CheckNeverServed(const Order& order) {
                      ServedPath(order)};
 }
 
-absl::Status NoteUnfinished(const Order& order, const std::string& command) {
+absl::Status NoteUnfinished(const Order& order,
+                            const std::vector<std::string>& backups) {
   std::error_code error;  // ignored: ReplaceFile reports a missing folder
-  if (command.empty()) {
-    std::filesystem::remove(UnfinishedPath(order), error);
-    return absl::OkStatus();
-  }
   std::filesystem::create_directories(
       std::filesystem::path(order.spec.folder).parent_path(), error);
-  return posix::ReplaceFile(UnfinishedPath(order), command);
+  std::string words;
+  for (const std::string& backup : backups) words += " " + ShellWord(backup);
+  return posix::ReplaceFile(UnfinishedPath(order), words);
 }
 
-std::string Unfinished(const Order& order) {
-  return posix::ReadFile(UnfinishedPath(order)).value_or("");
+void NoteFinished(const Order& order) {
+  std::remove(UnfinishedPath(order).c_str());
+}
+
+bool IsRescuing(const Order& order) {
+  return posix::ReadFile(UnfinishedPath(order)).value_or("none").empty();
 }
 
 bool ComplainAboutUnfinished(const Order& order) {
-  const std::string command = Unfinished(order);
-  if (command.empty()) return false;
+  const absl::StatusOr<std::string> backups =
+      posix::ReadFile(UnfinishedPath(order));
+  if (!backups.ok()) return false;
   order.Complain(
       "the data of this cluster is being replaced, and that is not complete",
-      absl::StrCat("to go on: ", order.CommandFor("down"), "; ", order.program,
-                   " deploy ", command, ". To give up, remove ",
+      absl::StrCat("to go on, which drops all writes since then: ",
+                   order.CommandFor("down"), "; ",
+                   order.CommandFor(backups->empty() ? "rescue" : "restore"),
+                   *backups, ". To keep the cluster as it is, remove ",
                    UnfinishedPath(order)));
   return true;
 }

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/deploy/order.h"
 
@@ -20,12 +21,13 @@ void NoteServed(const Order& order, const NodeState& state);
 std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
-// they first note the command that continues them, such as "rescue FILE". An
-// empty `command` removes the note.
-absl::Status NoteUnfinished(const Order& order, const std::string& command);
-// Returns the noted command, or "".
-std::string Unfinished(const Order& order);
-// Reports an error and returns true if a command is noted.
+// they first note which backups they restore; none while `rescue` still
+// collects the data.
+absl::Status NoteUnfinished(const Order& order,
+                            const std::vector<std::string>& backups);
+void NoteFinished(const Order& order);
+bool IsRescuing(const Order& order);
+// Reports an error and returns true if there is such a note.
 bool ComplainAboutUnfinished(const Order& order);
 
 }  // namespace wringer::deploy

@@ -42,7 +42,7 @@ struct Order {
   std::vector<std::string> backups;
 
   std::string program;  // "wringer", for the commands in messages
-  std::string file;     // the deployment file as the user named it
+  std::string file;     // the deployment file and the user's --set flags
   std::function<void(Slice line)> say;   // progress and results
   std::function<void(Slice line)> warn;  // prints what we are waiting for
   std::function<void(Slice what, Slice remedy)> report;  // prints an error
@@ -64,8 +64,6 @@ Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
 std::string HowToEnd(const Order& order, const DeployedNode& node, int pid);
 
 Outcome Up(const Order& order);
-// Like Up, but also while `rescue` or `restore` is unfinished.
-Outcome StartNodes(const Order& order);
 Outcome Restart(const Order& order);
 Outcome Down(const Order& order);
 Outcome Rescue(const Order& order);

@@ -157,15 +157,16 @@ Outcome Rescue(const Order& order) {
     return order.Refuse("only clusters of the model \"raft\" can be rescued",
                         "bring the lost folders back from copies");
   }
-  const bool repeated = Unfinished(order).starts_with("rescue");
+  const bool repeated = IsRescuing(order);
   if (!repeated && ComplainAboutUnfinished(order)) return Outcome::kRefused;
-  for (const NodeState& state : OldAndNewNodes(order).LookAtAll()) {
+  std::vector<NodeState> states = OldAndNewNodes(order).LookAtAll();
+  for (const NodeState& state : states) {
     if (state.unreachable.empty()) continue;
     return order.Refuse(state.unreachable,
                         "name another machine in deployment.hosts if this one "
                         "is lost");
   }
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
+  states.resize(nodes.size());
   const auto served = [](const NodeState& state) { return state.served; };
   // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
@@ -181,7 +182,7 @@ Outcome Rescue(const Order& order) {
                                      " nodes have their data: that is enough"),
                         absl::StrCat("use ", order.CommandFor("up")));
   }
-  const absl::Status noted = NoteUnfinished(order, "rescue " + order.file);
+  const absl::Status noted = NoteUnfinished(order, {});
   if (!noted.ok()) return order.Fail(noted);
   const absl::StatusOr<Latest> latest = ExportAll(order, states);
   if (!latest.ok()) return order.Fail(latest.status());

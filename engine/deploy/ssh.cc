@@ -9,7 +9,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
 
@@ -18,10 +17,6 @@ namespace {
 
 constexpr int kNoProgram = 127;
 constexpr int kNoConnection = 255;
-
-std::string Quoted(Slice word) {
-  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
-}
 
 std::string Destination(const std::string& host) {
   return absl::StrContains(host, ':') ? absl::StrCat("ssh://", host) : host;
@@ -45,7 +40,7 @@ std::vector<std::string> Ssh(const std::string& host,
                              const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) {
-    absl::StrAppend(&line, line.empty() ? "" : " ", Quoted(word));
+    absl::StrAppend(&line, line.empty() ? "" : " ", ShellWord(word));
   }
   std::vector<std::string> ssh = {"ssh"};
   for (const std::string& option : std::vector<std::string>{

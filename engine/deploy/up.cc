@@ -25,6 +25,8 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
     const std::string& members = states[i].options.members;
     const std::string own = nodes[i].name + "=" + PeerAddressOf(nodes[i]) + " ";
     if (!absl::StrContains(members + " ", own)) return false;
+    // The roster of this machine may be out of date.
+    if (absl::c_count(members, '=') != std::ssize(nodes)) return false;
     moved |= members != nodes[i].options.members;
   }
   return moved;
@@ -115,10 +117,6 @@ Outcome AwaitService(const Order& order,
 }  // namespace
 
 Outcome Up(const Order& order) {
-  return ComplainAboutUnfinished(order) ? Outcome::kRefused : StartNodes(order);
-}
-
-Outcome StartNodes(const Order& order) {
   const Deployment& deployment = order.deployment;
   const std::vector<NodeState> states = deployment.LookAtAll();
   const Plan plan = PlanOf(order, states);

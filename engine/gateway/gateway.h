@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/slice.h"
 #include "engine/env/duration_counts.h"
 #include "engine/env/env.h"
 #include "engine/gateway/cluster.h"

@@ -79,8 +79,16 @@ class ClusterTest(RealTest):
         with socket.create_server(("127.0.0.1", cluster.port_of("n1"))):
             self.assertIn("cannot start", cluster.deploy("rescue", check=False)[1])
         backup = cluster.folder + ".rescued"
-        self.assertIn(backup, cluster.deploy("up", check=False)[1])
-        cluster.deploy("restore", backup)
+        for verb in ("up", "status", "add"):
+            code, text = cluster.deploy(verb, check=False)
+            self.assertNotEqual(code, 0)
+            self.assertIn(backup, text)
+        inside = shutil.copytree(backup, cluster.folder + "/saved")
+        self.assertIn("inside", cluster.deploy("restore", inside, check=False)[1])
+        # The advice has the --set flags, without which it means another cluster.
+        advice = text.split("since then: ")[1].split(". To keep")[0]
+        subprocess.run(advice, shell=True, check=True, capture_output=True,
+                       timeout=200)
         self.assertEqual(self.ask("n1", "GET", "k"), "v")
         cluster.deploy("up")
 

@@ -154,7 +154,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .plans = false,
       .backups = {},
       .program = ProgramName(),
-      .file = options.scenario,
+      .file = ShellQuoted(options.scenario) + SetFlags(options.settings),
       .say = Out,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
@@ -225,7 +225,9 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
         "\"/var/lib/wringer/orders\"");
   }
   const bool reads = verb->name == "plan" || verb->name == "status";
-  if (!reads && !deploy::LockDeployment(scenario->deployment->folder)) {
+  // A backup may take hours, so it keeps out only other backups.
+  const char* const part = verb->run == deploy::BackUp ? "/backup" : "";
+  if (!reads && !deploy::LockDeployment(scenario->deployment->folder + part)) {
     return Complain("another `deploy` command works on this cluster",
                     "wait until it has ended");
   }
@@ -237,6 +239,10 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Order order = OrderOf(*scenario, options, *roster);
   order.plans = verb->name == "plan";
+  const bool goes_on = verb->name == "status" || verb->run == deploy::Down ||
+                       verb->run == deploy::Rescue ||
+                       verb->run == deploy::Restore;
+  if (!goes_on && deploy::ComplainAboutUnfinished(order)) return kUsage;
   if (order.deployment.binary.empty()) {
     return Complain("there is no wringerd beside this program",
                     "build it (ninja wringerd), or name it with --binary");

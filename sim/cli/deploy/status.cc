@@ -4,6 +4,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "engine/deploy/marks.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "reports/report/figures.h"
@@ -150,8 +151,9 @@ Outcome ShowStatus(const Order& order, bool as_json) {
   // other nodes have brought it up to date since.
   const bool restored = absl::c_any_of(
       states, [](const NodeState& state) { return state.restored(); });
-  const bool well =
-      service.serving == nodes.size() && !restored && !order.roster.changing();
+  const bool well = !ComplainAboutUnfinished(order) &&
+                    service.serving == nodes.size() && !restored &&
+                    !order.roster.changing();
   if (as_json) {
     WriteJson(order, states, leader, well);
     return well ? Outcome::kDone : Outcome::kUnhealthy;
