@@ -162,8 +162,11 @@ bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
   return absl::c_all_of(cell.runs,
                         [](const ComparedRun& run) {
                           return run.defect.empty() && run.dead.empty() &&
-                                 run.unmet.empty();
+                                 (run.unmet.empty() || run.unmeasured());
                         }) &&
+         absl::c_any_of(
+             cell.runs,
+             [](const ComparedRun& run) { return run.unmet.empty(); }) &&
          absl::c_all_of(comparison.needs, [&cell](const Need& need) {
            return Meets(cell, need);
          });

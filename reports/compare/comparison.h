@@ -44,6 +44,7 @@ struct ComparedRun {
   // The first service level in [expect] that the run did not meet or could not
   // measure; empty if there is none.
   std::string unmet{};
+  bool unmeasured() const { return unmet.find(": not measured") != unmet.npos; }
   // True if the longest write outage lasted until a client's timeout. The
   // cluster may have recovered earlier.
   bool client_decides = false;
@@ -111,7 +112,7 @@ bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
 // True if the cell meets all needs, and no run had a defect, ended with a dead
-// cluster or missed a service level.
+// cluster or missed a service level. At least one run has measured all levels.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
 // True if `b` loses acknowledged writes under all classes of faults under which
 // `a` does, and under at least one more.

@@ -5,10 +5,28 @@
 #include "absl/algorithm/container.h"
 
 namespace wringer::reports {
+namespace {
 
-std::optional<Throughput> WorstThroughput(
-    const History& history, std::int64_t length_ns, const LoadSpan& load,
-    const std::vector<Interval>& without) {
+// How much of `window` the disjoint, sorted `times` cover.
+std::int64_t Overlap(const std::vector<Interval>& times,
+                     const Interval& window) {
+  auto at = absl::c_partition_point(
+      times, [&](const Interval& t) { return t.to_ns < window.from_ns; });
+  std::int64_t sum = 0;
+  for (; at != times.end() && at->from_ns < window.to_ns; ++at) {
+    sum += std::min(at->to_ns, window.to_ns) -
+           std::max(at->from_ns, window.from_ns);
+  }
+  return sum;
+}
+
+}  // namespace
+
+std::optional<Throughput> WorstThroughput(const History& history,
+                                          std::int64_t length_ns,
+                                          const LoadSpan& load,
+                                          const std::vector<Interval>& without,
+                                          const std::vector<Interval>& pauses) {
   constexpr std::int64_t kSecondNs = 1000000000;
   std::int64_t first = load.to;
   std::vector<std::int64_t> answers;
@@ -28,10 +46,11 @@ std::optional<Throughput> WorstThroughput(
   const auto look = [&](std::int64_t from) {
     from = std::clamp(from, first, load.to - length_ns);
     const Interval window{from, from + length_ns};
-    if (Touches(without, window)) return;
+    const std::int64_t asked = length_ns - Overlap(pauses, window);
+    if (Touches(without, window) || 2 * asked < length_ns) return;
     const auto count = absl::c_lower_bound(answers, window.to_ns) -
                        absl::c_lower_bound(answers, window.from_ns);
-    const auto rate = static_cast<std::uint64_t>(count * kSecondNs / length_ns);
+    const auto rate = static_cast<std::uint64_t>(count * kSecondNs / asked);
     if (!worst || rate < worst->per_second) worst = {from, rate};
   };
   // The window with the fewest answers begins just after an answer, or touches

@@ -63,30 +63,20 @@ std::vector<reports::Interval> TimesWithout(
 }
 
 // Returns " outside faults (2 s of 8 s judged)"; empty if nothing is left out.
-std::string JudgedText(bool outside_faults, const RunResult& result) {
+// Times between faults that are shorter than `window` are not judged.
+std::string JudgedText(bool outside_faults, const RunResult& result,
+                       Nanos window = 0) {
   if (!outside_faults) return "";
   Nanos judged = 0;
   for (const reports::Interval& time :
        TimesWithout(reports::FaultTimes(result.history), result.load_ended)) {
-    judged += time.length();
+    if (time.length() >= std::min(window, result.load_ended))
+      judged += time.length();
   }
   if (judged == result.load_ended) return "";
   return absl::StrCat(" outside faults (", reports::ShortDuration(judged),
                       " of ", reports::ShortDuration(result.load_ended),
                       " judged)");
-}
-
-// Sorts the intervals and joins those that overlap.
-std::vector<reports::Interval> Joined(std::vector<reports::Interval> times) {
-  std::ranges::sort(times, {}, &reports::Interval::from_ns);
-  std::vector<reports::Interval> joined;
-  for (const reports::Interval& next : times) {
-    if (joined.empty() || joined.back().to_ns < next.from_ns) {
-      joined.push_back(next);
-    }
-    joined.back().to_ns = std::max(joined.back().to_ns, next.to_ns);
-  }
-  return joined;
 }
 
 struct Worst {
@@ -138,8 +128,8 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   std::string text =
       absl::StrCat(Percent(available), " of ", streams.NameOf(*worst.stream),
                    " in the worst ", reports::ShortDuration(spec.window));
-  absl::StrAppend(&text, JudgedText(spec.outside_faults, result), "   (floor ",
-                  Percent(floor), ")");
+  absl::StrAppend(&text, JudgedText(spec.outside_faults, result, spec.window),
+                  "   (floor ", Percent(floor), ")");
   const bool held = available >= floor;
   if (!held) {
     const Nanos from = worst.window.from_ns;
@@ -183,14 +173,10 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      Verdict* verdict) {
   const ThroughputSpec& spec = scenario.expect.throughput;
   if (!spec.min) return;
-  std::vector<reports::Interval> without =
-      PlannedLoadOf(scenario.workload, result.load_ended).pauses;
-  if (spec.outside_faults) {
-    without.insert(without.end(), faults.begin(), faults.end());
-  }
   const auto worst = reports::WorstThroughput(
       result.history, spec.window, {.from = 0, .to = result.load_ended},
-      Joined(std::move(without)));
+      spec.outside_faults ? faults : std::vector<reports::Interval>{},
+      PlannedLoadOf(scenario.workload, result.load_ended).pauses);
   if (!worst) {
     return AddUnmeasured("throughput", spec.outside_faults, verdict);
   }
@@ -199,8 +185,8 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       "throughput",
       absl::StrCat(reports::CountText(worst->per_second), "/s in the worst ",
                    reports::ShortDuration(spec.window),
-                   JudgedText(spec.outside_faults, result), "   (floor ",
-                   reports::CountText(*spec.min), "/s)",
+                   JudgedText(spec.outside_faults, result, spec.window),
+                   "   (floor ", reports::CountText(*spec.min), "/s)",
                    held ? ""
                         : absl::StrCat("; worst at ",
                                        reports::ShortDuration(worst->from_ns))),

@@ -20,8 +20,8 @@ namespace wringer::sim {
 //                 of its reads. It also serves reads for at least this share
 //                 of the time. The same holds for writes. See
 //                 reports/stats/availability.h.
-//   throughput    Every window has at least `min` operations per second,
-//                 unless it overlaps a planned pause of the load.
+//   throughput    Every window has at least `min` operations per second.
+//                 The time of planned pauses of the load does not count.
 //   lag           A replica may be more than `max` log entries behind (keys,
 //                 if there is no log), but not for longer than `catch_up`.
 //   space         At least the share `disk_free` of each disk is always free.

@@ -177,8 +177,11 @@ class Serving {
                                    !OnlyLacksRepair(scenario_, result_));
     // A load that is a little too high fills the queues only after some time.
     // The answers until then have tested the cluster.
-    const bool filled_up = quiet_.served_at_first && overload &&
-                           why.kind != Reason::Kind::kNoAnswer;
+    const bool filled_up =
+        quiet_.served_at_first
+            ? LoadWasRaised() ||
+                  (overload && why.kind != Reason::Kind::kNoAnswer)
+            : quiet_.after_burst && overload && LoadWasRaised();
     // The design may need more time, or a later fault may have been the repair,
     // such as an operator's command.
     if (filled_up || quiet_.early || ServedLater() || OperatorActsLater()) {
@@ -198,6 +201,20 @@ class Serving {
   }
 
  private:
+  // Whether the scenario raises the load in the quiet time. If that is only its
+  // end: whether the load is high when it ends.
+  bool LoadWasRaised() const {
+    const Interval& time = quiet_.time;
+    return absl::c_any_of(
+        PlannedLoadOf(scenario_.workload, result_.load_ended).bursts,
+        [&](const Interval& burst) {
+          if (quiet_.served_at_first) {
+            return burst.from_ns < time.to_ns && burst.to_ns >= time.to_ns;
+          }
+          return burst.from_ns >= time.from_ns && burst.from_ns < time.to_ns;
+        });
+  }
+
   bool OperatorActsLater() const {
     return absl::c_any_of(result_.ledger.entries(), [&](const auto& entry) {
       return entry.fired && entry.fired_at >= quiet_.time.to_ns &&
@@ -245,7 +262,13 @@ class Serving {
 
   bool ServedBefore() const {
     if (!quiet_.faults) return false;
-    const Interval before{0, quiet_.faults->from_ns};
+    // A burst is the cause only if no real fault came before the quiet time.
+    Nanos first = quiet_.time.from_ns;
+    for (const Interval& fault : Disturbances(scenario_, result_, {})) {
+      first = std::min(first, fault.from_ns);
+    }
+    const Interval before{
+        0, first < quiet_.time.from_ns ? first : quiet_.faults->from_ns};
     // An overloaded cluster also answers until its queue is full. That does not
     // count as having served.
     if (HadBacklog(result_, before)) return false;

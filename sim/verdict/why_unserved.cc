@@ -226,7 +226,9 @@ std::string TimeoutsText(const RunResult& result,
   Nanos explained = 0;
   for (const reports::NodeEvent& event : result.history.node_events()) {
     if (event.kind != NodeEventKind::kDown) continue;
-    if (event.ns < time.from_ns || event.ns >= time.to_ns) continue;
+    // The outage begins with the first call after the node went down.
+    if (event.ns < time.from_ns - timeout / 2 || event.ns >= time.to_ns)
+      continue;
     for (const NodeId node : members) {
       if (result.history.name(event.node) != Slice(NodeName(node))) continue;
       down.insert(NodeName(node));
@@ -546,10 +548,9 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   } else if (!splits.any.empty()) {
     reason = {Reason::Kind::kNodesAway, splits.any};
   }
-  std::string cause = FaultsText(result, members, leaders.first, time);
-  if (cause.empty()) {
-    cause = TimeoutsText(result, members, scenario.workload.timeout, time);
-  }
+  std::string cause =
+      TimeoutsText(result, members, scenario.workload.timeout, time);
+  if (cause.empty()) cause = FaultsText(result, members, leaders.first, time);
   if (cause.empty()) return reason;
   if (reason.text != weak) absl::StrAppend(&cause, "; ", reason.text);
   return {reason.kind, std::move(cause), /*names_fault=*/true};

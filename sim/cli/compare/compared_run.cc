@@ -231,9 +231,11 @@ std::string UnmetOf(const sim::Scenario& scenario, const sim::RunResult& result,
                     const sim::Streams& streams) {
   sim::Verdict verdict;
   JudgeServiceLevel(scenario, result, streams, &verdict);
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (line.sign == reports::LineSign::kHolds) continue;
-    return absl::StrCat(line.name, ": ", line.text);
+  for (const auto sign :
+       {reports::LineSign::kViolated, reports::LineSign::kWarning}) {
+    for (const reports::VerdictLine& line : verdict.lines) {
+      if (line.sign == sign) return absl::StrCat(line.name, ": ", line.text);
+    }
   }
   return "";
 }

@@ -97,6 +97,13 @@ TEST_F(ServiceLevelTest, APlannedPauseOfTheLoadHasNoFloor) {
   EXPECT_EQ(Failing(), "");
 }
 
+TEST_F(ServiceLevelTest, ShortPausesDoNotTurnTheFloorOff) {
+  scenario_.expect.throughput.min = 90;
+  scenario_.workload.changes = {
+      {.load = 0, .duration = 10 * kMillisecond, .every = kSecond / 2}};
+  EXPECT_EQ(Failing(), "expectation/throughput");
+}
+
 TEST_F(ServiceLevelTest, ALineSaysHowMuchTimeFaultsLeftToJudge) {
   scenario_.expect.throughput.min = 90;
   scenario_.expect.lag.max = 1000;
@@ -223,7 +230,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
   Leads("n1", 0, 1);
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  Leads("n1", 7990 * kMillisecond, 1, reports::NodeEventKind::kDown);
   Leads("n1", 8100 * kMillisecond, 1, reports::NodeEventKind::kUp);
   Leads("n2", 8200 * kMillisecond, 2);
   scenario_.workload.timeout = 2 * kSecond;

@@ -192,6 +192,17 @@ TEST_F(ServingTest, EarlyAnswersDoNotHideADeadEnd) {
   EXPECT_EQ(Judged().failing()->id, "liveness/unserved");
   AddFault(kFaultAt, kFaultAt + 1000);
   EXPECT_NE(Judged().failing(), nullptr);
+  // A load that stays too high may also depose the leader.
+  scenario_.workload.changes = {{.at = 29 * kSecond, .load = 9'000'000}};
+  EXPECT_EQ(WordOf(Judged()), "NOT JUDGED");
+}
+
+TEST_F(ServingTest, AHarmlessBurstChangesNoVerdict) {
+  WriteUntil(kFaultAt);
+  result_.curves.nodes[1].waiting.assign(40, 5000);
+  AddFault(kFaultAt, kFaultAt + 1000);
+  scenario_.workload.changes = {{.load = 1'010'000, .duration = kSecond}};
+  EXPECT_EQ(WordOf(Judged()), "LIVENESS");
 }
 
 TEST_F(ServingTest, ADeadEndShorterThanTheRepairTimeGivesAWarning) {
