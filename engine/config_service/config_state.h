@@ -3,9 +3,11 @@
 //
 // The state is one view: the current epoch, its primary, the members, and which
 // of them are in sync. It changes only by commands. Each command begins the
-// next epoch. If a replica was promoted by hand, the epoch jumps to the next
-// multiple of kEpochsPerRound instead. All nodes that execute the same commands
-// get the same view. The config group replicates the commands through its log.
+// next epoch. If an operator made a replica primary without the service, that
+// replica chose a higher epoch itself. The command then jumps past that epoch,
+// to the next multiple of kEpochsPerRound. All nodes that execute the same
+// commands get the same view. The config group replicates the commands through
+// its log.
 //
 // A command names the epoch that it replaces. If two commands replace the same
 // epoch, the second one has no effect. So each epoch is granted only once, to
@@ -21,8 +23,9 @@
 //                 current in-sync set, because only these members surely hold
 //                 every acknowledged write. No member is added to the set.
 //   kSeal         Ends the current epoch; the next one has no primary. Once the
-//                 members have stored the new epoch, their logs cannot grow,
-//                 and their positions can be compared.
+//                 members have stored the new epoch, they reject entries of the
+//                 old primary. Their logs stop growing, so the service can
+//                 compare them to choose the next primary.
 #ifndef WR_ENGINE_CONFIG_SERVICE_CONFIG_STATE_H_
 #define WR_ENGINE_CONFIG_SERVICE_CONFIG_STATE_H_
 

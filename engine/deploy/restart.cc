@@ -25,8 +25,8 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
   return newest;
 }
 
-// Returns why the node with `state` is not yet ready for the stop of the node
-// named `stops`, or "" if it is ready.
+// The node named `stops` may stop only when all others are ready. Returns why
+// the node with `state` is not ready, or "" if it is.
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
   if (!state.serves()) return "does not serve yet";

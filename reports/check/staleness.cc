@@ -127,8 +127,8 @@ ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
   for (const ScanRow& row : scan.rows) rows.emplace(row.key, row.tag);
   ReadAge oldest;
   const auto measure = [&](KeyId key, const Writes& writes) {
-    // A scan does not say which deletion removed a key. The last one gives the
-    // smallest age.
+    // If the key is missing, the scan does not say which deletion it saw.
+    // Assume the last one, so that the age is never too high.
     const auto row = rows.find(key);
     const OpIndex writer = row == rows.end()
                                ? writes.LastDeletion(scan.return_seq)

@@ -1,13 +1,13 @@
 // Measures how old the versions are that reads return.
 //
-// A read is stale if it missed a write. A missed write was called after the
-// write of the returned version had returned, and itself returned before the
-// read was called. The read's age is the time from the first return of a missed
-// write to the call of the read; its age in versions is the number of missed
-// writes. In simulated time this is exact. A regular register promises that
-// there are no stale reads (Lamport 1986).
+// A read is stale if it missed a write. Suppose it sees the value of write A.
+// It missed write B if B was called after A was answered, and B was answered
+// before the read was called. The read's age is the time from the earliest
+// answer to a missed write until the call of the read; its age in versions is
+// the number of missed writes. In simulated time this is exact. A register
+// without stale reads is called "regular" (Lamport 1986).
 //
-// A scan is as old as the oldest of the keys in its range.
+// A scan counts as a read of each key in its range, and gets the highest age.
 #ifndef WR_REPORTS_CHECK_STALENESS_H_
 #define WR_REPORTS_CHECK_STALENESS_H_
 

@@ -1,6 +1,6 @@
-// Comparisons in which some axis is a load. A load cannot be recommended like a
-// design. So the answer says how the measures change with the load, and which
-// design is the best under each load.
+// Comparisons that vary the load, for example the request rate. A user chooses
+// a design, but not the load. So the answer says how the measures change with
+// the load, and which design is the best under each load.
 #ifndef WR_REPORTS_COMPARE_LOADS_H_
 #define WR_REPORTS_COMPARE_LOADS_H_
 

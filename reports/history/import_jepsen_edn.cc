@@ -59,9 +59,9 @@ bool IsPair(const Edn* value) {
 }
 
 // Detects the KeyPlace from the first calls. A pair as :value is ambiguous,
-// because a register may hold pairs too. Two signs identify kTuple: a call
-// without an argument (such as a read) has a value, or a cas has the value [key
-// [old new]].
+// because a register may hold pairs too. The pair must be [key value] if the
+// operation needs no argument (such as a read), or if a cas has the form
+// [key [old new]].
 KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
   EdnStream events(text, dialect);
   Edn map;
@@ -82,7 +82,8 @@ KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
     const Edn& first = event.value->items[0];
     if (!IsPair(&event.value->items[1])) return KeyPlace::kNone;
     if (!first.IsSequence()) return KeyPlace::kTuple;
-    so_far = KeyPlace::kNone;  // [[1 2] [3 4]]: from one pair to another
+    // [[1 2] [3 4]] is probably [old new] in a register that holds pairs.
+    so_far = KeyPlace::kNone;
   }
   return so_far;
 }
@@ -93,8 +94,8 @@ class EdnImporter {
       : options_(options), key_place_(key_place) {
     history_.model = options.model;
     const bool strings = options.model == ForeignModel::kKv;
-    // An absent string reads as "", because "nil" may be the value of a
-    // string.
+    // The first value stands for "no value" (kNilValue). With strings it is
+    // "", because a client may write the string "nil".
     history_.values.Intern(strings ? "" : "nil");
     history_.initial_assumed = !options.initial.has_value();
     const std::string initial = options.initial.value_or(strings ? "" : "nil");
@@ -256,7 +257,7 @@ class EdnImporter {
   // Sets `*known` to false if the txn has only reads and all returned nil.
   Slice Txn(const JepsenEvent& event, bool asks, ForeignOp* op, bool* known) {
     const Edn* value = event.value;
-    // The same register name under different keys means different registers.
+    // Each :key has its own registers, so the :key becomes part of their names.
     const std::string group =
         event.key == nullptr ? "" : absl::StrCat(EdnText(*event.key), " ");
     if (value == nullptr || !value->IsSequence()) {

@@ -235,8 +235,8 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
     options.replication.raft.lease_reads = false;
     options.replication.raft.witness = false;
     options.engine.journal = false;
-    // Fencing depends on epochs, so they are always synced, even if the
-    // scenario lets replicas lose data.
+    // The config group always syncs, even if the scenario lets replicas lose
+    // data. If it forgot an epoch, it could grant it again to a second primary.
     if (!SyncsBeforeAck(scenario.wal)) {
       options.log.wal.sync = wal::SyncPolicy::kGroup;
       options.engine.wal = options.log.wal;
@@ -308,7 +308,7 @@ client::ClientOptions ClientOptionsOf(
   options.leaderless = !capabilities.has_leader;
   options.lease_reader = capabilities.lease_reader;
   options.sessions = capabilities.has_log;
-  // A client session needs no stronger write level than the model's default.
+  // Opening a session is a write. The model's default level is enough for it.
   options.register_level = capabilities.default_write;
   options.attempt_timeout = spec.timeout;
   options.max_attempts = spec.retries + 1;

@@ -48,7 +48,8 @@ bool LinksMayDuplicate(const Scenario& scenario,
 bool HasConfigService(const Scenario& scenario);
 std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
 
-// `self` and `bootstrap` describe the node that boots.
+// The options for node `self`. `bootstrap` is true if its group starts for the
+// first time, so that an empty disk does not mean lost data.
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed);
 // The options for one of several groups. Does not set the group's initial keys.

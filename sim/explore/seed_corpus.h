@@ -6,7 +6,7 @@
 //
 // Words are quoted as in a shell.
 //
-// A change in the order of random draws may turn a seed into another run.
+// After a change of the code, the same seed may give a different run.
 // `wringer corpus prune` removes seeds whose run no longer shows the recorded
 // violation or mark. To keep a failing run permanently, store it as a file in
 // scenarios/regressions.

@@ -1,9 +1,10 @@
 // Nodes in memory, up to a budget in bytes.
 //
 // Nodes never change, so the cache never writes them back. It first evicts
-// nodes that were not used recently (the CLOCK algorithm). A full cache admits
-// a leaf only on its second miss. A NodeRef pins its node; without one, a node
-// is valid until the next call that may yield.
+// nodes that were not used recently (the CLOCK algorithm). A full cache keeps a
+// leaf only when it is read from disk a second time, so that one long scan does
+// not evict the other nodes. A NodeRef pins its node; without one, a node is
+// valid until the next call that may yield.
 #ifndef WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 #define WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 

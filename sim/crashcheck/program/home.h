@@ -25,7 +25,8 @@ class Home {
   const std::string& path() const { return path_; }
   std::string folder() const { return path_ + "/folder"; }
   std::string acks() const { return path_ + "/acks"; }
-  // The path for a copy of a large test folder. It is next to path().
+  // Where the initial files of a large folder() are kept, so that each check
+  // writes only its differences from them.
   std::string base() const { return path_ + ".base"; }
   // The environment variables for all commands. `from` is the folder in which
   // the user started wringer.

@@ -51,12 +51,14 @@ struct FileOperation {
     kWrite,       // `data` at `offset`
     kResize,      // to `offset` bytes
     kAttributes,  // `data`: all attributes, of the file or the folder at `path`
-    kClose,       // first close after a truncation and a write
+    kClose,       // of a file that was emptied and written again; some file
+                  // systems then start to write its data to disk
     kSync,        // fsync of a file
     kDataSync,    // fdatasync
     kSyncFolder,  // fsync of the folder at `path`
     kSyncAll,
-    kFailedSync,  // loses unsynced data (`file` 0: all files; names survive)
+    kFailedSync,  // loses the unsynced data of `file`. If `file` is 0, all
+                  // files lose theirs, but changes of names become durable
     kPromise,     // `data`: a line that the program wrote to $WRINGER_ACKS
   };
 
@@ -69,15 +71,17 @@ struct FileOperation {
   // For syncs, including failed ones: the number of operations that were
   // complete when the call began. The sync covers only these operations.
   std::size_t covers = 0;
-  // kSync, kDataSync: msync and a write with O_SYNC sync only their pages.
+  // kSync, kDataSync: the bytes that are synced. It is the whole file, except
+  // for msync and a write with O_SYNC, which sync only the pages they touch.
   ByteRange synced;
   bool direct = false;      // kWrite: with O_DIRECT
   bool first_name = false;  // kLink: the first name of a new file
-  // kLink: the file comes from outside, and replaces a file of this name in one
-  // step.
+  // kLink: the file comes from outside, and replaces any file of this name in
+  // one step.
   bool moved_in = false;
-  // True if this operation creates a file that was moved in from outside with
-  // synced contents. The replay applies it before the program starts.
+  // True if this operation creates or fills a file that was synced outside the
+  // folder and then moved in. Its contents are already durable, so the replay
+  // applies the operation with the setup (Recording::setup).
   bool early = false;
   std::int64_t modified = 0;  // kWrite: mtime afterwards, ns since 1970
   std::uint32_t origin = 0;   // index in Recording::origins
