@@ -424,15 +424,15 @@ void WalWriter::Close() {
 }
 
 void WalWriter::OnTimer(std::uint64_t cookie) {
+  // Also after an error: the writer may resume, and must arm the timer again.
+  (cookie == kIntervalTimer ? interval_timer_ : marker_timer_) = env::TimerId{};
   if (closing_ || !status_.ok()) return;
   if (cookie == kIntervalTimer) {
-    interval_timer_ = env::TimerId{};
     sync_due_ = synced_ < written_;
     wake_.WakeOne();
     return;
   }
   WR_CHECK(cookie == kMarkerTimer);
-  marker_timer_ = env::TimerId{};
   if (stamped_ >= synced_data_) return;  // a later record stored this LSN
   if (queue_.submitted() == armed_at_) {
     PushMarker();

@@ -125,6 +125,22 @@ TEST(WalErrors, FullDiskRefusesTakesBackAndResumes) {
   EXPECT_TRUE(seen.found->damage.empty());
 }
 
+TEST(WalErrors, IntervalSyncsGoOnAfterAFullDisk) {
+  FakeDisk disk;
+  WalBoot boot(&disk, {.sync = SyncPolicy::kInterval,
+                       .delay = 100 * kMillisecond,
+                       .marker_delay = 0});
+  boot.Put("good");
+  disk.set_capacity(disk.Contents("/wal/wal-00000001.seg").size() + 30);
+  boot.Put(std::string(100, 'x'));
+  boot.Wait(kSecond);  // the timer fires while the writer is latched
+  disk.set_capacity(1 << 20);
+  boot.wal().Resume();
+  boot.Put("after");
+  boot.Wait(kSecond);
+  EXPECT_EQ(boot.wal().synced(), boot.wal().submitted());
+}
+
 TEST(WalErrors, ARecordNeedsNoRoomForTheZerosBehindIt) {
   FakeDisk disk;
   WalBoot boot(&disk, {.prefill = 4 * kKiB});
