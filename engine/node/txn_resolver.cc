@@ -84,7 +84,7 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
   }
   if (seen.under_way || now < seen.since + PatienceFor(seen.state)) return;
   if (seen.state == State::kAborted) {
-    seen.under_way = true;
+    seen.since = now;  // to repeat the request if it gets lost
     return Transactions().Forget(key.first, key.second);
   }
   // A pin writes nothing, so each group may end it alone. Otherwise a group
@@ -97,8 +97,10 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
   seen.under_way = true;
   Transactions().End(key.second, groups,
                      /*committed=*/seen.state == State::kCommitted,
-                     [this, groups] {
+                     [this, key, groups] {
                        --ending_[groups];
+                       // If the record stays, Consider begins to wait again.
+                       seen_.erase(key);
                        WR_MARK(kTxnResolved);
                      });
 }
