@@ -64,6 +64,7 @@ class ClientServer::Link final : private posix::SocketUser,
     server_->OnHeld(std::exchange(held_, 0), 0);
     server_->Drop(id_);
   }
+  void Abort() override { Close(); }
   std::string* output() override { return socket_.output(); }
   bool full() const override {
     return socket_.unsent() > server_->options_.unread_bytes;

@@ -62,7 +62,7 @@ void Connection::Kill() {
   if (task_ != nullptr) task_->Abandon();
   task_ = nullptr;
   closing_ = true;
-  sink_->OnReplies(/*last=*/true);
+  sink_->Abort();
 }
 
 void Connection::Feed(Slice bytes) {

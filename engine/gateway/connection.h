@@ -33,6 +33,8 @@ class ReplySink {
   virtual std::string* output() = 0;
   // Called after replies were appended. `last`: close once they are sent.
   virtual void OnReplies(bool last) = 0;
+  // Closes the connection, even if replies are not sent yet.
+  virtual void Abort() { OnReplies(/*last=*/true); }
   // True if the client has too many unread replies. Further replies should then
   // wait until Connection::OnRead.
   virtual bool full() const { return false; }

@@ -177,6 +177,7 @@ void Socket::Send() {
     }
     if (errno == EINTR) continue;
     if (errno != EAGAIN) return Finish(ErrorOf(errno, "send"));
+    if (dropping_) return Finish(absl::OkStatus());  // TLS had bytes left
     ForgetSent();
     if (!writing_) {
       writing_ = true;
@@ -217,7 +218,7 @@ void Socket::Close() {
   if (fd_ < 0) return;
   output_.clear();
   sent_ = 0;
-  closing_ = true;
+  closing_ = dropping_ = true;
   // Do not wait until the other side has read what was sent before.
   writing_ = false;
   WatchAgain();

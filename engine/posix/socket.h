@@ -90,6 +90,7 @@ class Socket final : private Watcher, private TurnEnd {
   bool writing_ = false;   // the send buffer of the operating system is full
   bool flushing_ = false;  // OnTurnEnd will be called
   bool closing_ = false;
+  bool dropping_ = false;  // Close was called
   int failure_ = 0;  // errno of a failed connect, to be reported in OnTurnEnd
   std::string output_;
   std::size_t sent_ = 0;           // number of bytes of output_ already sent

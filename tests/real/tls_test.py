@@ -17,7 +17,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import free_ports  # noqa: E402
+from real_cluster import free_ports, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
@@ -90,6 +90,22 @@ class TlsTest(unittest.TestCase):
         self.assertEqual(self.ask(1, "SET", "k", value), "OK")
         self.assertEqual(self.ask(2, "GET", "k"), value)
         self.assertEqual(self.cli(3, "PING", tls=False), "")
+
+    def test_a_client_that_reads_nothing_can_be_closed(self):
+        for number in (1, 2):
+            self.start(number)
+        self.assertEqual(self.ask(1, "SET", "k", "x" * 100_000), "OK")
+        context = ssl.create_default_context(cafile=self.place / "ca.pem")
+        context.check_hostname = False
+        with context.wrap_socket(socket.create_connection(
+                ("127.0.0.1", self.base + 1), 100)) as deaf:
+            deaf.sendall(b"CLIENT ID\r\n")
+            number = deaf.recv(100)[1:].strip().decode()
+            deaf.sendall(b"GET k\r\n" * 500)
+            time.sleep(1)  # until the buffers of the kernel are full
+            self.assertEqual(self.cli(1, "CLIENT", "KILL", "ID", number), "1")
+            wait_for("its end", lambda: f"id={number} " not in
+                     self.cli(1, "CLIENT", "LIST"))
 
     def test_a_client_that_has_closed_its_side_gets_its_replies(self):
         for number in (1, 2):
