@@ -505,6 +505,8 @@ void Cluster::StartClients(Nanos elapsed) {
 }
 
 void Cluster::StopClients() {
+  // A short load may end before the clients could start.
+  if (operator_ != nullptr) operator_->Start();
   if (scenario_.cluster.balancer.on || replaces()) operator_->PauseBalancer();
   for (auto& host : clients_) host->client().Stop();
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -32,7 +33,9 @@ class ShardOperator final : private env::TimerTarget {
   ShardOperator(const ShardOperator&) = delete;
   ShardOperator& operator=(const ShardOperator&) = delete;
 
+  // Does nothing if it was called before.
   void Start() {
+    if (std::exchange(started_, true)) return;
     directory_->Start();
     if (look_every_ > 0) Look();
   }
@@ -70,6 +73,7 @@ class ShardOperator final : private env::TimerTarget {
   std::deque<shard::Order> orders_;
   std::uint64_t last_op_;
   const Nanos look_every_;
+  bool started_ = false;
 };
 
 }  // namespace wringer::sim
