@@ -307,7 +307,7 @@ class LostAckChecker {
     if (cas)
       return absl::StrCat("Later ", what, ", replaced an older version.");
     return absl::StrCat("But ", what, ", was given the same place in the log, ",
-                        op.witness.index, ", in term ", op.witness.term,
+                        op.witness.entry(), ", in term ", op.witness.term,
                         " instead of ", write.witness.term, ".");
   }
 

@@ -19,9 +19,6 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::uint64_t kForEver = std::numeric_limits<std::uint64_t>::max();
-// An operation's position (Witness::index) holds the log index in this many low
-// bits, and the shard epoch in the bits above.
-constexpr int kIndexBits = 40;
 
 // One version of a key, in the order of the log.
 struct Version {
@@ -107,7 +104,7 @@ class ScanChecker {
       if (!op.Writes()) continue;
       if (op.WriteAcknowledged() && op.witness.present()) {
         facts.versions.push_back({.place = op.witness, .op = i});
-        epochs_.insert(op.witness.index >> kIndexBits);
+        epochs_.insert(op.witness.epoch());
       } else {
         facts.maybe_deleted |= op.kind == OpKind::kDelete;
       }
@@ -219,9 +216,9 @@ class ScanChecker {
   static Span SpanOf(const KeyFacts& facts, std::size_t i,
                      std::uint64_t since) {
     const auto local = [since](const Witness& place) -> std::uint64_t {
-      const std::uint64_t epoch = place.index >> kIndexBits;
+      const std::uint64_t epoch = place.epoch();
       if (epoch != since) return epoch < since ? 0 : kForEver;
-      return place.index & ((std::uint64_t{1} << kIndexBits) - 1);
+      return place.entry();
     };
     Span span{.from = local(facts.versions[i].place)};
     if (span.from == kForEver) return {.from = 1, .to = 0};

@@ -102,6 +102,10 @@ struct Witness {
   std::uint32_t term = 0;
 
   bool present() const { return index != 0; }
+  // The two parts of `index`.
+  static constexpr int kEntryBits = 40;
+  std::uint64_t epoch() const { return index >> kEntryBits; }
+  std::uint64_t entry() const { return index - (epoch() << kEntryBits); }
 };
 
 // One client operation. Keep it small: a run often has a million of them.

@@ -47,14 +47,17 @@ std::string EndOf(const std::string& name) {
 std::vector<Stretch> FaultStretches(const ForeignHistory& history) {
   std::vector<Stretch> lanes;
   std::vector<std::pair<std::string, std::size_t>>
-      open;  // :f that ends it, index in lanes
+      open;            // :f that ends it, index in lanes
+  std::string closed;  // :f of the previous event, if it has ended a fault
   for (const NemesisEvent& event : history.nemesis) {
+    if (std::exchange(closed, "") == event.name) continue;
     const std::string end = EndOf(event.name);
     bool known = false;
     for (auto it = open.begin(); it != open.end();) {
       if (it->first == event.name) {
         lanes[it->second].to = event.line;
         it = open.erase(it);
+        closed = event.name;
         known = true;
       } else {
         known = known || (!end.empty() && it->first == end);  // duplicate

@@ -33,7 +33,7 @@ reports::Finding LostFinding(const reports::History& history,
                    reports::OutcomeText(history, write), " at ",
                    reports::MomentText(write.return_ns),
                    leaderless ? "." : ", as entry ",
-                   leaderless ? "" : absl::StrCat(write.witness.index),
+                   leaderless ? "" : absl::StrCat(write.witness.entry()),
                    leaderless ? "" : " of the log."),
       absl::StrCat(leaderless
                        ? "At the end no replica has it, or anything newer. "

@@ -122,8 +122,8 @@ std::uint8_t Clamp8(std::uint32_t n) {
 // time. So the upper bits hold the epoch of the key's last move, and the lower
 // bits the log index.
 std::uint64_t PlaceOf(const wire::ClientReply& reply) {
-  constexpr int kIndexBits = 40;
-  return reply.since.value() << kIndexBits | reply.position.index.value();
+  return reply.since.value() << reports::Witness::kEntryBits |
+         reply.position.index.value();
 }
 
 }  // namespace

@@ -148,8 +148,11 @@ Why that is wrong
 
 TEST(Render, JsonHasTheFaultsOfTheNemesis) {
   const auto history = ImportJepsenEdn(
-      "{:process :nemesis :type :info :f :start-kill :value [:n1]}\n"
+      "{:process :nemesis :type :info :f :start-kill :value [:n1]} "
       "{:process :nemesis :type :info :f :stop-kill}\n"
+      "{:process :nemesis :type :info :f :kill} "
+      "{:process :nemesis :type :info :f :start} "
+      "{:process :nemesis :type :info :f :start}\n"
       "{:process 0 :type :invoke :f :read}\n"
       "{:process :nemesis :type :info :f :start-partition :value \"n2\"}\n"
       "{:process :nemesis :type :info :f :bump-clock}\n"

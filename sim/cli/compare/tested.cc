@@ -158,7 +158,7 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
   if (ExpectsMore(cells[0].scenario.expect)) {
     lines.push_back(
         "Of [expect], only availability, throughput, latency, lag and "
-        "disk_free apply. Use --need for guarantees.");
+        "disk_free apply. Use --where for guarantees.");
   }
   return lines;
 }

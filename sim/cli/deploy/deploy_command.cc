@@ -199,6 +199,20 @@ int CarryOutTask(const DeployOptions& options) {
   return result.ok() ? kHeld : kFinding;
 }
 
+// Returns false if another command is in the way.
+bool Lock(const Verb& verb, const std::string& folder) {
+  if (verb.name == "plan" || verb.name == "status") return true;
+  // A backup may take hours, so it keeps out only other backups.
+  const bool backs_up = verb.run == deploy::BackUp;
+  return deploy::LockDeployment(backs_up ? folder + "/backup" : folder);
+}
+
+// Whether the command must wait for the end of a `rescue` or `restore`.
+bool NeedsWholeData(const Verb& verb) {
+  return verb.name != "status" && verb.run != deploy::Down &&
+         verb.run != deploy::Rescue && verb.run != deploy::Restore;
+}
+
 }  // namespace
 
 int Deploy(const CommonOptions& common, const DeployOptions& options) {
@@ -224,10 +238,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
         "add a table, for example: [deployment] folder = "
         "\"/var/lib/wringer/orders\"");
   }
-  const bool reads = verb->name == "plan" || verb->name == "status";
-  // A backup may take hours, so it keeps out only other backups.
-  const char* const part = verb->run == deploy::BackUp ? "/backup" : "";
-  if (!reads && !deploy::LockDeployment(scenario->deployment->folder + part)) {
+  if (!Lock(*verb, scenario->deployment->folder)) {
     return Complain("another `deploy` command works on this cluster",
                     "wait until it has ended");
   }
@@ -239,10 +250,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Order order = OrderOf(*scenario, options, *roster);
   order.plans = verb->name == "plan";
-  const bool goes_on = verb->name == "status" || verb->run == deploy::Down ||
-                       verb->run == deploy::Rescue ||
-                       verb->run == deploy::Restore;
-  if (!goes_on && deploy::ComplainAboutUnfinished(order)) return kUsage;
+  if (NeedsWholeData(*verb) && ComplainAboutUnfinished(order)) return kUsage;
   if (order.deployment.binary.empty()) {
     return Complain("there is no wringerd beside this program",
                     "build it (ninja wringerd), or name it with --binary");

@@ -244,7 +244,7 @@ std::optional<LogPosition> EntryOf(const sim::RunResult& result,
   const reports::Operation& op =
       result.history.op(static_cast<reports::OpIndex>(story.subject));
   if (!op.witness.present() || !op.WriteAcknowledged()) return std::nullopt;
-  return LogPosition{Term(op.witness.term), LogIndex(op.witness.index)};
+  return LogPosition{Term(op.witness.term), LogIndex(op.witness.entry())};
 }
 
 Nanos LastAnswer(const reports::History& history) {

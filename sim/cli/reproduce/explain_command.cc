@@ -53,7 +53,7 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
     // Only a write's index identifies its own log entry. A read's index is just
     // the last entry that the node had applied.
     if (question.has_log && op.witness.present() && op.Writes()) {
-      entries.insert(op.witness.index);
+      entries.insert(op.witness.entry());
     }
     const reports::Slice name = result.history.name(op.node);
     question.calls.push_back(

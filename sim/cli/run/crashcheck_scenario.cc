@@ -137,6 +137,8 @@ class CrashSweep {
     scenario_.expect.staleness.reset();
     scenario_.expect.latency = {};
     scenario_.expect.availability = {};
+    scenario_.expect.throughput = {};
+    scenario_.expect.lag = {};
     scenario_.expect.marks.clear();
     counts_.unreached = scenario_.mutants;
   }
