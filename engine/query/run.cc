@@ -202,10 +202,15 @@ void Run::MergeRows(Answer* answer) {
   std::sort(rows.begin(), rows.end(), [descending](const Row& a, const Row& b) {
     return descending ? b.key < a.key : a.key < b.key;
   });
-  const bool more = border.has_value() || rows.size() > query_.select.limit;
-  if (rows.size() > query_.select.limit) {
-    rows.erase(rows.begin() + query_.select.limit, rows.end());
+  // The first row stays even if it is too large, so that a scan can go on.
+  std::size_t kept = 0;
+  std::size_t bytes = 0;
+  for (; kept < rows.size() && kept < query_.select.limit; ++kept) {
+    bytes += SizeOf(rows[kept]);
+    if (kept > 0 && bytes > kMostAnswerBytes) break;
   }
+  const bool more = border.has_value() || kept < rows.size();
+  rows.erase(rows.begin() + std::ptrdiff_t(kept), rows.end());
   if (more) answer->next = rows.back().key;
 }
 
@@ -219,7 +224,8 @@ absl::Status Run::MergeTotals(Answer* answer) {
   for (const Total& total : answer->totals) {
     if (!total.overflowed) continue;
     return absl::InvalidArgumentError(
-        "the sum does not fit into 64 bits: add up fewer keys");
+        "the sum, or a part of it, does not fit into 64 bits: add up fewer "
+        "keys");
   }
   return absl::OkStatus();
 }

@@ -211,6 +211,20 @@ TEST_P(RunTest, TotalsOfGroupsAddUp) {
   EXPECT_EQ(Ask(&groups, *Parse("count [x, y)"), &random).totals[0].count, 0u);
 }
 
+TEST(Run, TheLimitOfBytesIsForAllGroupsTogether) {
+  query::Run run(*Parse("scan *"), shard::Table({"k3"}));
+  for (const Question& question : run.TakeQuestions()) {
+    PageResult result;
+    Row& row = result.rows.emplace_back();
+    row.key = question.group == GroupId{3} ? "k4" : "k1";
+    row.value.assign(kMostAnswerBytes * 3 / 4, 'x');
+    run.OnPage(question.group, NodeId{1}, {Term{1}, LogIndex{1}}, result);
+  }
+  const Answer answer = *run.Finish();
+  EXPECT_EQ(KeysIn(answer), std::vector<std::string>{"k1"});
+  EXPECT_EQ(answer.next, "k1");
+}
+
 TEST(Run, ExplainsItselfWithoutReading) {
   const shard::Table table({"k3"});
   query::Run run(*Parse("explain scan k* where a = 1 fields a, n limit 7"),
