@@ -304,6 +304,7 @@ class ForeignChecker {
   // Reports "not applicable" if no object was both changed and read, because
   // then every history is legal.
   void LookForTest(const std::vector<std::vector<OpIndex>>& parts) {
+    if (history_.model == ForeignModel::kMutex) return LookForTwoLocks(parts);
     bool any_changed = false;
     bool any_told = false;
     for (const std::vector<OpIndex>& part : parts) {
@@ -318,6 +319,18 @@ class ForeignChecker {
       any_told |= told;
     }
     SetUntested(std::string(UntestedOrder(any_changed, any_told)), &result_);
+  }
+
+  // A mutex is tested only if it was acquired twice.
+  void LookForTwoLocks(const std::vector<std::vector<OpIndex>>& parts) {
+    const auto acquires = [this](OpIndex i) {
+      const ForeignOp& op = history_.ops[i];
+      return op.kind == ForeignKind::kAcquire && !op.unknown;
+    };
+    for (const std::vector<OpIndex>& part : parts) {
+      if (absl::c_count_if(part, acquires) > 1) return;
+    }
+    SetUntested("no mutex was acquired twice", &result_);
   }
 
   // Runs the zone test. Returns the keys that it cannot decide.

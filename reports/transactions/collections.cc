@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -119,9 +120,11 @@ class CollectionChecker {
 
   // ---- set ----
 
+  using Adds = std::map<std::string, std::vector<const ForeignCall*>>;
+
   absl::Status Set() {
     const ForeignCall* last = nullptr;
-    std::map<std::string, std::vector<const ForeignCall*>> added;
+    Adds added;
     for (const ForeignCall& call : calls_) {
       if (call.f == "add") {
         added[EdnText(call.value)].push_back(&call);
@@ -135,33 +138,47 @@ class CollectionChecker {
       SetUntested("the set was never read", &result_);
       return absl::OkStatus();
     }
-    std::map<std::string, bool> found;
-    for (const Edn& item : last->value.items)
-      found.emplace(EdnText(item), true);
+    std::set<std::string> found;
+    for (const Edn& item : last->value.items) found.insert(EdnText(item));
     const auto sure = [last](const ForeignCall* add) {
       return add->outcome == Outcome::kOk && add->ret < last->call;
     };
-    const auto possible = [last](const ForeignCall* add) {
-      return add->outcome != Outcome::kFail && add->call < last->ret;
-    };
+    bool tested = !found.empty();
     for (const auto& [element, adds] : added) {
       const auto add = absl::c_find_if(adds, sure);
-      if (add == adds.end() || found.contains(element)) continue;
+      if (add == adds.end()) continue;
+      tested = true;
+      if (found.contains(element)) continue;
       Add("lost-ack", *add, "The last read of the set does not have it.",
           "an element that was added stays");
     }
-    for (const auto& [element, unused] : found) {
-      const auto adds = added.find(element);
-      if (adds != added.end() && absl::c_any_of(adds->second, possible))
-        continue;
-      Add("phantom", last,
-          absl::StrCat("Nobody added ", PrintableText(element),
-                       " before this read returned."),
-          "the set has only what was added");
-    }
+    FindPhantoms(added);
     result_.summary = absl::StrCat(added.size(), " elements added, ",
                                    found.size(), " in the last read");
+    if (!tested) SetUntested("nothing was added before a read", &result_);
     return absl::OkStatus();
+  }
+
+  // Reports each element once, at the first read that has it.
+  void FindPhantoms(const Adds& added) {
+    std::set<std::string> reported;
+    for (const ForeignCall& read : calls_) {
+      if (read.f != "read" || read.outcome != Outcome::kOk) continue;
+      const auto possible = [&read](const ForeignCall* add) {
+        return add->outcome != Outcome::kFail && add->call < read.ret;
+      };
+      for (const Edn& item : read.value.items) {
+        const std::string element = EdnText(item);
+        const auto adds = added.find(element);
+        const bool known =
+            adds != added.end() && absl::c_any_of(adds->second, possible);
+        if (known || !reported.insert(element).second) continue;
+        Add("phantom", &read,
+            absl::StrCat("No client added ", PrintableText(element),
+                         " before this read returned."),
+            "the set has only what was added");
+      }
+    }
   }
 
   // ---- counter ----
@@ -218,6 +235,7 @@ class CollectionChecker {
     }
     result_.summary = absl::StrCat(reads, " reads of the counter");
     if (reads == 0) SetUntested("the counter was never read", &result_);
+    if (called.up == called.down) SetUntested("nothing was added", &result_);
     return absl::OkStatus();
   }
 

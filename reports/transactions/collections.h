@@ -3,7 +3,8 @@
 //   bank     :read returns all balances: their sum never changes, and none is
 //            below 0
 //   set      :add one element, :read the whole set: the last read has every
-//            element whose :add was answered, and only added elements
+//            element whose :add was answered, and all reads have only added
+//            elements
 //   counter  :add a number, :read the sum: it counts every :add that was
 //            answered before the read, and none that began after it
 //   queue    :enqueue, :dequeue, :drain: every dequeued element was enqueued,

@@ -113,8 +113,9 @@ class WritesInTime {
 
 class ForeignTxnChecker {
  public:
-  ForeignTxnChecker(const ForeignTxns& history, TxnLevel level)
-      : history_(history), level_(level) {
+  ForeignTxnChecker(const ForeignTxns& history, TxnLevel level,
+                    std::uint64_t budget)
+      : history_(history), level_(level), budget_(budget) {
     result_.name = absl::StrCat("isolation level ", TxnLevelName(level));
     result_.id = "transactions";
     result_.method = history.lists ? "lists" : "registers";
@@ -680,8 +681,9 @@ class ForeignTxnChecker {
     std::optional<std::pair<Anomaly, SerialOrder>> weakest;
     for (const auto& [level, anomaly] : kSerial) {
       if (!absl::c_linear_search(open, level)) continue;
-      SerialOrder order = FindSerialOrder(txns, history_.keys.size(), level,
-                                          5'000'000 + 200 * txns.size());
+      SerialOrder order = FindSerialOrder(
+          txns, history_.keys.size(), level,
+          budget_ > 0 ? budget_ : 5'000'000 + 200 * txns.size());
       if (order.result == SerialOrder::Result::kFound) break;
       if (order.result == SerialOrder::Result::kNone) {
         weakest = {anomaly, std::move(order)};
@@ -838,6 +840,7 @@ class ForeignTxnChecker {
 
   const ForeignTxns& history_;
   const TxnLevel level_;
+  const std::uint64_t budget_;
   // Hash tables are never iterated without sorting, so the output is
   // deterministic.
   absl::flat_hash_map<std::uint64_t, Writer> writers_;
@@ -859,8 +862,9 @@ class ForeignTxnChecker {
 }  // namespace
 
 absl::StatusOr<CheckResult> CheckForeignTxns(const ForeignTxns& history,
-                                             TxnLevel level) {
-  return ForeignTxnChecker(history, level).Run();
+                                             TxnLevel level,
+                                             std::uint64_t budget) {
+  return ForeignTxnChecker(history, level, budget).Run();
 }
 
 }  // namespace wringer::reports

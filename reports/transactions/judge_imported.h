@@ -13,6 +13,8 @@
 #ifndef WR_REPORTS_TRANSACTIONS_JUDGE_IMPORTED_H_
 #define WR_REPORTS_TRANSACTIONS_JUDGE_IMPORTED_H_
 
+#include <cstdint>
+
 #include "absl/status/statusor.h"
 #include "reports/check/check_result.h"
 #include "reports/transactions/import_txns.h"
@@ -22,9 +24,12 @@ namespace wringer::reports {
 
 // Returns InvalidArgument if a value was written twice to one key, because a
 // read of that value could have seen either write. Also returns it if nil was
-// written to a register, because nil is the initial value.
+// written to a register, because nil is the initial value. `budget` limits
+// the steps of each search for an order; 0 chooses it by the size of the
+// history.
 absl::StatusOr<CheckResult> CheckForeignTxns(const ForeignTxns& history,
-                                             TxnLevel level);
+                                             TxnLevel level,
+                                             std::uint64_t budget = 0);
 
 }  // namespace wringer::reports
 

@@ -163,11 +163,11 @@ struct ShrinkOptionsCli {
 
 struct CheckOptionsCli {
   std::string history;
-  std::string model;  // of a Jepsen history
-  std::string level = "linearizable";
-  std::string format;                  // empty: recognised from the content
+  std::string model;   // of a Jepsen history
+  std::string level;   // "linearizable" or "all"; empty: not given
+  std::string format;  // empty: recognised from the content
   std::optional<std::string> initial;  // first value of a register
-  std::string nil_reads = "any";       // what nil means: "any" or "absent"
+  std::string nil_reads;               // "any" or "absent"; empty: not given
   std::string isolation;               // of transactions; empty: the strictest
   std::uint64_t budget = 0;            // steps; 0: the default
 };

@@ -329,7 +329,8 @@ void AddCheck(CommandLine* line) {
       "--model", options->model,
       "Model of a Jepsen history: cas-register, multi-register, mutex, kv; of "
       "transactions: list-append, rw-register, bank, set, counter, queue");
-  app->add_option("--level", options->level, "linearizable or all");
+  app->add_option("--level", options->level,
+                  "linearizable (the default) or all");
   app->add_option(
       "--format", options->format,
       "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv; detected by "
@@ -338,7 +339,8 @@ void AddCheck(CommandLine* line) {
                   "Initial value of a register; nil by default");
   app->add_option(
       "--nil-reads", options->nil_reads,
-      "What a Jepsen read of nil means: any value (any), or no value (absent)");
+      "What a Jepsen read of nil means: any value (any, the default), or no "
+      "value (absent)");
   app->add_option(
       "--isolation", options->isolation,
       "What transactions must satisfy: strict-serializable (the default), "

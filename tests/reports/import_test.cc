@@ -140,7 +140,7 @@ TEST(JepsenEdn, EachKeyIsALockOfItsOwn) {
       return OfEdn(absl::StrReplaceAll(text, {{"KEY", key}}),
                    ForeignModel::kMutex);
     };
-    EXPECT_EQ(lock(another), kLegal);
+    EXPECT_EQ(lock(another), kNotTested);
     EXPECT_EQ(lock(other), kIllegal);
   }
 }
@@ -211,7 +211,13 @@ TEST(JepsenEdn, AMutexIsHeldOnce) {
   const std::string text =
       "{:process 0 :type :invoke :f :acquire}"
       "{:process 0 :type :ok :f :acquire}";
-  EXPECT_EQ(OfEdn(text, ForeignModel::kMutex), kLegal);
+  EXPECT_EQ(OfEdn(text, ForeignModel::kMutex), kNotTested);
+  EXPECT_EQ(OfEdn(text +
+                      "{:process 0 :type :invoke :f :release}"
+                      "{:process 0 :type :ok :f :release}" +
+                      text,
+                  ForeignModel::kMutex),
+            kLegal);
   EXPECT_EQ(OfEdn(text + "{:process 1 :type :invoke :f :acquire}"
                          "{:process 1 :type :ok :f :acquire}",
                   ForeignModel::kMutex),

@@ -325,6 +325,20 @@ TEST(Collections, Set) {
   EXPECT_EQ(
       Collect(Collection::kSet, adds + "{:type :ok :f :read :value [1 2 3]}"),
       "phantom");
+  EXPECT_EQ(
+      Collect(Collection::kSet, adds + "{:type :ok :f :read :value [9]}\n"
+                                       "{:type :ok :f :read :value [1 2]}"),
+      "phantom");
+}
+
+TEST(Collections, AReadWithoutAnAddTestsNothing) {
+  for (const auto& [collection, text] :
+       {std::pair(Collection::kSet, "{:type :ok :f :read :value []}"),
+        std::pair(Collection::kCounter, "{:type :ok :f :read :value 0}")}) {
+    const auto calls = ImportCalls(text, EdnDialect::kEdn);
+    EXPECT_EQ(CheckCollection(*calls, collection)->status,
+              CheckStatus::kNotApplicable);
+  }
 }
 
 TEST(Collections, Counter) {

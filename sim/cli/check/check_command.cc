@@ -88,6 +88,27 @@ int PrintJson(CheckStatus overall, Write write) {
   return ExitOf(overall);
 }
 
+// Prints an error and returns true if an option was given that is not in
+// `used`. A pass would otherwise seem to answer a question that was not
+// checked.
+bool HasUnusedOption(const CheckOptionsCli& options, Slice subject,
+                     const std::vector<Slice>& used) {
+  const std::pair<Slice, bool> all[] = {
+      {"--model", !options.model.empty()},
+      {"--level", !options.level.empty()},
+      {"--initial", options.initial.has_value()},
+      {"--nil-reads", !options.nil_reads.empty()},
+      {"--isolation", !options.isolation.empty()},
+      {"--budget", options.budget > 0}};
+  for (const auto& [name, given] : all) {
+    if (!given || absl::c_linear_search(used, name)) continue;
+    Complain(absl::StrCat("the check of ", subject, " does not use ", name),
+             absl::StrCat("omit it; this check uses ", Listed(used)));
+    return true;
+  }
+  return false;
+}
+
 int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
              Slice text) {
   const auto history = reports::ReadJsonl(text);
@@ -98,9 +119,13 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
         "see reports/history/README.md for the format; histories of other "
         "tools need --format and --model");
   }
+  if (HasUnusedOption(options, "a history of Wringer",
+                      {"--level", "--isolation", "--budget"})) {
+    return kUsage;
+  }
   reports::CheckOptions check;
   if (options.budget > 0) check.search.steps = options.budget;
-  if (options.level == "linearizable") {
+  if (options.level != "all") {
     check.checks = {reports::Check::kLinearizable};
   }
   const auto txn_level = TxnLevelOf(options);
@@ -151,6 +176,10 @@ int PrintForeign(const CommonOptions& common,
 
 int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
               Slice model, Slice format, Slice text) {
+  std::vector<Slice> used = {"--model"};
+  if (model == "list-append") used = {"--model", "--isolation"};
+  if (model == "rw-register") used = {"--model", "--isolation", "--budget"};
+  if (HasUnusedOption(options, model, used)) return kUsage;
   const auto result = CheckTxnModel(options, model, format, text);
   if (!result.ok()) {
     return Complain(
@@ -160,6 +189,20 @@ int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
   }
   return PrintForeign(common, reports::ForeignHistory(), {*result},
                       result->coverage);
+}
+
+// Adds a note if the history is accepted only because a read of nil may stand
+// for any value.
+void HintAtNilReads(Slice format, Slice text, reports::ImportOptions import,
+                    CheckResult* result) {
+  constexpr reports::SearchBudget kToTry{.steps = 1'000'000};
+  import.nil_read_is_absent = true;
+  const auto history = reports::ImportForeign(format, text, import);
+  if (!history.ok()) return;
+  if (reports::CheckForeign(*history, kToTry).findings.empty()) return;
+  result->notes.push_back(
+      "with --nil-reads absent the history FAILS: use that option if a read of "
+      "nil means that there was no value");
 }
 
 int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
@@ -173,6 +216,9 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   ForeignModel model = ForeignModel::kCasRegister;
   if (format == "porcupine-kv") {
     model = ForeignModel::kKv;
+    if (!options.model.empty() && options.model != "kv") {
+      return Complain("--format porcupine-kv has only the model kv");
+    }
   } else if (options.model.empty()) {
     return Complain(absl::StrCat("--format ", format,
                                  " does not name the model of the history"),
@@ -183,11 +229,20 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
                     "known: cas-register, multi-register, mutex, kv, "
                     "list-append, rw-register, bank, set, counter, queue");
   }
-  const auto history = reports::ImportForeign(
-      format, text,
-      {.model = model,
-       .initial = options.initial,
-       .nil_read_is_absent = options.nil_reads == "absent"});
+  std::vector<Slice> used = {"--model", "--level", "--budget"};
+  if (model != ForeignModel::kMutex) {
+    used.push_back("--initial");
+    // In the other formats, nil always means that there was no value.
+    if (events || options.nil_reads == "absent") used.push_back("--nil-reads");
+  }
+  const std::string subject =
+      absl::StrCat(reports::ForeignModelName(model), " in ", format);
+  if (HasUnusedOption(options, subject, used)) return kUsage;
+  const reports::ImportOptions import{
+      .model = model,
+      .initial = options.initial,
+      .nil_read_is_absent = options.nil_reads == "absent"};
+  const auto history = reports::ImportForeign(format, text, import);
   if (!history.ok()) {
     return Complain(
         absl::StrCat(options.history, ": ",
@@ -196,9 +251,14 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   }
   reports::SearchBudget budget;
   if (options.budget > 0) budget.steps = options.budget;
-  const std::vector<CheckResult> results = {
-      reports::JudgeForeign(*history, budget)};
-  return PrintForeign(common, *history, results, history->ops.size());
+  CheckResult result = reports::JudgeForeign(*history, budget);
+  // `left_out` does not count the reads of nil inside of transactions.
+  const bool nil_reads =
+      history->left_out.nil_reads > 0 || model == ForeignModel::kMultiRegister;
+  if (nil_reads && options.nil_reads.empty() && result.findings.empty()) {
+    HintAtNilReads(format, text, import, &result);
+  }
+  return PrintForeign(common, *history, {result}, history->ops.size());
 }
 
 // Reads the history from `path`, or from standard input if `path` is "-".
@@ -219,11 +279,13 @@ int CheckWords(const CheckOptionsCli& options) {
         absl::StrCat("unknown history format \"", options.format, "\""),
         DidYouMean(options.format, formats, "known: " + Listed(formats)));
   }
-  if (options.level != "linearizable" && options.level != "all") {
+  if (!options.level.empty() && options.level != "linearizable" &&
+      options.level != "all") {
     return Complain(absl::StrCat("unknown level \"", options.level, "\""),
                     "known: linearizable, all");
   }
-  if (options.nil_reads != "any" && options.nil_reads != "absent") {
+  if (!options.nil_reads.empty() && options.nil_reads != "any" &&
+      options.nil_reads != "absent") {
     return Complain(
         absl::StrCat("unknown meaning of nil reads \"", options.nil_reads,
                      "\""),

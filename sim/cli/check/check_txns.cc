@@ -69,7 +69,7 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
   WR_ASSIGN_OR_RETURN(
       const reports::ForeignTxns history,
       reports::ImportTxns(text, dialect, /*lists=*/model == "list-append"));
-  return reports::CheckForeignTxns(history, level);
+  return reports::CheckForeignTxns(history, level, options.budget);
 }
 
 }  // namespace wringer::cli

@@ -345,11 +345,45 @@ class Files(unittest.TestCase):
         with tempfile.NamedTemporaryFile("w", suffix=".txt") as file:
             for form in ("jepsen-log", "jepsen-edn", "porcupine-kv"):
                 done = wringer("check", file.name, "--format", form, "--model",
-                               "cas-register")
+                               "kv" if "kv" in form else "cas-register")
                 self.assertEqual(done.returncode, 4, (form, done.stdout))
             file.write('{"format":"wringer-history-1"}\n')
             file.flush()
             self.assertEqual(wringer("check", file.name).returncode, 4)
+
+    def check(self, calls, *words):
+        """Checks a history of (function, value) pairs, one after another."""
+        with tempfile.NamedTemporaryFile("w", suffix=".edn") as file:
+            for f, value in calls:
+                for kind in ("invoke", "ok"):
+                    file.write(f"{{:process 0 :type :{kind} :f :{f} "
+                               f":value {value}}}\n")
+            file.flush()
+            return wringer("check", file.name, *words)
+
+    def test_an_option_that_the_model_does_not_use_is_refused(self):
+        for model, option, value in (("set", "--level", "linearizable"),
+                                     ("bank", "--initial", "500"),
+                                     ("rw-register", "--initial", "0"),
+                                     ("list-append", "--budget", "9"),
+                                     ("mutex", "--nil-reads", "absent"),
+                                     ("kv", "--isolation", "serializable")):
+            done = self.check([("read", 1)], "--model", model, option, value)
+            self.assertEqual(done.returncode, 2, model)
+            self.assertIn(f"does not use {option}", done.stderr)
+
+    def test_the_budget_reaches_the_search_for_an_order(self):
+        calls = [("txn", "[[:w 1 1]]"), ("txn", "[[:w 1 2]]"),
+                 ("txn", "[[:r 1 2]]")]
+        self.assertNotIn("not proven", self.check(calls).stdout)
+        self.assertIn("not proven", self.check(calls, "--budget", "1").stdout)
+
+    def test_a_note_says_if_reads_of_nil_decide(self):
+        calls = [("write", 1), ("read", 1), ("read", "nil")]
+        done = self.check(calls, "--model", "cas-register")
+        self.assertIn("with --nil-reads absent the history FAILS", done.stdout)
+        done = self.check(calls[-1:] + calls[:-1], "--model", "cas-register")
+        self.assertNotIn("FAILS", done.stdout)
 
     def test_standard_input_is_a_file(self):
         with open(os.path.join(SOURCE, "tests/testdata/histories",
