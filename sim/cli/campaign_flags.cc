@@ -70,14 +70,6 @@ int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
         "--resume continues the runs that the sweep began with: omit --seeds, "
         "--seeds-from, --set and --corpus, or start a new sweep");
   }
-  const bool guidable = (sweep.runs || sweep.real_ns) && !sweep.last_seed &&
-                        sweep.shards.shards == 0 && sweep.corpus.empty() &&
-                        sweep.scenarios.size() <= 1;
-  if (sweep.guided && !guidable) {
-    return Complain(
-        "--guided chooses the seeds itself: give --runs or --for, at most one "
-        "scenario, and neither --seeds, --shards nor --corpus");
-  }
   const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
   if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
   return Complain(
@@ -100,7 +92,8 @@ void AddSweep(CommandLine* line) {
          "commit: derive the first seed from the current commit")
       ->check(CLI::IsMember({"commit"}));
   AddDuration(app, "--for", &sweep->real_ns, "Real time to spend");
-  AddCount(app, "--runs", &sweep->runs, "Runs to make");
+  AddCount(app, "--runs", &sweep->runs,
+           "Runs to make; 0: only make the results directory, for --shard");
   AddCount(app, "-j", &sweep->workers, "Workers (one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,

@@ -70,6 +70,23 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
   return sim::DrawSwarm(base, seed, options);
 }
 
+std::vector<std::string> ChangedBySwarm(
+    const std::vector<std::string>& settings, const sim::Scenario& drawn) {
+  // A setting holds if applying it again changes nothing. The later settings
+  // are applied too, because they may replace its value.
+  std::vector<std::string> changed;
+  sim::Scenario without = drawn;
+  for (auto setting = settings.end(); setting != settings.begin();) {
+    sim::Scenario with = drawn;
+    Apply({--setting, settings.end()}, &with);
+    if (sim::DumpScenario(with) != sim::DumpScenario(without)) {
+      changed.insert(changed.begin(), *setting);
+    }
+    without = std::move(with);
+  }
+  return changed;
+}
+
 std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::string& path,
                                    const SwarmFlags& swarm,
@@ -87,6 +104,12 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   run.seed = ChooseSeed(seed, *scenario);
   run.scenario = ScenarioOfSeed(swarm, *scenario, settings, run.seed);
   run.subject = path.empty() ? kSwarmPath : path;
+  if (!swarm.on) return run;
+  for (const std::string& setting : ChangedBySwarm(settings, run.scenario)) {
+    Err(absl::StrCat("warning: `--set ", setting,
+                     "` does not hold in this run: the swarm changed it to fit "
+                     "the drawn design\n"));
+  }
   return run;
 }
 

@@ -37,10 +37,16 @@ sim::ParseResult LoadSwarm(const std::string& path,
 // Without --swarm, returns `base`, which already includes the settings. With
 // --swarm, starts from `base` and uses the seed to choose a random design,
 // workload and faults. The settings then replace the random values, so that the
-// user's choice wins.
+// user's choice wins, unless it does not fit the drawn design (see
+// ChangedBySwarm).
 sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,
                              std::uint64_t seed);
+
+// Returns those of `settings` that do not hold in the scenario `drawn`, because
+// the swarm changed them to fit the rest of the design.
+std::vector<std::string> ChangedBySwarm(
+    const std::vector<std::string>& settings, const sim::Scenario& drawn);
 
 // The scenario and seed that the command line selects.
 struct ChosenRun {

@@ -195,8 +195,15 @@ absl::StatusOr<std::string> FindResults(const std::string& path) {
   std::error_code error;
   const std::string real = ResolvedResults(path);
   if (fs::is_directory(fs::path(real) / "shards", error)) return real;
-  return absl::NotFoundError(
-      absl::StrCat("\"", path, "\" holds no results of a campaign"));
+  std::string message =
+      absl::StrCat("\"", path, "\" holds no results of a campaign");
+  // A single run that fails moves "latest", too.
+  for (const std::string& other : ListResults(fs::path(real).parent_path())) {
+    if (!fs::is_directory(fs::path(other) / "shards", error)) continue;
+    absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");
+    break;
+  }
+  return absl::NotFoundError(message);
 }
 
 }  // namespace

@@ -3,8 +3,10 @@
 // killed and resumed.
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "reports/history/json_writer.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/shards.h"
 #include "sim/cli/campaign/subprocess.h"
@@ -33,6 +36,9 @@ namespace {
 // printed replay command.
 constexpr std::size_t kVerifiedKinds = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
+// For at most this many runs, the scenario is drawn again to see whether the
+// settings held.
+constexpr std::size_t kSampledRuns = 500;
 
 // Errors in the arguments are reported as wrong usage, all others as failures
 // of the tool.
@@ -49,13 +55,23 @@ int ExitCodeOf(const absl::Status& status) {
   }
 }
 
+bool CanBeGuided(const SweepOptions& sweep) {
+  return (sweep.runs || sweep.real_ns) && !sweep.last_seed &&
+         sweep.shards.shards == 0 && sweep.shards.shard.empty() &&
+         sweep.corpus.empty() && sweep.scenarios.size() <= 1;
+}
+
 class Sweep {
  public:
   Sweep(const CommonOptions& common, SweepOptions options)
       : common_(common), options_(std::move(options)) {}
 
   int Run() {
+    // Here --runs 0 is not a budget: shards will make the runs later.
+    const bool only_prepare = options_.runs == 0u && options_.resume.empty();
+    if (only_prepare) options_.runs.reset();
     if (const int code = Prepare(); code != kHeld) return code;
+    if (only_prepare) return PrintFolder();
     CatchInterrupts();
     if (options_.guided) {
       const sim::Scenario& base = plan_->scenarios().front().scenario;
@@ -72,7 +88,9 @@ class Sweep {
         });
     const bool sharded = options_.shards.shards > 0;
     if (!options_.resume.empty() || sharded) {
-      const absl::Status resumed = campaign_->Resume(options_.force);
+      const absl::Status resumed = campaign_->Resume(
+          options_.force,
+          [this](const sim::RunRecord& record, bool) { Sample(record); });
       if (!resumed.ok()) return ExitCodeOf(resumed);
     }
     if (ShardOf(options_.shards)) {
@@ -84,6 +102,7 @@ class Sweep {
     const auto on_record = [&](const sim::RunRecord& record, bool new_kind) {
       if (options_.jsonl) Out(sim::EncodeRecord(record) + "\n");
       screen.OnRecord(record, new_kind);
+      Sample(record);
     };
     const absl::Status ran = sharded ? RunAllShards(on_record, &screen)
                                      : campaign_->Run(on_record, [&] {
@@ -98,6 +117,39 @@ class Sweep {
   }
 
  private:
+  int PrintFolder() const {
+    std::string json;
+    reports::JsonWriter(&json)
+        .Object()
+        .Field("format", "wringer-sweep-prepared-1")
+        .Field("results", Slice(results_->path()))
+        .End();
+    Out((common_.json ? json : results_->path()) + "\n");
+    return kHeld;
+  }
+
+  // Keeps the runs with the lowest seeds, so that the sample does not depend on
+  // the order in which runs end.
+  void Sample(const sim::RunRecord& record) {
+    if (!options_.swarm.on || options_.settings.empty()) return;
+    sample_.emplace(record.seed, record.scenario);
+    if (sample_.size() > kSampledRuns) sample_.erase(--sample_.end());
+  }
+
+  void CountChangedSettings(SweepOutcome* outcome) const {
+    outcome->sampled = sample_.size();
+    for (const auto& [seed, path] : sample_) {
+      for (const sim::PlannedScenario& planned : plan_->scenarios()) {
+        if (planned.path != path) continue;
+        const sim::Scenario drawn = ScenarioOfSeed(
+            options_.swarm, planned.scenario, options_.settings, seed);
+        for (const auto& setting : ChangedBySwarm(options_.settings, drawn)) {
+          ++outcome->changed_settings[setting];
+        }
+      }
+    }
+  }
+
   ShardedCampaign Sharded() const {
     ShardedCampaign sharded;
     sharded.campaign = campaign_.get();
@@ -157,6 +209,11 @@ class Sweep {
           ReadInvocation(results_->File("invocation.json"), &options_);
       if (!read.ok()) return Complain(read.message());
     }
+    if (options_.guided && !CanBeGuided(options_)) {
+      return Complain(
+          "--guided chooses the seeds itself: give --runs or --for, at most "
+          "one scenario, and neither --seeds, --shards nor --corpus");
+    }
     if (options_.seeds_from_commit) {
       const auto seed = SeedOfCommit();
       if (!seed.ok()) return Complain(seed.status().message());
@@ -172,6 +229,10 @@ class Sweep {
                         "findings.json");
       }
       baseline_ = *std::move(baseline);
+      // --resume needs a path that does not lead through "latest".
+      std::error_code error;
+      const auto real = std::filesystem::canonical(options_.baseline, error);
+      if (!error) options_.baseline = real.string();
     }
     if (!CanWriteTo(options_.junit, "--junit") ||
         !CanWriteTo(options_.html, "--html")) {
@@ -191,7 +252,7 @@ class Sweep {
                                            InvocationJson(options_, *plan_));
     if (!written.ok()) return FailTool(written);
     sim::PruneResults(common_.out, "sweep", options_.keep_runs,
-                      baseline_.place);
+                      options_.baseline);
     return kHeld;
   }
 
@@ -313,6 +374,7 @@ class Sweep {
     if (!outcome.interrupted && missing_.empty()) {
       outcome.marks_missed = MarksMissed(*plan_, *outcome.tally);
       outcome.never_fired = outcome.tally->NeverFired();
+      CountChangedSettings(&outcome);
       Verify(&outcome);
     }
     const absl::Status kept = Keep(&outcome);
@@ -354,6 +416,7 @@ class Sweep {
   std::unique_ptr<sim::Campaign> campaign_;
   std::vector<sim::Shard> missing_;  // shards that did not end
   fiber::StackReserve stacks_;       // used in workers
+  std::set<std::pair<std::uint64_t, std::string>> sample_;  // seed and path
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_reader.h"
@@ -46,10 +47,12 @@ std::string SubjectOf(const std::string& folder) {
   if (!text.ok()) return "";
   const auto json = reports::ParseJson(*text);
   if (!json.ok() || json->Find("scenarios") == nullptr) return "";
+  constexpr Slice kIgnored[] = {"build", "scenarios", "baseline", "junit",
+                                "html"};
   std::string subject;
   for (std::size_t i = 0; i < json->names.size(); ++i) {
     const std::string& name = json->names[i];
-    if (name == "build" || name == "scenarios") continue;
+    if (absl::c_linear_search(kIgnored, name)) continue;
     subject += name;
     Flatten(json->items[i], &subject);
   }
@@ -121,9 +124,10 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
   for (const std::string& path : options.scenarios) {
     absl::StrAppend(&line, " ", ShellQuoted(path));
   }
-  const std::uint64_t scenarios =
-      std::max<std::uint64_t>(1, o.plan->scenarios().size());
-  const std::uint64_t seeds = (o.tally->runs + scenarios - 1) / scenarios;
+  std::uint64_t seeds = 1;
+  for (const auto& [path, scenario] : o.tally->scenarios) {
+    seeds = std::max(seeds, scenario.runs);
+  }
   if (options.guided) {
     // The guide chooses the same seeds again. It does not take --seeds.
     absl::StrAppend(&line, " --guided --runs ", o.tally->runs + o.lost.size(),
@@ -131,10 +135,8 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
                         ? ""
                         : " --seeds-from commit");
   } else {
-    absl::StrAppend(
-        &line, " --seeds ", options.first_seed, "..",
-        options.last_seed.value_or(options.first_seed +
-                                   std::max<std::uint64_t>(1, seeds) - 1));
+    absl::StrAppend(&line, " --seeds ", options.first_seed, "..",
+                    options.last_seed.value_or(options.first_seed + seeds - 1));
   }
   line += SetFlags(options.settings);
   if (options.run_ns) {

@@ -73,7 +73,12 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End();
   json->Field("untested_scenarios", o.untested);
   json->Field("unreached_mutants", o.unreached);
-  json->Key("mutants").Object();
+  json->Key("changed_settings").Object();
+  for (const auto& [setting, changed] : o.changed_settings) {
+    json->Key(setting).Object().Field("runs", o.sampled);
+    json->Field("held", o.sampled - changed).End();
+  }
+  json->End().Key("mutants").Object();
   for (const auto& [mutant, runs] : o.tally->mutants) json->Field(mutant, runs);
   json->End();
 }
@@ -117,6 +122,8 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
     c.properties.push_back({"fingerprint", kind.fingerprint});
   } else if (ran->second.inconclusive > 0) {
     c.skipped = absl::StrCat(ran->second.inconclusive, " inconclusive runs");
+  } else if (o.SettingNeverHeld()) {
+    c.skipped = "a --set held in no run";
   } else {
     for (const std::string& gap : NotTested(o)) {
       if (absl::StartsWith(gap, planned.path + ": ")) c.skipped = gap;

@@ -45,6 +45,12 @@ std::size_t SweepOutcome::Blamed() const {
   return baseline_asked ? fresh : fresh + Count(sim::KindStatus::kOngoing);
 }
 
+bool SweepOutcome::SettingNeverHeld() const {
+  return absl::c_any_of(changed_settings, [this](const auto& changed) {
+    return changed.second == sampled;
+  });
+}
+
 ExitCode SweepOutcome::exit_code() const {
   if (interrupted) return kInterrupted;
   if (!unstable.empty()) return kNotDeterministic;
@@ -54,6 +60,7 @@ ExitCode SweepOutcome::exit_code() const {
   // A sweep with unfinished work is not a success.
   if (NeverRan() > 0 || tally->inconclusive > 0) return kInconclusive;
   if (!untested.empty() || !unreached.empty()) return kInconclusive;
+  if (SettingNeverHeld()) return kInconclusive;
   return tally->operations == 0 ? kInconclusive : kHeld;
 }
 

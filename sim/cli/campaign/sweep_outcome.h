@@ -56,12 +56,18 @@ struct SweepOutcome {
   std::vector<std::string> untested;
   // Planted bugs that no run of their scenario executed: "PATH: name".
   std::vector<std::string> unreached;
+  // The settings (--set) that the swarm changed in some of the first `sampled`
+  // runs, and the number of those runs.
+  std::map<std::string, std::uint64_t> changed_settings;
+  std::uint64_t sampled = 0;
 
   std::size_t Count(sim::KindStatus status) const;
   // The number of planned scenarios that did not run at all.
   std::size_t NeverRan() const;
   // The number of kinds that make the sweep fail.
   std::size_t Blamed() const;
+  // True if a setting held in none of the sampled runs.
+  bool SettingNeverHeld() const;
   bool SelfTestFailed() const {
     return !without_effect.empty() || !marks_missed.empty() ||
            !never_fired.empty();

@@ -186,6 +186,8 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("beyond", options.swarm.beyond);
   json.Field("guided", options.guided);
   json.Field("model", Slice(options.swarm.model));
+  json.Field("baseline", Slice(options.baseline));
+  json.Field("junit", Slice(options.junit)).Field("html", Slice(options.html));
   json.Field("corpus", Slice(options.corpus)).Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
     json.Field(s.path, Slice(s.identity));
@@ -219,10 +221,17 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   options->swarm.on = flag("swarm");
   options->swarm.beyond = flag("beyond");
   options->guided = flag("guided");
-  if (const Json* model = json->Find("model")) {
-    options->swarm.model = model->text;
-  }
-  if (const Json* corpus = json->Find("corpus")) options->corpus = corpus->text;
+  const auto fill = [&](const char* name, std::string* option) {
+    const Json* value = json->Find(name);
+    if (value != nullptr && option->empty()) *option = value->text;
+  };
+  fill("model", &options->swarm.model);
+  fill("corpus", &options->corpus);
+  // A shard writes no summary.
+  if (!options->shards.shard.empty()) return absl::OkStatus();
+  fill("baseline", &options->baseline);
+  fill("junit", &options->junit);
+  fill("html", &options->html);
   return absl::OkStatus();
 }
 

@@ -29,7 +29,8 @@ std::string InvocationJson(const SweepOptions& options,
 // sweep had no last seed, also copies its budget, unless `options` has a
 // budget. A budget of runs includes the runs already made; a budget of time
 // starts again. Errors: kNotFound, kInvalidArgument.
-// Also copies the limits of time and memory that `options` does not have.
+// Also copies the limits of time and memory, the baseline and the paths of the
+// summaries that `options` does not have.
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options);
 
 // --seeds-from commit: derives the first seed from the current commit.

@@ -172,6 +172,7 @@ std::string KindText(const SweepOutcome& o, const ComparedKind& listed,
 // The verdict for a sweep in which nothing failed and every run has a verdict,
 // but something was not tested.
 std::string UntestedVerdict(const SweepOutcome& o) {
+  if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set held in no run";
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {
     return o.untested.size() == scenarios
@@ -273,6 +274,12 @@ std::vector<std::string> NotTested(const SweepOutcome& o) {
   for (const std::string& mutant : o.unreached) {
     texts.push_back(
         absl::StrCat(mutant, " was planted, but no run executed it"));
+  }
+  for (const auto& [setting, changed] : o.changed_settings) {
+    texts.push_back(absl::StrCat(
+        "`--set ", setting, "` held in ", o.sampled - changed, " of ",
+        o.sampled < o.tally->runs ? "the first " : "", Plural(o.sampled, "run"),
+        "; the swarm changed it to fit the drawn design"));
   }
   return texts;
 }

@@ -106,6 +106,18 @@ class Results(InScratch):
 
 
 class NotTested(InScratch):
+    def test_a_setting_that_the_swarm_always_changes_is_no_pass(self):
+        words = ["--swarm", "--model", "primary_backup", "--set",
+                 "cluster.groups=3", "--set", "run.length=2s", "--set",
+                 "run.length=1s"]
+        done = self.sweep(*words, "--runs", "2")
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("`--set cluster.groups=3` held in 0 of 2", done.stdout)
+        self.assertNotIn("`--set run.length", done.stdout)
+        self.assertEqual(self.sweep("--resume", self.latest()).returncode, 4)
+        done = house.wringer("run", *words, "--seed", "1", "--no-keep")
+        self.assertIn("`--set cluster.groups=3` does not hold", done.stderr)
+
     def test_runs_that_test_nothing_together_are_no_pass(self):
         path = self.write("reads.toml", house.READ_ONLY)
         done = self.sweep(path, "--seeds", "1..3")
@@ -143,6 +155,40 @@ class Stopped(InScratch):
 
 
 class Resume(InScratch):
+    def test_zero_runs_prepare_a_directory_for_shards(self):
+        done = self.sweep(self.tiny, "--for", "1s", "--runs", "0")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.sweep("--resume", done.stdout.strip(), "--shard", "1/2")
+        self.assertTrue(records(self.latest())[0])
+
+    def test_baseline_and_summaries_are_kept(self):
+        failing = [self.tiny, *MUTANT, "--seeds", "1..4"]
+        self.assertEqual(self.sweep(*failing).returncode, 1)
+        self.sweep(*failing, "--runs", "0", "--junit", self.path("j.xml"),
+                   "--html", self.path("p.html"), "--baseline", self.latest())
+        self.assertEqual(self.sweep("--resume", self.latest()).returncode, 0)
+        for name in ("j.xml", "p.html"):
+            self.assertTrue(os.path.exists(self.path(name)), name)
+
+    def test_a_baseline_is_never_the_sweep_itself(self):
+        self.sweep(self.tiny, "--runs", "1")
+        self.sweep(self.tiny, *MUTANT, "--seeds", "1..4", "--baseline",
+                   self.latest("findings.json"))
+        self.assertEqual(self.sweep("--resume", self.latest()).returncode, 1)
+
+    def test_a_guided_sweep_has_no_shards(self):
+        self.sweep("--swarm", "--guided", "--for", "0s")
+        for words in (["--shards", "2"], ["--shard", "1/2"]):
+            done = self.sweep("--resume", self.latest(), *words)
+            self.assertEqual(done.returncode, 2, done.stdout)
+
+    def test_the_newest_campaign_is_named_if_a_run_moved_latest(self):
+        self.sweep(self.tiny, "--runs", "1")
+        folder = os.path.basename(os.path.realpath(self.latest()))
+        house.wringer("run", self.tiny, *MUTANT, "--seed", "1", "--out",
+                      self.results)
+        self.assertIn(folder, self.sweep("--resume", self.latest()).stderr)
+
     def test_what_is_done_is_not_done_again(self):
         everything = [self.tiny, "--seeds", "1..20"]
         done = self.sweep(*everything, "--runs", "7")
@@ -311,6 +357,12 @@ class Kinds(InScratch):
 
 
 class Page(InScratch):
+    def test_the_command_covers_all_seeds_if_a_scenario_fixes_its_own(self):
+        self.write("fixed.toml", "seed = 7\n" + TINY)
+        self.sweep(self.folder, "--runs", "6")
+        with open(self.latest("report.html"), encoding="utf-8") as page:
+            self.assertIn("--seeds 1..5<", page.read())
+
     def test_the_page_has_each_kind_of_failure_and_its_command(self):
         page = self.path("out.html")
         done = self.sweep(self.tiny, *MUTANT, "--seeds", "1..3", "--html", page)
@@ -366,10 +418,9 @@ class ForCi(InScratch):
         self.assertIn("1 of 2 scenarios", done.stdout)
 
     def test_zero_runs_are_no_success(self):
-        for budget in (["--runs", "0"], ["--for", "0s"]):
-            done = self.sweep(self.tiny, *budget)
-            self.assertEqual(done.returncode, 4, done.stdout)
-            self.assertIn("0 runs", done.stdout)
+        done = self.sweep(self.tiny, "--for", "0s")
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("0 runs", done.stdout)
 
     def test_a_fault_that_never_bites_fails_the_self_test(self):
         fault = ('  { id = "f%d", at = "%dms", do = "disk-full", node = "n2", '

@@ -130,8 +130,7 @@ class Asks(unittest.TestCase):
             ["default"])
         self.assertEqual(len(offered), 3)
         for duration in offered:
-            # Checks only the parsing of the arguments: 0 runs are refused
-            # afterwards.
+            # Checks only the parsing of the arguments, and makes no run.
             done = wringer("sweep", "scenarios/smoke/", "--for", duration,
                            "--runs", "0")
             self.assertNotIn("--for", done.stderr)
