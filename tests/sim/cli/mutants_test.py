@@ -55,6 +55,12 @@ class ClassicBugs(unittest.TestCase):
                 self.assertEqual(code, 1)
                 self.assertEqual(clean["violations"], [])
                 self.assertFalse(clean["inconclusive"])
+                with open(path, encoding="utf-8") as file:
+                    if "--no-expect" not in file.read():
+                        continue
+                code, clean = verdict(path, "--set", "mutants=[]",
+                                      "--no-expect")
+                self.assertEqual(code, 0, clean)
 
 
 if __name__ == "__main__":
