@@ -50,6 +50,7 @@ std::optional<sim::Scenario> LoadOrComplain(
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario) {
   if (asked) return *asked;
+  if (scenario.capsule && scenario.seed) return *scenario.seed;
   const char* given = std::getenv("WRINGER_SEED");
   if (given != nullptr) {
     if (const auto seed = ParseSeed(given)) return *seed;

@@ -23,8 +23,8 @@ std::optional<sim::Scenario> LoadOrComplain(
 sim::ParseResult Load(const std::string& path,
                       const std::vector<std::string>& settings);
 
-// Returns the first seed that is given: `--seed`, WRINGER_SEED, or the seed in
-// the file. Otherwise returns a new random seed.
+// Returns the first seed that is given: `--seed`, the seed of a capsule,
+// WRINGER_SEED, or the seed in the file. Otherwise returns a new random seed.
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario);
 

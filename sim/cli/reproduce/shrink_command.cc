@@ -28,6 +28,7 @@
 #include "sim/explore/shrink/shrinker.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
+#include "sim/verdict/evidence.h"
 #include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/run_and_judge.h"
@@ -132,6 +133,8 @@ class ShrinkSession {
   sim::Sight JudgeOne(const sim::Scenario& scenario) const {
     const auto result = sim::Run(scenario, OptionsOf(scenario));
     if (!result.ok()) return {};
+    // A scenario without load would be inconclusive once the bug is fixed.
+    if (had_load_ && sim::CountLoad(*result).asked() == 0) return {};
     return SightOf(*result, Judge(scenario, *result), failure_);
   }
 
@@ -208,6 +211,7 @@ class ShrinkSession {
   StatusLine status_;
   std::int64_t first_real_ns_ = 0;
   bool closing_ = false;
+  bool had_load_ = false;  // a client made a call during the original load
   std::unique_ptr<sim::ParallelProber> prober_;
   const sim::Shrinker* shrinker_ = nullptr;
   sim::Failure failure_;
@@ -266,6 +270,7 @@ int ShrinkSession::FindFailure() {
                                    ProgramName(), " sweep`"));
     }
   }
+  had_load_ = sim::CountLoad(*result).asked() > 0;
   starts_ = {sim::Materialise(scenario_, *result),
              sim::WithPlannedFaults(scenario_, seed_), scenario_};
   return kHeld;

@@ -12,6 +12,7 @@ import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 import house
 
@@ -148,6 +149,12 @@ class Explain(Cli):
             self.assertIn(words, done.stdout)
         self.assertRegex(done.stdout, r"n\d +has entry \d+   <- sent by")
 
+    def test_the_seed_of_a_capsule_wins_over_the_environment(self):
+        capsule = self.capsule()
+        with mock.patch.dict(os.environ, WRINGER_SEED="77"):
+            done = self.wringer("replay", capsule)
+        self.assertIn("same verdict", done.stdout)
+
     def test_a_run_of_the_swarm_is_explained_by_its_seed(self):
         words = ["--swarm", "--model", "raft", "--seed", "1", "--set",
                  'mutants=["raft_truncates_always"]']
@@ -234,6 +241,13 @@ class Shrink(Cli):
                       "[expect]\nviolation"):
             self.assertIn(words, text)
         self.assertLess(len(text), 4000)
+
+    def test_the_saved_file_passes_when_the_bug_is_fixed(self):
+        small = self.path("small.toml")
+        self.wringer("shrink", "scenarios/mutants/wal_ack_before_sync.toml",
+                     "-o", small)
+        fixed = self.wringer("run", small, "--set", "mutants=[]", "--no-expect")
+        self.assertEqual(fixed.returncode, 0, fixed.stdout)
 
     def test_the_saved_file_expects_nothing_that_it_cannot_test(self):
         small = self.path("small.toml")
