@@ -11,7 +11,7 @@ namespace {
 
 using Table = std::array<std::uint32_t, 256>;
 
-// Table k: the CRC of a byte that k zero bytes follow.
+// Entry b of table k is the CRC of the byte b followed by k zero bytes.
 constexpr std::array<Table, 8> MakeTables() {
   std::array<Table, 8> tables = {};
   for (std::uint32_t byte = 0; byte < 256; ++byte) {
@@ -32,8 +32,7 @@ constexpr std::array<Table, 8> MakeTables() {
 
 constexpr std::array<Table, 8> kTables = MakeTables();
 
-// Looks up the four bytes of `word`, of which the first has `after` + 3 bytes
-// behind it.
+// Returns the CRC of the four bytes of `word` followed by `after` zero bytes.
 std::uint32_t Lookup(std::uint32_t word, std::size_t after) {
   return kTables[after + 3][word & 255] ^ kTables[after + 2][word >> 8 & 255] ^
          kTables[after + 1][word >> 16 & 255] ^ kTables[after][word >> 24];

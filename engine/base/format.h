@@ -4,11 +4,11 @@
 //   2   batches may have the operations kPutPart, kAddDecimal and kSetNewFields
 //       (engine/txn/batch.h); a leader may order the steps that build an index
 //       (engine/replica/index_builder.h)
-//   3   a batch that writes more than kMostWrittenBytes is refused, and all
-//       prepared parts together hold no more; a pin keeps
-//       new writers away while it waits for the old ones (engine/txn/pin.h); a
-//       transaction may have more than 16 groups; a large result of a session
-//       has its own record (engine/session/session_table.h)
+//   3   a batch that writes more than kMostWrittenBytes is refused. The same
+//       limit holds for all prepared transactions of a group together. A pin
+//       keeps new writers away while it waits for the old ones
+//       (engine/txn/pin.h). A transaction may have more than 16 groups. A large
+//       result of a session has its own record (engine/session/session_table.h)
 //
 // While a cluster is upgraded, some nodes run the old program and others the
 // new one, and all of them must execute every entry of the log alike. So the

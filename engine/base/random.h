@@ -62,16 +62,16 @@ class Distributions {
   }
   // True with probability `ppm` / 1,000,000.
   bool Chance(std::uint32_t ppm) { return Below(1'000'000) < ppm; }
-  // Exponential with the given mean, from an integer quantile table; at most
-  // about 17 times the mean. REQUIRES: mean >= 0.
+  // Exponentially distributed with the given mean. The result is less than 45
+  // times the mean. REQUIRES: mean >= 0.
   std::int64_t Exponential(std::int64_t mean);
 
  private:
   Derived& self() { return static_cast<Derived&>(*this); }
 };
 
-// -ln(1 - u) for u = bits / 2^64 in units of 2^-32, by table and linear
-// interpolation; monotone in `bits`, exact to 2^-20 below the last octave.
+// Returns -ln(1 - u) * 2^32 for u = bits / 2^64. It interpolates in a table, so
+// the logarithm has an error of up to about 2^-19. Monotone in `bits`.
 std::uint64_t ExponentialQuantile32(std::uint64_t bits);
 
 template <typename Derived>

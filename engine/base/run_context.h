@@ -47,7 +47,7 @@ class RunContext {
   std::array<MutantState, kMaxMutants> mutants{};
 };
 
-// Never null. Only for CurrentRun, which every mark and mutant calls.
+// Never null. It is declared here only so that CurrentRun can be inline.
 extern RunContext* current_run;
 
 inline RunContext& CurrentRun() { return *current_run; }

@@ -23,7 +23,7 @@ std::optional<std::string> Nearest(Slice word, const std::vector<Slice>& known);
 // `did you mean "NEAREST"?`, or `otherwise` if no word of `known` is near.
 std::string DidYouMean(Slice word, const std::vector<Slice>& known,
                        Slice otherwise);
-// `help`, after the question of DidYouMean if a word of `known` is near.
+// Returns `help`. If a word of `known` is near, puts `did you mean ...?` first.
 std::string WithSuggestion(Slice word, const std::vector<Slice>& known,
                            Slice help);
 

@@ -21,8 +21,8 @@ constexpr std::uint64_t kQueueTimer = 0;
 // The first pause before a retry on a locked key; later pauses double, up to
 // backoff_max. Transactions hold their locks for about two round trips.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
-// Under load, some key of a range may always be locked. So a query waits only
-// this often. Then its runner stops the writers (query_runner.h).
+// Under load, some key of a range may always be locked. So a query waits for
+// locks only this many times. Then it starts again with a pin (query_runner.h).
 constexpr std::uint32_t kQueryWaits = 4;
 
 // Returns an id that is unique across clients, restarts and sessions. It is
@@ -309,7 +309,8 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
                        const ClientReply& reply) {
   Pending& request = it->second;
   const Outcome outcome = reply.outcome;
-  // After a full disk the client asks the followers, whose refusal says less.
+  // After "no space" from the leader, the client asks the followers. Keep that
+  // reason, because their "not leader" would hide it.
   if (outcome != Outcome::kNotLeader ||
       request.last_refusal != Outcome::kNoSpace) {
     request.last_refusal = outcome;
@@ -358,8 +359,9 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   Retry(it, next, prompt);
 }
 
-// A session refuses a request that too many later ones have overtaken. If no
-// attempt of the request can still be executed, it may take a new number.
+// A session keeps only its newest results, and does not execute a request that
+// is older than these. So a request that has waited long for a lock gets a new
+// number. That is safe only if none of its attempts is open.
 Client::Requests::iterator Client::Renumber(Requests::iterator it) {
   constexpr std::uint64_t kMostOvertaken = 128;
   if (!it->second.open.empty() || it->second.client != client_ ||

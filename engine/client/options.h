@@ -40,8 +40,8 @@ struct ClientOptions {
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
   // Whether the model keeps sessions. If not, a write is sent only once.
   bool sessions = true;
-  // If true, reads that any replica may answer are sent before the session is
-  // open, so that a node without a majority can still answer them.
+  // If true, reads that any replica may answer do not wait for the session. So
+  // they work even if no majority is reachable to open a session.
   bool reads_before_session = false;
   // If not null, the client keeps its token here. Clients that share this map
   // count as one for the read level `session`. It must outlive them.

@@ -94,8 +94,8 @@ void QueryRunner::OnStep(const Completion& completion) {
       return GoOn();
     case txn::Pin::State::kRefused:
     case txn::Pin::State::kBroken:
-      // The locks may belong to a transaction that cannot end, and writers
-      // should not wait for that. So pins become rarer with each failure.
+      // A pin blocks writers, and it fails again and again if a transaction
+      // cannot end. So after each failure, wait more rounds for the next pin.
       pin_from_ = 2 * round_;
       return BeginAnew();
     case txn::Pin::State::kAsking:

@@ -30,8 +30,9 @@ MultiReadResult ItemsOf(query::Answer answer) {
   return result;
 }
 
-// Returns `asked` if it may need more copies than the level `usual`. Raft
-// answers a write of level k(n) only after a quorum has it, even if n is small.
+// Returns `asked` if it may need more copies than the level `usual`. Level k(n)
+// waits for n copies. It is never weaker than `quorum`, because Raft always
+// waits for a quorum too.
 std::optional<wire::WriteLevel> IfStronger(wire::WriteLevel asked,
                                            wire::WriteLevel usual) {
   using Kind = wire::WriteLevelKind;

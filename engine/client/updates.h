@@ -73,8 +73,8 @@ class Updates final : private env::TimerTarget {
   // in a later event. REQUIRES: `keys` is not empty and has no duplicates.
   void Run(OpId op, std::vector<std::string> keys, Decide decide, Done done);
   // Reads without writing. At level `strong`, all values are from one moment.
-  // If the values of one group are too many for one answer, the read fails with
-  // the reason kOk.
+  // If the values of one group do not fit into one answer, the read fails. Its
+  // reason is then kOk, because no node has refused it.
   void Read(OpId op, std::vector<std::string> keys, wire::ReadLevel level,
             Done done);
   // If this object sent the operation, handles the completion and returns true.

@@ -64,8 +64,8 @@ bool ConfigJudge::LeaseForbids(Nanos now, const View& view, NodeId primary,
         });
     if (forbids) {
       awaited_ = in_sync;
-      // The change is tried again with the next tick, which may be later than
-      // the end of a short lease.
+      // Renew no lease of a leaving member until the change is tried again.
+      // That is at the next tick, which may come after a short lease has ended.
       awaited_until_ =
           now + std::max(2 * options_.lease, options_.failover_after);
     }
@@ -156,7 +156,7 @@ std::optional<ConfigCommand> ConfigJudge::Propose(Nanos now, NodeId primary,
 
 bool ConfigJudge::GrantLease(Nanos now, const ConfigRequest& request,
                              const View& view) {
-  // An operator's appointment waits for the end of the lease.
+  // Do not renew the lease while an operator's appointment waits for its end.
   if (wish_ && !options_.shared_leases && wish_->primary != view.primary) {
     return false;
   }

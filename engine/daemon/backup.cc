@@ -64,7 +64,8 @@ absl::Status WriteFiles(
   const std::string data = folder + "/data.resp";
   int fd = -1;
   WR_RETURN_IF_ERROR(OnDisk(world, [&] { return Begin(folder, data, &fd); }));
-  // The node refuses writes below 256 MiB, so the backup stops before that.
+  // By default, the node refuses writes if less than 256 MiB of the disk are
+  // free. The backup must not cause that, so it leaves `keep` bytes free.
   const std::uint64_t free = FreeBytes(fd);
   const std::uint64_t floor = free > 256 * kMiB ? 256 * kMiB : 0;
   const std::uint64_t keep = std::min(320 * kMiB, (free + floor) / 2);

@@ -311,8 +311,8 @@ std::int64_t DataFolder::FirstStartMs() const {
 
 absl::Status DataFolder::KeepSplit(const std::string& split_at) {
   const std::string file = path_ + "/split_at";
-  // The checksum comes first, because the keys may be longer than ReadLine
-  // reads.
+  // ReadLine reads only the start of the file, and `split_at` may be longer. So
+  // the file begins with a checksum, and only that is compared.
   const std::string checksum = absl::StrCat(Crc32c(split_at), " ");
   const std::string first = ReadLine(file);
   if (absl::StartsWith(first, checksum)) return absl::OkStatus();

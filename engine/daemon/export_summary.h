@@ -45,7 +45,7 @@ struct ExportedGroup {
   std::uint64_t offset = 0;  // file offset of the group's commands
   std::uint64_t bytes = 0;
   std::map<OpId, YesVote> votes{};
-  // The node had acknowledged entries after `upto`, or may have, and lost them.
+  // True if the node may have lost entries after `upto` that it acknowledged.
   bool incomplete = false;
 };
 using ExportedGroups = std::map<GroupId, ExportedGroup>;

@@ -30,7 +30,7 @@ struct CommandLine {
   bool has_metrics = false;  // "" turns them off
   std::string log;
   std::string to;       // output file of the command `export`
-  bool retire = false;  // allows `export` to end the life of the node
+  bool retire = false;  // accept that the exported node never runs again
   // Options of the command `format`.
   std::uint32_t node = 1;
   std::string config;

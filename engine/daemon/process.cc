@@ -402,7 +402,8 @@ std::vector<gateway::GatewayHost::Member> Process::Nodes() {
       std::find_if(members.begin(), members.end(),
                    [](const Member& member) { return member.leads; });
   if (first == members.end()) {
-    // The leader's address is not known, but this node serves all commands.
+    // The leader's address is not known. Name this node instead, because any
+    // node accepts all commands.
     return {{.node = self_,
              .address = clients_->listens_on(),
              .leads = true,

@@ -1,4 +1,4 @@
-// A real node: one replica, the gateway in front of it, and the ports.
+// A real node: its replicas, the gateway in front of them, and the ports.
 //
 //   Redis clients ──> ClientServer ──> gateway ──> lanes ──┐ bus
 //   other nodes   <──────────────────────────────> Network ┤

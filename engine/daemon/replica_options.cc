@@ -149,7 +149,8 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   WR_RETURN_IF_ERROR(CheckModel(file, identity));
   WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
   options.cluster = identity.cluster;
-  // The leader raises the format once all nodes support the next one.
+  // Every group begins with the oldest log format. Its leader changes to a
+  // newer one when all nodes support that.
   options.born_format = kFirstFormat;
   if (file.format != 0) {
     options.newest_format = std::min(file.format, kNewestFormat);
@@ -169,7 +170,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.log.wal = file.wal;
   options.engine = settings::EngineOptionsOf(file.storage, file.wal);
   options.engine.directory = "/g2/data";
-  options.engine.journal = false;  // the replicated log is authoritative
+  options.engine.journal = false;  // the replicated log replaces it
   options.checkpoint_bytes = file.storage.memory.checkpoint_every;
   options.checkpoint_entries = file.replication.raft.snapshot_every;
   options.scrub = file.storage.scrub;
@@ -180,7 +181,8 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   // every few entries, so that their clients can write again while the next
   // entries are applied.
   options.limits.apply_slice_entries = 8;
-  // The gateway has a smaller limit for single values.
+  // A whole batch is the value of one request, so this limit must be high. The
+  // gateway has a smaller limit for single values.
   options.limits.value_bytes = gateway::kMostBatchBytes;
   if (file.model() == "quorum") WR_RETURN_IF_ERROR(SetQuorum(file, &options));
   return options;

@@ -118,7 +118,8 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   return absl::UnavailableError(absl::StrCat(to, ": ", error.message()));
 }
 
-// `restore` renames the folder of the deployment, with all that it contains.
+// Reports an error and returns true if a backup is inside the folder of the
+// deployment. `restore` renames that folder, and would then miss the backup.
 bool ComplainAboutInside(const Order& order) {
   const auto whole = [](const std::string& folder) {
     std::error_code error;
@@ -136,7 +137,8 @@ bool ComplainAboutInside(const Order& order) {
 }
 
 // Whether most nodes may have got their folder after the backup at `place`.
-// Only then can committed log entries of that backup have been replaced.
+// Only in that case may the cluster have replaced committed log entries that
+// the backup contains.
 bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
   const std::pair<Slice, Slice> parts = absl::StrSplit(place, '@');
   std::uint64_t unix_ms = 0;

@@ -146,7 +146,8 @@ class Changer {
     const bool changed = AwaitLeaders(
         kStepSeconds,
         [&](Slice group, const NodeState& leader, const DeployedNode& node) {
-          // An interrupted command may have removed and stopped that node.
+          // An earlier, interrupted command has already removed the leaving
+          // node, and may have stopped it. Do not make it a voter again.
           if (all && leader.RoleOf(leaving_->name, group).empty()) {
             repeated = true;
             return true;

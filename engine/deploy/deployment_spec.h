@@ -48,8 +48,8 @@ std::vector<std::string> HostsOf(const DeploymentSpec& spec);
 std::string PublicAddressOf(const DeploymentSpec& spec, Slice first,
                             std::uint32_t node);
 
-// True if other machines can reach "host:port". False for names of hosts: they
-// are looked up only when a node starts.
+// True if other machines can reach "host:port". Always false if the host is a
+// name and not an IP address, because this function does no DNS lookup.
 bool IsPublic(Slice address);
 
 }  // namespace wringer::deploy

@@ -15,7 +15,7 @@ Outcome Down(const Order& order) {
       order.Complain(absl::StrCat(node.name, ": ", state.unreachable));
       code = Outcome::kUnhealthy;
     }
-    // systemd would start a node again that has crashed, so disable it too.
+    // systemd restarts a crashed node. So disable it even if it does not run.
     if (state.pid == 0 && !(node.systemd && state.formatted)) continue;
     const absl::Status stopped = Stop(order.deployment, node);
     if (!stopped.ok()) {

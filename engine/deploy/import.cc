@@ -32,7 +32,7 @@ absl::Status Import(const Deployment& deployment, const DeployedNode& node,
                    commands.file));
   std::uint64_t executed = 0;
   if (!absl::SimpleAtoi(done, &executed)) return absl::UnavailableError(done);
-  // Some keys need two commands.
+  // A key may need several commands, so `executed` can be higher.
   if (executed >= commands.keys) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(
       "only ", executed, " of ", Counted(commands.keys, "key"), " imported"));
@@ -57,8 +57,8 @@ void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
   }
 }
 
-// The new cluster takes the current members as far as they are enough, because
-// the machines of replaced nodes may no longer exist.
+// The new cluster uses the current voters, because the machines of replaced
+// nodes may no longer exist. If they are too few, it uses the initial nodes.
 Roster NewRoster(const Order& order) {
   Roster roster{.nodes = order.roster.Voters(), .next = order.roster.next};
   if (roster.nodes.size() < order.first_nodes) {
@@ -94,7 +94,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   if (!moved.ok()) return order.Fail(moved.status());
   Order fresh = order;
   fresh.roster = NewRoster(order);
-  // At once, so that a repeated command uses the same machines.
+  // Save the roster now, so that a repeated command uses the same machines.
   const absl::Status saved = SaveRoster(order.spec.folder, fresh.roster);
   if (!saved.ok()) return order.Fail(saved);
   if (!moved->empty()) {
@@ -108,8 +108,9 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   for (const Commands& commands : files) {
     absl::Status done =
         absl::UnavailableError("the new cluster does not serve");
-    // The commands of a file may be repeated. That is not safe after -UNKNOWN:
-    // such a command could still take effect after a later file.
+    // After the error -TRYAGAIN, send the whole file again. After -UNKNOWN that
+    // is not safe: the first command could still take effect later, and
+    // overwrite the data of a later file.
     const auto imported = [&] {
       done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
       return !absl::StrContains(done.message(), "-TRYAGAIN");

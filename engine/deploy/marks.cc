@@ -19,7 +19,8 @@ std::string ServedPath(const Order& order) {
   return order.spec.folder + "/served";
 }
 
-// Beside the folder, because those commands rename the folder.
+// This file is beside the folder, because `rescue` and `restore` rename the
+// folder.
 std::string UnfinishedPath(const Order& order) {
   return order.spec.folder + ".unfinished";
 }
@@ -44,13 +45,13 @@ bool LockDeployment(const std::string& folder) {
 void NoteServed(const Order& order, const NodeState& state) {
   if (!state.served || order.spec.hosts.empty()) return;
   if (posix::ReadFile(ServedPath(order)).ok()) return;
-  // The next command tries again.
+  // An error is ignored, because the next command tries again.
   posix::ReplaceFile(ServedPath(order), "yes\n").IgnoreError();
 }
 
 std::optional<Refusal> CheckNeverServed(const Order& order) {
   if (!posix::ReadFile(ServedPath(order)).ok()) return {};
-  return Refusal{"this cluster has served, but no node is found with data",
+  return Refusal{"this cluster has served before, but no node has data now",
                  "check deployment.hosts and their order. To begin an empty "
                  "cluster, remove " +
                      ServedPath(order)};
@@ -79,8 +80,8 @@ bool ComplainAboutUnfinished(const Order& order) {
       posix::ReadFile(UnfinishedPath(order));
   if (!backups.ok()) return false;
   order.Complain(
-      "the data of this cluster is being replaced, and that is not complete",
-      absl::StrCat("to go on, which drops all writes since then: ",
+      "a `rescue` or `restore` of this cluster has not finished",
+      absl::StrCat("to finish it, and lose all writes since then: ",
                    order.CommandFor("down"), "; ",
                    order.CommandFor(backups->empty() ? "rescue" : "restore"),
                    *backups, ". To keep the cluster as it is, remove ",

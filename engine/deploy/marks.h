@@ -17,12 +17,13 @@ bool LockDeployment(const std::string& folder);
 
 // Remembers that a node on another machine has served, if `state` says so.
 void NoteServed(const Order& order, const NodeState& state);
-// Refuses to create an empty cluster if a node has served.
+// Returns a refusal if a node has served. A new, empty cluster would then hide
+// that the data is missing.
 std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
-// they first note which backups they restore; none while `rescue` still
-// collects the data.
+// they first write a note that lists the backups to restore. The list is empty
+// while `rescue` still collects the data.
 absl::Status NoteUnfinished(const Order& order,
                             const std::vector<std::string>& backups);
 void NoteFinished(const Order& order);

@@ -277,7 +277,8 @@ int PidOf(const std::string& folder) {
   const absl::StatusOr<std::string> lock = posix::ReadFile(folder + "/lock");
   int pid = 0;
   if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
-  // The order matters: the process may begin to exit between the two calls.
+  // Call RunsIn first. It returns false for a process that has just begun to
+  // exit, and IsExiting must then still notice that process.
   const bool runs = RunsIn(pid, folder);
   if (!IsExiting(pid)) return runs ? pid : 0;
   return WaitUntil(kPatienceSeconds, [pid] { return !IsExiting(pid); }) ? 0

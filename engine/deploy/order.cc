@@ -26,7 +26,9 @@ Outcome Order::Fail(const absl::Status& status) const {
 std::size_t Spare(const Order& order, std::size_t nodes) {
   const replication::QuorumOptions& copies = order.settings.replication.quorum;
   if (order.settings.model() == "raft") return (nodes - 1) / 2;
-  // Leaderless: assume the worst case, that all failed nodes own the same key.
+  // Leaderless: assume that all failed nodes store the same key. Reads and
+  // writes need max(w, r) of its n copies, and one of the w copies of a write
+  // must survive.
   return std::min(copies.n - std::max(copies.w, copies.r), copies.w - 1);
 }
 

@@ -27,10 +27,10 @@ struct Deployment {
   std::vector<NodeState> LookAtAll() const;
 };
 
-// Creates the folder of `node` and its certificates, as far as `state` lacks
-// them. The node joins the cluster of node `like`; if `like` is null, it starts
-// a new cluster. Set `lost` if the cluster already has data that this node
-// lacks.
+// Creates the folder of `node` and its certificates, if `state` says that they
+// are missing. The node joins the cluster of node `like`; if `like` is null, it
+// starts a new cluster. Set `lost` if the cluster already has data that this
+// node lacks.
 absl::Status PrepareFolder(const Deployment& deployment,
                            const DeployedNode& node, const NodeState& state,
                            const DeployedNode* like, bool lost);

@@ -8,7 +8,8 @@
 //   3. That backup is restored. The old folders are renamed, not deleted.
 //
 // Acknowledged writes are lost if only the lost disks had them. So the command
-// refuses to run while a majority of the nodes still has its data.
+// refuses to run while a majority of the nodes still has its data, unless a
+// witness blocks the election or an earlier `rescue` was interrupted.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -135,8 +136,9 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   return commands;
 }
 
-// A witness has no data, and votes only for a log that is as new as its own. So
-// it can block the election if the only replica with that log is lost.
+// True if all nodes run, but a witness seems to prevent an election. A witness
+// has no data, so it cannot lead. It votes only for a node whose log is as new
+// as its own, and the only such node may have lost its disk.
 bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
   const auto runs = [](const NodeState& state) { return state.pid != 0; };
   if (!order.settings.replication.raft.witness ||

@@ -293,7 +293,7 @@ Result ImportFile(const Task& task) {
         if (reply[0] != '-') {
           ++executed;
         } else if (error.empty() || error.starts_with("-TRYAGAIN")) {
-          // Any other error matters more: the caller repeats after TRYAGAIN.
+          // Prefer any other error to -TRYAGAIN, which makes the caller retry.
           error = std::string(reply);
         }
       }));
@@ -328,7 +328,7 @@ Result ExportNode(const Task& task) {
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
   Subprocess program{.words = {task.binary, "export", "--help"}};
-  // An older wringerd has no such flag.
+  // An older wringerd does not know --retire, so look for it in the help.
   const bool asks = absl::StrContains(RunProgram(program).out, "--retire");
   program.words = {task.binary, "export", "--data", task.folder, "--to", file};
   if (asks) program.words.push_back("--retire");

@@ -15,7 +15,8 @@
 //   stop FOLDER [systemd]     stops the node and waits for it
 //   order FOLDER ORDER        sends an admin command and returns the reply
 //   import FOLDER FILE        executes the commands in the file
-//   backup FOLDER             writes FOLDER/backup and waits for it
+//   backup FOLDER [PLACE]     writes FOLDER/backup and waits for it; with a
+//                             BackupPlace, only the changes after it
 //   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
 //   move FOLDER WHY           renames the folder if it exists; returns the new

@@ -15,8 +15,8 @@ namespace {
 
 constexpr int kServeSeconds = 30;
 
-// True if a running node has an old address of another node, and all running
-// nodes keep their own. A new address of a running node needs a restart.
+// True if a running node knows an old address of another node, and no running
+// node has moved. A running node needs a restart to change its own address.
 bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
                            const std::vector<NodeState>& states) {
   bool moved = false;
@@ -25,7 +25,8 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
     const std::string& members = states[i].options.members;
     const std::string own = nodes[i].name + "=" + PeerAddressOf(nodes[i]) + " ";
     if (!absl::StrContains(members + " ", own)) return false;
-    // The roster of this machine may be out of date.
+    // If the node knows another number of members, the roster on this machine
+    // may be out of date. Do not overwrite the node's list then.
     if (absl::c_count(members, '=') != std::ssize(nodes)) return false;
     moved |= members != nodes[i].options.members;
   }

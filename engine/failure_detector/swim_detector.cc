@@ -27,7 +27,7 @@ SwimDetector::SwimDetector(const DetectorOptions& options)
       random_(RandomKey(options.random_key, Purpose("swim"),
                         options.self.value())) {
   for (NodeId node : options_.members) {
-    // There is no news about the members yet.
+    // There is no news about a member yet, so count it as sent often enough.
     if (node != options_.self) {
       members_[node].times_told = tell_limit_;
       order_.push_back(node);

@@ -296,8 +296,8 @@ std::string Connection::ReadArguments(const CommandInfo& command,
 
 void Connection::AddToRun(const CommandInfo& command) {
   const RequestLimits& limits = gateway_->options.limits;
-  // Fast path for a plain SET that is not the first operation of the run. The
-  // first one is excluded: if it stays alone, it needs no batch.
+  // Fast path: encode a SET without options directly as part of a batch. Skip
+  // this for the run's first operation: if it stays alone, it needs no batch.
   const bool is_put = command.id == CommandId::kSet && parser_.size() == 3 &&
                       run_.ops > 0 && !gateway_->options.leaderless &&
                       parser_[1].size() <= limits.key_bytes &&

@@ -123,7 +123,7 @@ struct Gateway {
         cluster(gateway_cluster),
         cursors(gateway_env->clock) {}
 
-  GatewayOptions options;  // only `password` and `users` change
+  GatewayOptions options;  // only `password`, `users` and `config` change
   env::Env* const env;
   GatewayHost* const host;
   Cluster* const cluster;

@@ -173,8 +173,8 @@ class Renames final : public KeyTask {
     return moved.value->size();
   }
 
-  // A time to live that this run has set stays relative, because the leader's
-  // clock determines the expiry time.
+  // The expiry time for the renamed key. If this run has set it as a duration,
+  // return that duration: the leader's clock must decide when it begins.
   Op::End EndOf(const std::string& key, const txn::Version& version) const {
     const auto given = given_.find(key);
     if (given != given_.end() && now_ + given->second == version.expires) {

@@ -4,9 +4,9 @@
 // There are several lanes to keep session records small: each command rewrites
 // its session's whole record, including all unacknowledged answers.
 //
-// The operations of one connection may use different lanes (shortcuts.h). So
-// all lanes share their tokens: a read of level `session` sees all that any
-// lane has written or read.
+// With one group, the operations of a connection may use different lanes
+// (shortcuts/shortcuts.h). So the lanes then share their tokens: a read of
+// level `session` sees all that any lane has written or read.
 #ifndef WR_ENGINE_GATEWAY_LANES_H_
 #define WR_ENGINE_GATEWAY_LANES_H_
 

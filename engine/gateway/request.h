@@ -41,7 +41,7 @@ struct RequestLimits {
 
 // SETRANGE, INCRBYFLOAT and HSETNX. Inside MULTI they are operations of log
 // format 2 (engine/base/format.h). Outside MULTI they read first and then write
-// (key_tasks.h), so that they also work during an upgrade.
+// (key_tasks.h), so that they also work while a cluster still has format 1.
 inline bool IsUpdate(resp::CommandId id) {
   return id == resp::CommandId::kSetrange ||
          id == resp::CommandId::kIncrbyfloat || id == resp::CommandId::kHsetnx;

@@ -39,7 +39,9 @@ void Run::Add(int protocol, Request request) {
   // bytes. So a run has at most one such write, and the value always fits.
   complete |= request.needs_absence() ||
               (request.writes() && request.ops.front().returns);
-  // Independent commands must not exceed txn::kMostWrittenBytes together.
+  // A batch that writes more than txn::kMostWrittenBytes is refused as a whole.
+  // A short command such as APPEND may write a value of the maximum size, so
+  // end the run before such commands can reach that limit.
   for (const Op& op : request.ops) {
     rewrites += op.kind != Op::Kind::kPut && op.kind != Op::Kind::kDelete &&
                 !txn::OnlyReads(op);

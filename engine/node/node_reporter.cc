@@ -37,7 +37,8 @@ bool Contains(const Nodes& nodes, NodeId node) {
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const Nodes& wanted, bool joint) {
   if (!leader.voters_next.empty()) return std::nullopt;
-  // A demoted member becomes a voter again automatically when it catches up.
+  // A demoted member has lost its disk. It counts as a voter here, because it
+  // gets its vote back automatically when it has the data again.
   const Nodes voters = Joined(leader.voters, leader.demoted);
   const Nodes joining = Without(wanted, voters);
   const Nodes leaving = Without(voters, wanted);
@@ -99,8 +100,9 @@ void NodeReporter::Report() {
   }
 }
 
-// After a restart of the whole cluster no node has rows. Then the members of
-// group 1 find its leader through their own replicas, and tell the others.
+// `rows_` is in memory only, so it is empty on all nodes after a restart of the
+// whole cluster. A member of group 1 then finds the manager among the voters
+// that its replica knows. The other nodes get the rows from its answers.
 Nodes NodeReporter::Managers() const {
   Nodes nodes = options_.directory;
   const auto moved = rows_.find(kClusterGroup);

@@ -100,8 +100,8 @@ void ShardManager::Begin() {
     client_ = std::make_unique<client::ShardedClient>(options, &env_, answers);
     client_->Start();
   }
-  // All members from the start options may have left, so use the current
-  // voters.
+  // The initial members of group 1 may all have been replaced, so give the
+  // client the current voters.
   client_->directory().SetNodes(directory_->status()->voters);
   if (shard::Replaces(options_.balancer)) {
     replacer_.emplace(options_, &env_, client_.get());

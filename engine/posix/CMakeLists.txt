@@ -1,6 +1,6 @@
 find_package(Threads REQUIRED)
 
-# Without the event loop and OpenSSL, for `wringer deploy`.
+# `wringer deploy` links this part, which needs no event loop and no OpenSSL.
 wringer_library(
   engine_posix_calls
   SOURCES address.cc errors.cc small_files.cc

@@ -75,7 +75,7 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   // Unwinds every fiber, oldest first. No fiber runs afterwards.
   void UnwindFibers();
 
-  // Calls `handler` in the next turn.
+  // Calls `handler` after the caller has returned, in this turn or the next.
   void Post(absl::AnyInvocable<void()> handler);
   // Calls `target` once, at the end of this turn. REQUIRES: `target` is not
   // registered yet in this turn. Call Forget() before `target` is destroyed.

@@ -103,7 +103,7 @@ void Network::Send(NodeId from, NodeId to, std::string bytes) {
 }
 
 void Network::DeliverLocal() {
-  // Messages sent by the receivers wait for the next turn.
+  // Messages that the receivers send now wait for the next DeliverLocal.
   std::deque<LocalMessage> messages;
   messages.swap(local_);
   for (LocalMessage& message : messages) {

@@ -29,7 +29,7 @@ class Fd {
   int fd_;
 };
 
-// Calls open(2). Only its owner may read a file that this call creates.
+// Calls open(2). If that creates the file, only the file's owner may read it.
 Fd OpenFile(const std::string& path, int flags);
 // Returns the first `most` bytes of the file.
 absl::StatusOr<std::string> ReadFile(const std::string& path,
@@ -39,7 +39,8 @@ absl::Status WriteAll(int fd, Slice bytes, Slice what);
 // Makes a file or a folder durable.
 absl::Status SyncPath(const std::string& path);
 
-// Who owns a file that root writes. The folder may be that of a service.
+// Who owns a file that root writes. kOfFolder gives it to the owner of the
+// folder, so that a service that runs as that user can read it.
 enum class Owner : std::uint8_t { kOfFolder, kThisUser };
 // Replaces the file atomically: readers see the old or the new text, also after
 // a power loss. Only the file's owner may read it.

@@ -64,7 +64,7 @@ class Socket final : private Watcher, private TurnEnd {
   void SetReading(bool reading);
   // Sends the remaining data, then closes.
   void CloseWhenSent();
-  // Closes in the next turn, without sending the remaining data.
+  // Drops output(), and closes when the loop next ends a turn.
   void Close();
   bool closed() const { return fd_ < 0; }
 

@@ -19,8 +19,8 @@ constexpr char kText = '\2';
 constexpr char kAfterTexts = '\3';
 constexpr std::size_t kNumberBytes = 16;
 constexpr std::size_t kMostTextBytes = 64;
-// A text ends with 0x00 kEnd, which sorts before every continuation of the
-// text.
+// A text ends with the bytes 0x00 and kEnd. So it sorts before every longer
+// text that begins with it.
 constexpr char kEnd = '\1';
 constexpr char kAfterEnd = '\2';
 

@@ -116,8 +116,8 @@ struct IndexUse {
   std::string name;
   std::vector<shard::KeyRange> places{};  // ascending, no overlap
 };
-// Chooses the most selective index for `page`. Returns nullopt if no index
-// helps. `at` is the log index of the state that is read.
+// Chooses the index that probably finds the fewest candidates for `page`, or
+// nullopt if none helps. `at` is the log index of the state that is read.
 std::optional<IndexUse> ChooseIndex(const std::vector<Index>& indexes,
                                     const Page& page, LogIndex at);
 

@@ -14,7 +14,7 @@ namespace {
 // share a log entry.
 constexpr Nanos kPause = 5 * kMillisecond;
 // Limit for the keys that are proposed together. It must exceed what clients
-// can write while they are committed, or expired values pile up.
+// can write until the proposal is committed, or expired values pile up.
 constexpr std::size_t kMostBytesAtOnce = 2 << 20;
 // Limit for one log entry. A replica sends no heartbeats while it executes one.
 constexpr std::size_t kMostKeysInEntry = 500;

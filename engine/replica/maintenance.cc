@@ -62,8 +62,9 @@ bool Maintenance::NearlyFull() const {
   return env_->files->FreeBytes() < options_.reserve_bytes();
 }
 
-// Usually the amount of writes makes work due. But now only deletions are
-// accepted, and they are too small for that.
+// Forces checkpoints, to free space. Usually a checkpoint starts after enough
+// bytes were written. But a nearly full disk accepts little more than
+// deletions, and they are too small to reach that limit.
 void Maintenance::MakeRoom() {
   LogIndex done;
   while (!stopped_ && NearlyFull()) {
@@ -72,7 +73,8 @@ void Maintenance::MakeRoom() {
       done = applier_->applied().index;
       room_due_ = true;
       work_.WakeOne();
-      // Work that lacks space may need the next round, so do not wait for it.
+      // Wait until the work is done, unless it failed for lack of space: it may
+      // need the space that the next forced checkpoint frees.
       while (!stopped_ && (room_due_ || (engine_->HasWork() && !no_space_))) {
         env_->fibers->Sleep(kRoomEvery / 10);
       }
@@ -224,8 +226,8 @@ void Maintenance::Report(std::uint64_t keep) {
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.
   if (term.value() == 0) return;
-  // Some of the log stays, so that a replica that lags a little needs no
-  // snapshot.
+  // Even on a nearly full disk some of the log may stay, so that a replica that
+  // lags a little needs no snapshot.
   const LogIndex at_least = making_room_
                                 ? DropLimit(upto, options_.checkpoint_bytes / 4)
                                 : LogIndex{};

@@ -47,8 +47,8 @@ struct Parts {
   std::unique_ptr<DetectorLink> detector;  // null: no failure detector
   std::unique_ptr<Maintenance> maintenance;
   // Only for models with a log.
-  std::unique_ptr<ConfigMachine> config_machine;  // members of the config
-  std::unique_ptr<ConfigMember> config_member;    // group only
+  std::unique_ptr<ConfigMachine> config_machine;  // null in a data group
+  std::unique_ptr<ConfigMember> config_member;    // null in a data group
   std::unique_ptr<Applier> applier;
   std::unique_ptr<KeyReader> reader;
   std::unique_ptr<Expirer> expirer;

@@ -111,7 +111,7 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   start.incarnation = recovery.incarnation;
   // Earlier replicas of this group may have run in this process with the same
   // entropy, so add the number of those replicas. Multiply it by two, because
-  // models use the lowest bit for something else.
+  // models use the lowest bit to tell an empty disk from an old copy.
   start.entropy = parts.env->entropy + 2 * std::uint64_t{parts.options.former};
   if (parts.env->trace->on(Component::kNode)) {
     parts.env->trace->Log(

@@ -179,7 +179,8 @@ void Replica::BuildIndex(const std::string& name) {
 void Replica::Order(wire::OpKind kind, std::string value) {
   wire::ClientRequest request;
   request.command.kind = kind;
-  // The highest epoch: key ownership is checked when the entry is executed.
+  // Use the highest shard epoch, so that the command is never refused for an
+  // old shard table. Its execution still checks that the group owns the keys.
   request.command.epoch = ShardEpoch(~ShardEpoch::rep{0});
   request.command.value = std::move(value);
   request.write_level = capabilities().default_write;

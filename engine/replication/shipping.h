@@ -2,9 +2,9 @@
 // may be sent next, and up to where the two logs agree.
 //
 // There are three states, as in etcd's raft (package tracker). Probing: one
-// message at a time until the follower agrees with its `prev`. Streaming: up
-// to a window of messages. Snapshot: the follower is being rebuilt, and no
-// entries are sent.
+// message at a time until the follower confirms that it has `prev`, the entry
+// before those in the message. Streaming: up to a window of messages. Snapshot:
+// the follower is being rebuilt, and no entries are sent.
 #ifndef WR_ENGINE_REPLICATION_SHIPPING_H_
 #define WR_ENGINE_REPLICATION_SHIPPING_H_
 

@@ -215,8 +215,8 @@ void BindTable(const DocValue& value, const Place& place, void* object,
       ReportUnknown(entry, value, place, log);
     }
   }
-  // Bind in the order of the schema, so that a profile is read before the keys
-  // that override it.
+  // Bind in the order of the schema. A key such as the network's `profile` sets
+  // several members, so it must be read before the keys that override them.
   for (const Field& field : place.table.fields) {
     if ((field.kinds & place.kinds) == 0) {
       continue;

@@ -70,7 +70,8 @@ std::optional<std::string> FieldText(const Field& field, const void* object,
     return text;
   }
   const auto text = field.write(object);
-  // A fault must have a time or a trigger, even if it is the default.
+  // "at" is the time of a fault. Write it even if it is the default, because a
+  // fault without a time or a trigger is invalid.
   const bool needed = all || field.required || field.key == "at";
   if (!needed && text == field.write(standard)) return std::nullopt;
   return text;

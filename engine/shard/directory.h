@@ -83,7 +83,8 @@ class Directory {
   // Replaces the stored members of `row.group` by `row`. False if they have
   // changed since `row` was read (the versions differ).
   bool SetMembers(GroupMembers row);
-  // While paused, the balancer starts no splits, moves or merges.
+  // While paused, the balancer starts no splits, moves or merges, and no
+  // replacement of a member begins.
   bool paused() const { return paused_; }
   void set_paused(bool paused) { paused_ = paused; }
   // Tag of the last change; 0: nothing was ever changed.

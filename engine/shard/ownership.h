@@ -89,10 +89,10 @@ class Ownership {
   // the latest move.
   ShardEpoch Since(Slice key) const { return At(key)->second.epoch; }
 
-  // Executes `change`, but does not touch records. After kDone the caller adds
-  // the records of an import and calls SetContents, or removes records for a
-  // drop and calls Emptied when none are left. If the status is not kDone,
-  // nothing has changed.
+  // Executes `change` on the intervals; nothing changes unless it returns
+  // kDone. The caller changes the records. After an import, it adds them and
+  // calls SetContents. After a drop, it removes some, and calls Emptied when
+  // none are left.
   ChangeResult::Status Apply(const Change& change);
   // Closes a range to new transactions, because it cannot be frozen yet. False
   // if it was closed already. REQUIRES: Apply(a freeze of it) would be kDone.

@@ -90,7 +90,8 @@ std::string Table::SplitPoint(Slice middle) const {
   const KeyRange& keys = Find(middle).keys;
   const std::uint32_t first = SlotOfRoutingKey(keys.begin);
   const std::uint32_t slot = SlotOfRoutingKey(middle);
-  // Even if the first slot alone holds more than half, split after it.
+  // A slot is never divided. If `middle` is in the shard's first slot, split
+  // after that slot, so that the lower shard is not empty.
   const std::string at = FirstOfSlot(std::max(slot, first + 1));
   return !at.empty() && keys.Contains(at) ? at : keys.begin;
 }

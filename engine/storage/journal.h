@@ -1,6 +1,6 @@
 // The journal that a storage engine keeps of its batches, on engine/wal.
 //
-//   Journal journal(options, env);
+//   Journal journal(keep, options, directory, env);
 //   journal.Open(base, replay, &report);       // boot: batches after `base`
 //   journal.Append(batch, seq, durability);    // then apply the batch
 //   journal.DropBefore(end);                   // once a checkpoint covers it

@@ -26,8 +26,8 @@ struct MultiRead {
   std::string end{};           // excluded; empty: no upper bound
   std::uint32_t limit = 1000;  // maximum number of keys of a range
   // Set when a range moves to another group. The read then returns only the
-  // records that were written after this log index, including deletions, but
-  // counts all records. It also works for keys that the group no longer serves.
+  // keys that were written or deleted after this log index, because the others
+  // were copied before. It also works for keys that the group no longer serves.
   std::optional<LogIndex> moving_after{};
   bool operator==(const MultiRead&) const = default;
 };
@@ -47,8 +47,8 @@ struct MultiReadResult {
   std::vector<ReadItem> items;
   bool more = false;
   std::string next{};  // if `more`: the first key not returned
-  // With `moving_after`: how many records there are before `next`, and their
-  // digest (engine/shard/change.h).
+  // With `moving_after`: the number and the hash of all keys that were read,
+  // even those not returned (Contents in engine/shard/change.h).
   std::uint64_t count = 0;
   std::uint64_t digest = 0;
   bool operator==(const MultiReadResult&) const = default;

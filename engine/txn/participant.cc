@@ -100,7 +100,8 @@ absl::StatusOr<StepResult> Participant::Prepare(
   if (result.failed.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }
-  // Prepared writes stay in memory, so their sum has a limit too.
+  // Prepared writes stay in memory, so their total size is limited. kLocked
+  // makes the client retry, when other transactions may have ended.
   if (step.part.format >= 3 &&
       prepared_bytes_ + BytesOf(record) > kMostWrittenBytes) {
     return StepResult{.vote = Vote::kLocked};

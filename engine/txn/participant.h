@@ -18,8 +18,8 @@
 // hold. All other steps change nothing.
 //
 // The answer to a decision only says whether the decision has ended a prepared
-// part. A pin that conflicts with locks is prepared anyway, but the answer is
-// kLocked until these locks are released.
+// part. A pin (pin.h) that conflicts with locks is prepared anyway, to keep new
+// writers out. Its answer is kLocked until these locks are released.
 //
 // Three rules make a transaction atomic:
 //

@@ -23,7 +23,7 @@ namespace wringer::wal {
 // Random id chosen when a WAL is created, so that recovery never accepts
 // records of another WAL.
 using WalId = StrongInt<struct WalIdTag>;
-// Segments are numbered from 1. A number is never reused.
+// Segments are numbered from 1, in the order of their creation.
 using SegmentNumber = StrongInt<struct SegmentNumberTag>;
 
 inline constexpr std::uint64_t kSegmentMagic = 0x314745534c415257;  // WRALSEG1

@@ -54,7 +54,7 @@ struct RecordPlace {
   Lsn end{};               // LSN after the record
 };
 
-// Receives the records and the damage in order. Must not yield.
+// Receives the records and the damage in order, on the fiber of RecoverWal.
 class RecordSink {
  public:
   virtual ~RecordSink() = default;

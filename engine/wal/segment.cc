@@ -149,7 +149,7 @@ absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
       std::mismatch(stored.begin(), stored.end(), bytes.begin()).first -
       stored.begin());
   if (equal == bytes.size()) return absl::OkStatus();
-  // Direct I/O writes whole sectors.
+  // Begin at the start of a sector, because direct I/O writes whole sectors.
   const std::size_t skip =
       equal -
       std::min<std::size_t>(equal, (offset + equal) % device.logical_sector);

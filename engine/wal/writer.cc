@@ -189,9 +189,9 @@ void WalWriter::WaitForMore() {
     if (options_.delay > 0) env_->fibers->Sleep(options_.delay);
     return;
   }
-  // Do not wait before an action, because records cannot share its sync. An
-  // action also does not update `sync_time_`. So after one slow sync, every
-  // election vote (which is an action) would wait.
+  // Do not wait before an action, because records cannot share its sync.
+  // Waiting would also delay elections: storing a vote is an action, and
+  // actions do not update `sync_time_`, so one slow sync would delay all votes.
   if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;

@@ -132,7 +132,8 @@ absl::Status DecodeCommand(Slice bytes, CommandView* command);
 std::string WithTime(Slice command, std::int64_t time);
 
 // An expired value is replaced by a tombstone with this tag, which identifies
-// the write that expired. Operation numbers are below 2^63.
+// the write that expired. Operation numbers are below 2^63, so the highest bit
+// is free.
 inline OpId ExpiredTag(OpId value) {
   return OpId(value.value() | std::uint64_t{1} << 63);
 }

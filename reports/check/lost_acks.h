@@ -2,7 +2,7 @@
 //
 // A write W counts as lost only if one of these facts proves it. "Older
 // version" means a version whose write had returned before W was called.
-//   - At the end, an authoritative replica holds an older version.
+//   - At the end, an authoritative replica (history.h) holds an older version.
 //   - A compare-and-set, called after W returned, replaced an older version.
 //   - Another acknowledged write of the key has the same log index as W, but a
 //     different term.

@@ -15,10 +15,10 @@ namespace wringer::reports {
 // One line of the answer, for one measure of Comparison::best.
 struct Answer {
   std::string measure;    // "write, median"
-  std::string cell;       // "lsm"; "no difference" if all have the same median
+  std::string cell;       // "lsm"; "all equal" if no design is better
   std::string value;      // "1.2 ms"
   std::string against{};  // "38 % less than btree (34 % to 41 %)"
-  bool clear = false;     // the interval does not contain zero
+  bool clear = false;     // true if it wins clearly (Difference::clear)
   std::string load{};     // for example "count 1000"; see loads.h
 };
 std::vector<Answer> AnswersOf(const Comparison& comparison);
@@ -27,8 +27,7 @@ std::vector<Answer> AnswersOf(const Comparison& comparison);
 std::string Headline(const Comparison& comparison);
 
 // Returns "Best trade-offs: a; b. ...", with the designs of Front(). Returns an
-// empty string if Front() has only one design, or all designs that meet the
-// conditions.
+// empty string if Front() has only one design, or all of SafestCells().
 std::string TradeOffs(const Comparison& comparison);
 
 // Describes the cells (designs) that cannot be recommended, each with the

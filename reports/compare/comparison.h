@@ -1,10 +1,11 @@
 // A comparison of designs under equal conditions, as plain data. Every output
 // of `wringer compare` is made from it.
 //
-// A cell is one design. All cells have runs of the same seeds, in the same
-// order. So the n-th runs of two cells are a pair with the same workload and
-// the same planned faults. Differences are computed pair by pair, so the
-// influence of the seed cancels out.
+// An axis is a scenario key that the comparison varies. A cell is one design: a
+// combination of one value from each axis. All cells have runs of the same
+// seeds, in the same order. So the n-th runs of two cells are a pair with the
+// same workload and the same planned faults. Differences are computed pair by
+// pair, so the influence of the seed cancels out.
 #ifndef WR_REPORTS_COMPARE_COMPARISON_H_
 #define WR_REPORTS_COMPARE_COMPARISON_H_
 
@@ -41,8 +42,9 @@ struct ComparedRun {
   // Why the cluster did not recover after the last fault; empty if it did. This
   // is not a bug if the faults exceeded the design's tolerance.
   std::string dead{};
-  // The first service level in [expect] that the run did not meet or could not
-  // measure; empty if there is none.
+  // The first service level (a target in the scenario's [expect], such as a
+  // latency limit) that the run did not meet or could not measure; empty if
+  // there is none.
   std::string unmet{};
   bool unmeasured() const { return unmet.find(": not measured") != unmet.npos; }
   // True if the longest write outage lasted until a client's timeout. The
@@ -112,7 +114,8 @@ bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
 // True if the cell meets all needs, and no run had a defect, ended with a dead
-// cluster or missed a service level. At least one run has measured all levels.
+// cluster or missed a service level. Also, at least one run must have measured
+// all service levels.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
 // True if `b` loses acknowledged writes under all classes of faults under which
 // `a` does, and under at least one more.

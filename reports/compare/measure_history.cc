@@ -14,7 +14,7 @@ namespace {
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::int64_t kAll = 1'000'000;
 
-// Reads, writes or scans of the load.
+// The answers to one kind of operation: reads, writes or scans.
 struct Stream {
   Histogram latency;
   std::int64_t answers = 0;  // answers before the load ended

@@ -25,7 +25,8 @@ std::int64_t SquareRoot(std::int64_t n) {
 }
 
 // The greatest k for which n tosses of a coin show fewer than k heads with a
-// probability of at most 2.5 %.
+// probability of at most 2.5 %. A run is like a toss: it is below the true
+// median with a probability of one half.
 std::size_t CoinsBelow(std::size_t n) {
   constexpr std::size_t kExact = 60;  // 2^60 outcomes fit into 64 bits
   if (n > kExact) {
@@ -190,7 +191,9 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
     std::erase_if(unbeaten, beaten_by(front));
     if (std::erase_if(front, beaten_by(unbeaten)) == 0) break;
   }
-  // Cells that beat each other in a cycle stay, but not those below the cycle.
+  // Cells may beat each other in a cycle, and then none of them is unbeaten.
+  // Remove a cell if another one beats it, directly or through others, and is
+  // not in a cycle with it.
   const std::vector<std::size_t> left = front;
   const auto with_all_above = [&](std::size_t cell) {
     std::vector<std::size_t> above = {cell};

@@ -14,8 +14,8 @@
 // Applications, chapter 8).
 //
 // With several groups, an outage or a loss in any group counts. The formula
-// adds up the groups, but never gives more than if any set of nodes shared a
-// group.
+// adds up the groups. As an upper limit, it uses the result for one group that
+// has all nodes.
 //
 // Error: the formula assumes that nodes fail independently. In data centres a
 // large share of failures comes in bursts (Ford et al., Availability in

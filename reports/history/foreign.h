@@ -1,9 +1,8 @@
-// A history that another tool recorded. It has no tags and no reported log
-// positions (witnesses), and values may repeat.
+// A history that another tool recorded. Unlike a History (history.h), it has no
+// tags and no log positions, and the same value may be written twice.
 //
-// Times are positions in the file, so no two events have the same time, unless
-// the format says otherwise. Nanoseconds are kept only for display. Values are
-// interned texts.
+// Times are positions in the file, so no two events have the same time.
+// Nanoseconds are kept only for display. Values are interned texts.
 #ifndef WR_REPORTS_HISTORY_FOREIGN_H_
 #define WR_REPORTS_HISTORY_FOREIGN_H_
 

@@ -92,8 +92,9 @@ struct Moment {
 //
 // Operations took effect in the order of (index, sub). `index` is the index in
 // the replicated log; for a read, it is the last entry that the read saw. `sub`
-// is the position inside that entry, or kAfterAll for reads. `term` is only
-// displayed.
+// is the position inside that entry, or kAfterAll for reads. A shard can move
+// to another group, which has another log. So the upper bits of `index` hold
+// the epoch of the key's last move.
 struct Witness {
   static constexpr std::uint32_t kAfterAll =
       std::numeric_limits<std::uint32_t>::max();
@@ -116,8 +117,8 @@ struct Operation {
   // Meaningless unless Observes().
   Tag observed_tag = kInitialTag;
   Tag expected_tag = kInitialTag;     // cas only: must match the current tag
-  std::uint64_t written_digest = 0;   // put, cas: digest of the new value
-  std::uint64_t observed_digest = 0;  // digest of the value seen, if found
+  std::uint64_t written_digest = 0;   // put, cas: hash of the new value
+  std::uint64_t observed_digest = 0;  // hash of the value seen, if found
   std::uint64_t call_seq = 0;
   std::uint64_t return_seq = kNeverSeq;  // kNeverSeq iff outcome is kUnknown
   std::int64_t call_ns = 0;
@@ -173,7 +174,8 @@ inline std::int64_t EndNs(const Operation& op) {
   return op.return_ns == kNeverNs ? op.call_ns : op.return_ns;
 }
 
-// A delete that found no value is recorded as kGet, but counts as a write.
+// A delete that found no value changed nothing, so it is recorded as kGet. It
+// still has a write level, and is not a read.
 inline bool IsRead(const Operation& op) {
   return op.kind == OpKind::kGet && op.write_asked == WriteLevel::kNone;
 }

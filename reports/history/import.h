@@ -35,7 +35,8 @@ struct ImportOptions {
   // If it is not given: nil, or "" for strings.
   std::optional<std::string> initial{};
   // For jepsen-edn and -json. False: a read that returns nil may have seen any
-  // value, as in Knossos. True: it saw that there was no value.
+  // value, as in Knossos (Jepsen's checker). True: it saw that there was no
+  // value.
   bool nil_read_is_absent = false;
 };
 

@@ -100,7 +100,8 @@ class LogImporter {
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kOk && read) call->value = op->value;
     if (type != EventType::kFail) return added;
-    // A cas that failed with an error did not compare anything.
+    // If the line repeats [old new], the cas was refused. If it has an error
+    // text instead, the cas compared nothing and is dropped.
     if (op->kind == ForeignKind::kCas && Arguments(value, op)) {
       call->kind = ForeignKind::kRefusedCas;
     } else {

@@ -19,8 +19,8 @@ enum class Phase : std::uint8_t { kFaultStart, kFaultStop, kCall, kReturn };
 
 struct Event {
   std::int64_t ns = 0;
-  // Orders events with equal `ns`. When a client gives up, the event has no
-  // number, so it sorts last.
+  // Orders events with equal `ns`. A client that gives up has no return_seq, so
+  // that event comes last.
   std::uint64_t seq = kNeverSeq;
   Phase phase = Phase::kCall;
   std::uint32_t index = 0;  // index of the operation or the fault

@@ -1,4 +1,4 @@
-// Sorts by a key, so that the key is written once and not for both sides.
+// Sorts by a key, so that the caller need not write a comparison of two items.
 #ifndef WR_REPORTS_HISTORY_SORT_BY_H_
 #define WR_REPORTS_HISTORY_SORT_BY_H_
 

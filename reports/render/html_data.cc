@@ -65,8 +65,8 @@ std::string Columns::Packed() const {
   return absl::Base64Escape(out);
 }
 
-// A number for each party: the index of a node + 1, or kFirstClient + the
-// number of a client, or 0 for any other party.
+// A number for each sender or receiver in Scene::parties: 1 + the index of a
+// node, or kFirstClient + the number of a client, or 0 for any other party.
 std::vector<std::uint64_t> PartyNumbers(const RunReport& r) {
   constexpr std::uint64_t kFirstClient = 1'000;
   std::vector<std::uint64_t> numbers;

@@ -34,7 +34,7 @@
 // from the previous row.
 //
 //   ops   call time (delta) | duration | client
-//         | kind + 4 outcome + 16 retried | key | node + 1, 0: none
+//         | kind + 4 * outcome + 16 * retried | key | node + 1, 0: none
 //         | id (zigzag delta) | version seen
 //   msgs  sent (delta) | latency + 1, 0: lost | from | to | kind
 //         | first (zigzag delta from the last row of the same kind) | count

@@ -229,7 +229,7 @@ std::string RunText(const CheckedRun& run, const RunTextOptions& options,
                     " excused: ", report.stuck_because, "\n");
   }
   for (const auto& [bug, reached] : report.planted) {
-    if (reached == 0) continue;  // `lines` has a warning
+    if (reached == 0) continue;  // `report.lines` already warns of this
     absl::StrAppend(&out, "  planted   ", bug, " (line reached ",
                     CountText(reached), "x)\n");
   }

@@ -60,7 +60,7 @@ std::vector<std::int32_t> PlacesOf(const History& history,
 
 // Returns the time at which the client got an answer or gave up, or `end_ns` if
 // it did neither.
-template <typename Call>  // Operation or Scan
+template <typename Call>  // Operation, Scan or Transaction
 std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
   return call.return_ns == kNeverNs ? std::max(end_ns, call.call_ns)
                                     : call.return_ns;
@@ -69,7 +69,7 @@ std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
 ReportOperation Converted(const Operation& op, std::int32_t node,
                           std::int64_t end_ns) {
   ReportOperation out;
-  // The preload happens before time 0, but the report begins at time 0.
+  // The initial data is written (preloaded) before the report's time 0.
   out.call_ns = std::max<std::int64_t>(0, op.call_ns);
   out.end_ns = std::max<std::int64_t>(0, EndOf(op, end_ns));
   out.id = op.op_id;
@@ -124,7 +124,7 @@ class RolesOfNode {
 
   void Add(const RoleEvent& event) {
     switch (event.kind) {
-      case NodeEventKind::kUp:  // some of its replicas may serve already
+      case NodeEventKind::kUp:  // keeps `roles_`: replicas may already serve
         state_ = up_;
         break;
       case NodeEventKind::kDown:
@@ -281,7 +281,7 @@ Buckets BucketsOf(const History& history, std::int64_t end_ns,
       1000, end_ns / static_cast<std::int64_t>(count) + 1);
   result.list.resize(count);
   std::vector<Histogram> latency(count);
-  // `call` is an operation or a scan.
+  // `call` is an operation, a scan or a transaction.
   const auto add = [&](const auto& call, bool reads) {
     const std::int64_t ended = EndOf(call, end_ns);
     // Preload operations ended before time 0.

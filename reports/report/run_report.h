@@ -43,7 +43,7 @@ struct Violation {
   bool excused = false;
 };
 
-// An operation of a client. Kept to 64 bytes, because a run has hundreds of
+// An operation of a client. Keep it small, because a run has hundreds of
 // thousands of them.
 struct ReportOperation {
   enum Kind : std::uint8_t { kGet, kPut, kDelete, kCas };
@@ -130,7 +130,7 @@ struct ReportFault {
 
   // Only for the HTML page:
   std::string title{};  // "n2 loses power"
-  std::string past{};   // "n2 lost power", as a cause
+  std::string past{};   // "n2 lost power": to name it as a cause
   std::vector<std::int32_t> nodes{};
   std::string outcome{};  // the effect in words, or why there was none
 

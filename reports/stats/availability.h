@@ -15,8 +15,8 @@
 // answered operations can miss an outage: in ten seconds without writes,
 // perhaps only eight operations fail. For this reason time is measured as well.
 // An outage is an interval longer than Service::patience() in which clients
-// waited and none got an answer. If one answer comes between two outages, only
-// its own latency counts as served time.
+// waited and none got an answer. A successful answer ends an outage, but the
+// next outage may begin at the same moment.
 #ifndef WR_REPORTS_STATS_AVAILABILITY_H_
 #define WR_REPORTS_STATS_AVAILABILITY_H_
 
@@ -56,7 +56,7 @@ struct Tally {
   std::uint32_t OkPerMillion() const;
 };
 
-// An operation or a scan, as its client saw it.
+// An operation, a scan or a transaction, as its client saw it.
 struct ClientCall {
   std::int64_t call_ns = 0;
   std::int64_t return_ns = 0;  // kNeverNs: the client still waits

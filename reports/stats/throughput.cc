@@ -30,7 +30,7 @@ std::optional<Throughput> WorstThroughput(const History& history,
   constexpr std::int64_t kSecondNs = 1000000000;
   std::int64_t first = load.to;
   std::vector<std::int64_t> answers;
-  const auto add = [&](const auto& call) {  // Operation or Scan
+  const auto add = [&](const auto& call) {  // Operation, Scan or Transaction
     if (!load.Holds(call.call_ns)) return;
     first = std::min(first, call.call_ns);
     if (call.outcome == Outcome::kOk) answers.push_back(call.return_ns);

@@ -156,7 +156,8 @@ class ForeignTxnChecker {
     std::uint32_t first = 0;  // for lists: index in ForeignTxns::elements
     std::uint32_t count = 0;
     // True if the read contradicts an earlier step of its transaction. That
-    // violates every level above read committed, so the read needs no rw edges.
+    // already violates every level above read committed. Only these levels use
+    // rw edges, so the read gets none.
     bool internal = false;
   };
   // What a transaction has read and written of one key, up to the current step.
@@ -644,7 +645,8 @@ class ForeignTxnChecker {
     }
   }
 
-  // The committed transactions; each other one is there without steps.
+  // Converts the transactions for FindSerialOrder. Those that were not
+  // committed get no reads and writes, but stay, so that indexes do not change.
   // REQUIRES: no anomaly that serializability forbids was found.
   std::vector<RegisterTxn> RegisterTxns(
       const std::vector<TxnTimes>& times) const {
@@ -668,8 +670,9 @@ class ForeignTxnChecker {
     return txns;
   }
 
-  // Tries the serial levels that no cycle refutes, the strongest first: its
-  // search is the fastest, and its order is valid for the others too.
+  // Searches for a serial order at each serializable level that no anomaly has
+  // violated yet. The strongest level comes first, because its search is the
+  // fastest, and an order for it is valid for the weaker levels too.
   void SearchOrders(const std::vector<TxnTimes>& times) {
     constexpr std::pair<TxnLevel, Anomaly> kSerial[] = {
         {TxnLevel::kStrict, Anomaly::kG2Realtime},

@@ -1,4 +1,5 @@
-// Isolation levels, and which anomalies each of them forbids.
+// An isolation level says how concurrent transactions may affect each other.
+// Each level is defined by the anomalies that it forbids.
 //
 // The names follow Adya ("Weak Consistency", 1999) and Elle. Transaction B
 // depends on A if B overwrote a version that A wrote (ww), B read a version

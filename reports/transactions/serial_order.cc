@@ -13,7 +13,7 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
-// How many transactions are tested for being free, before the search branches.
+// How many transactions Choose() tests with IsFree() before it gives up.
 constexpr std::size_t kLookAhead = 64;
 constexpr std::size_t kMostFailed = 2'000'000;  // limits the memory
 constexpr std::size_t kMostLeft = 6;
@@ -95,7 +95,7 @@ class Search {
   struct Node {
     std::uint32_t previous = 0;  // in the list of transactions that are left
     std::uint32_t next = 0;
-    int awaited = 0;  // transactions that must come before, and are left
+    int awaited = 0;  // unplaced transactions that must come before it
     std::vector<std::uint32_t> later{};
     std::vector<Write> writes{};
     Hash hash{};
@@ -131,8 +131,10 @@ class Search {
            });
   }
 
-  // A write delays other writes until its version has been read. That does no
-  // harm if it has no readers, or if they had to wait for this transaction
+  // A transaction is "free" if placing it next excludes no valid order. After
+  // its write, other writes of the key must wait until the new version has been
+  // read. That does no harm if the version has no readers, or if the
+  // transaction also reads the key: then the other writes had to wait for it
   // anyway.
   static bool IsFree(const Node& node) {
     return absl::c_all_of(node.writes, [](const Write& write) {

@@ -125,7 +125,7 @@ class TransactionChecker {
     }
   }
 
-  // Gives numbers to the transactions that were committed.
+  // Numbers the committed transactions, which are the nodes of the graph.
   void Number() {
     std::vector<bool> seen(txns_.size(), false);
     const auto see = [&](KeyId key, Tag tag) {
@@ -236,7 +236,8 @@ class TransactionChecker {
   // Checks only tags of transactions, because other tags may belong to plain
   // writes.
   void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
-    if (access.reads && access.seen == access.replaced) return;  // as a read
+    // AddEdges checks a version that was also read.
+    if (access.reads && access.seen == access.replaced) return;
     if (WriterOf(access.key, access.replaced) == kNoTxn &&
         recorded_.contains(access.replaced)) {
       NeverCommitted(txn, access.key, access.replaced, "replaced");
@@ -302,7 +303,7 @@ class TransactionChecker {
   const History& history_;
   const std::vector<Transaction>& txns_;
   const TxnLevel level_;
-  // Hash tables are only looked up, never iterated.
+  // Hash tables are never iterated, so their order cannot change the output.
   absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // index in txns_
   absl::flat_hash_set<Tag> recorded_;     // transactions whose writes are known
   absl::flat_hash_set<Tag> running_;      // they may have written any key
@@ -362,7 +363,8 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   results->back().promised = level.has_value();
   results->push_back(CheckSums(history));
   results->push_back(CheckFencing(history));
-  // Below snapshot isolation, transactions may overwrite each other.
+  // Below snapshot isolation, transactions may overwrite each other. So the
+  // last two checks are promised only from that level on.
   for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
     (*results)[i].promised = level >= TxnLevel::kSnapshot;
   }

@@ -219,7 +219,7 @@ def parse_arguments():
     parser.add_argument("--build", action="append", required=True,
                         metavar="NAME=BINARY")
     parser.add_argument("--swarm-seeds", type=int, default=0,
-                        help="compare so many scenarios of the swarm, too")
+                        help="how many scenarios of the swarm to compare")
     parser.add_argument("scenarios", nargs="*")
     arguments = parser.parse_args()
     # Names may contain '=', paths do not.

@@ -57,7 +57,7 @@ std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
   return "";
 }
 
-// Sweeps if the flags fit together.
+// Runs the sweep, unless its flags contradict each other.
 int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
   if (sweep.last_seed && sweep.seeds_from_commit) {
     return Complain("--seeds and --seeds-from cannot be combined");

@@ -1,5 +1,5 @@
-// What the declarations of all commands share, and the command line of sweep,
-// score, doctor, corpus and bisect. The commands get plain options.
+// Helpers that declare commands and their flags. Also declares the flags of
+// sweep, score, doctor, corpus and bisect. The commands get plain options.
 #ifndef WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 #define WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 

@@ -90,10 +90,11 @@ struct SweepOptions {
   std::vector<std::string> scenarios;
   SwarmFlags swarm;
   std::uint64_t first_seed = 1;
-  std::optional<std::uint64_t> last_seed;  // unset: until a budget ends, or 100
-  std::optional<std::int64_t> real_ns;     // --for
-  std::optional<std::uint64_t> runs;       // --runs
-  int workers = 0;                         // 0: one for each core
+  // Unset: the sweep ends with --for or --runs, or else after 100 seeds.
+  std::optional<std::uint64_t> last_seed;
+  std::optional<std::int64_t> real_ns;        // --for
+  std::optional<std::uint64_t> runs;          // --runs
+  int workers = 0;                            // 0: one for each core
   std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
   // A run that takes longer counts as hung. Unset: the limits of the scenarios.
   std::optional<std::int64_t> run_ns;
@@ -197,9 +198,9 @@ struct QueryOptionsCli {
 
 // Options for running the nodes of a scenario as real processes.
 struct DeployOptions {
-  std::string verb;                   // plan | up | status | restart | down
+  std::string verb;                   // plan, up, status, down, ...
   std::string scenario;               // with a [deployment] table
-  std::vector<std::string> nodes;     // only these
+  std::vector<std::string> nodes;     // chosen nodes, or backup folders
   std::vector<std::string> settings;  // --set KEY=VALUE
   std::string binary;  // path of wringerd; empty: from this build
 };

@@ -18,15 +18,15 @@
 namespace wringer::cli {
 namespace {
 
-// The file that gets the text for `path` first. A regular file is replaced
-// atomically, so that readers never see half of it. Devices, pipes and links
-// are written to directly.
+// Returns the file to write for `path`. For a regular or new file, that is a
+// temporary file which is renamed later, so that readers never see half of the
+// text. For a device, a pipe or a link, it is `path` itself.
 std::string FirstTargetOf(const std::string& path) {
   std::error_code error;
   const auto there = std::filesystem::symlink_status(path, error);
   const bool replace = !std::filesystem::exists(there) ||
                        std::filesystem::is_regular_file(there);
-  // With the process id, the name is not that of a file of the user.
+  // The name has the process id, so that no file of the user is overwritten.
   return replace ? absl::StrCat(path, ".", ::getpid(), ".tmp") : path;
 }
 
@@ -102,7 +102,8 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
     return false;
   }
   // Do not open `path` itself, so that an existing file is kept until the new
-  // content is ready. A link may name a file that does not exist yet.
+  // content is ready. ENOENT is accepted, because `path` may be a link to a
+  // file that does not exist yet.
   const std::string target = FirstTargetOf(path);
   const bool writable =
       target == path ? ::access(path.c_str(), W_OK) == 0 || errno == ENOENT

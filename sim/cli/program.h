@@ -44,7 +44,7 @@ std::string Plural(std::uint64_t n, Slice noun);
 std::string ShellQuoted(const std::string& word);
 // " --set a=b --set 'c=d e'", for a command line that the user may paste.
 std::string SetFlags(const std::vector<std::string>& settings);
-// The same as arguments of a program.
+// Appends the same flags to `words`, as separate arguments without quotes.
 void AppendSetFlags(const std::vector<std::string>& settings,
                     std::vector<std::string>* words);
 

@@ -102,7 +102,7 @@ void StatusLine::Show(const std::string& line) {
   if (hidden_) return;
   shown_ns_ = elapsed_ns();
   if (!live_) return Err(line + "\n");
-  // A line that wraps could not be erased.
+  // Cut the line so that it does not wrap, because kErase erases only one row.
   const int widest = reports::Style().width;
   const int columns = Columns(STDERR_FILENO);
   const int width = columns == 0 ? widest : std::min(columns, widest);

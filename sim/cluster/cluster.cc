@@ -32,7 +32,8 @@ void MarkRestored(DurableImage* image) {
   }
 }
 
-// The node that the meta cell at `path` names; kNoNode if there is none.
+// Returns the node whose id is stored in the meta cell at `path`
+// (log_store/meta_cell.h); kNoNode if there is none.
 NodeId OwnerOf(const DurableImage& image, const std::string& path) {
   constexpr std::uint64_t kBytes = log_store::kMetaCopyBytes;
   const std::string bytes = image.Read(path).value_or("");
@@ -44,8 +45,8 @@ NodeId OwnerOf(const DurableImage& image, const std::string& path) {
   return kNoNode;
 }
 
-// Whether `node` has replicas on its `own` disk, and each of them would find
-// the meta cell of another node on the `foreign` disk.
+// True if `node` would notice that it got the `foreign` disk instead of its
+// `own`: each of its replicas would find the id of another node there.
 bool RefusesDisk(NodeId node, const DurableImage& own,
                  const DurableImage& foreign) {
   bool refuses = false;
@@ -60,7 +61,7 @@ bool RefusesDisk(NodeId node, const DurableImage& own,
 
 constexpr std::uint32_t kPatientAttempts = 20;
 
-// Returns the number of clients besides those of the workload: one for
+// Returns the number of clients that are not part of the workload: one for
 // preloading and final reads, and one for the ShardOperator.
 std::uint32_t ExtraClients(const Scenario& scenario,
                            const ClusterOptions& options) {

@@ -110,7 +110,7 @@ class Cluster final : public FaultTarget,
   // and holds the same data. In leaderless models, all owners of a key must
   // hold the same version.
   bool Converged() const;
-  // See Design::WitnessOf.
+  // The node that votes and stores no data; kNoNode if there is none.
   NodeId Witness() const;
   // Whether the replicas of `group` on `nodes` have applied the same log index
   // and hold the same data. For models with a log.

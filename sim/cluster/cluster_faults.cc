@@ -82,8 +82,8 @@ DeathReport Cluster::Kill(NodeId node, Death death,
                           const PowerLossChoice& choice) {
   DeathReport report;
   SimNode* process = FindProcess(node);
-  // A node that is down boots, and dies before its first step. So its disk and
-  // the oracles see what they see when a start is interrupted.
+  // If the node is already down, boot it and kill it before its first step. For
+  // its disk and the oracles, that looks like an interrupted start.
   const bool was_up = Up(node);
   if (!was_up) Boot(process);
   // A read-only file system must be mounted again before the process can

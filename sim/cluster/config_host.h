@@ -1,4 +1,4 @@
-// The host m1 of the scripted (not replicated) config service.
+// Runs the "scripted" config service, which has only one node, named m1.
 //
 // The state of this service is never lost. While m1 is down, the service just
 // does not answer.

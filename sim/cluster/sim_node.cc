@@ -72,7 +72,8 @@ void SimNode::Boot() {
   }
   for (auto* const replicas : {&options.replicas, &options.spares}) {
     for (replica::ReplicaOptions& one : *replicas) {
-      // See ClusterSpec::upgrade.
+      // With ClusterSpec::upgrade, the first boot runs the old program, which
+      // knows no newer log format.
       const bool is_old = runtime_.incarnation() == Incarnation{1};
       if (is_old) one.newest_format = one.born_format;
     }

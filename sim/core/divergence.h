@@ -5,7 +5,7 @@
 // window between the last equal mark and the first differing one. Repeat both
 // runs, each with a WindowRecorder; then CompareWindows() finds the event.
 //
-//   Window w = *FirstDifference(TrailOf(a), TrailOf(b));
+//   EventWindow w = *FirstDifference(TrailOf(a), TrailOf(b));
 //   WindowRecorder left(w), right(w);    // rerun with each as an observer,
 //   ... RunUntil(...) until left.full()  // stop early when full
 //   Divergence d = CompareWindows(left, right);

@@ -27,7 +27,8 @@ T* Enlarged(T* array, std::size_t count) {
 }  // namespace
 
 void EventQueue::Grow() {
-  // Grow by a twentieth: a pending event then takes at most 80 bytes.
+  // A large slab grows by only a twentieth, so that little memory is unused: a
+  // pending event then takes at most 80 bytes.
   constexpr EventIndex kFirst = 128;
   constexpr EventIndex kDoubling = 4096;
   EventIndex wanted = kFirst;

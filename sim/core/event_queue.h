@@ -14,7 +14,7 @@
 // to the earliest of these events, so that the others go to the lowest possible
 // levels. The links between events are in a separate array that fits into the
 // CPU cache, so that a walk along a slot can prefetch the records. Schedule and
-// cancel are O(1), cancelling leaves no tombstone, popping is O(levels
+// cancel are O(1), and a cancelled event is freed at once. Popping is O(levels
 // crossed).
 //   Varghese, Lauck: Hashed and Hierarchical Timing Wheels (SOSP 1987),
 //   scheme 7, with bitmaps instead of ticking.

@@ -3,7 +3,7 @@
 // A fiber waits in one of three ways: parked until Unpark, asleep until a
 // deadline of the node's clock, or blocked until a true time (a disk request).
 // Exactly one event resumes it, and this event is bound to the incarnation.
-// Sleeping and waking change only the fiber itself, no table.
+// The fiber itself stores how it waits, so a wait updates no table.
 #ifndef WR_SIM_CORE_NODE_FIBERS_H_
 #define WR_SIM_CORE_NODE_FIBERS_H_
 

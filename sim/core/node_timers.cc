@@ -58,7 +58,8 @@ void NodeTimers::Reschedule() {
       armed.push_back(index);
     }
   });
-  // Equal deadlines give equal times, so the timers stay in order.
+  // Timers with equal deadlines have equal times, so ForEach found them in the
+  // order of arming. A stable sort keeps that order.
   std::stable_sort(armed.begin(), armed.end(),
                    [queue](EventIndex a, EventIndex b) {
                      return queue->deadline(a) < queue->deadline(b);

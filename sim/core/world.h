@@ -87,7 +87,7 @@ class World : public RunContext {
     }
     return queue_.IdOf(queue_.AddUnchecked(spec));
   }
-  // O(1), leaves no tombstone. False if the event has run, was cancelled or
+  // O(1); frees the event at once. False if the event has run, was cancelled or
   // never existed.
   [[gnu::always_inline]] bool Cancel(EventId id) {
     const EventIndex index = queue_.Find(id);

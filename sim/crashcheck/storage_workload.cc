@@ -131,7 +131,8 @@ storage::EngineOptions TinyEngineOptions(const std::string& engine,
   options.engine = engine;
   options.directory = "/data";
   options.journal = journal;
-  // After the header, records fill three sectors: a power loss can tear them.
+  // A segment has three sectors for records after its header, so that a power
+  // loss can leave only a part of a record.
   options.wal.segment = 8192 + 3 * 512;
   options.checkpoint_bytes = 400;
   options.lsm.memtable_bytes = 400;

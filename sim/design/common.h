@@ -38,8 +38,9 @@ bool LeasesHold(const Scenario& s, Ppm bound);
 
 // ---- expectations -----------------------------------------------------------
 
-// The expectations of a design that loses nothing if copies are synced and
-// reads go through the log. RowsOf selects those that apply to a scenario.
+// The expectations of a design that loses nothing if its copies are synced:
+// three for the read levels, and one for unsynced copies. RowsOf selects those
+// that apply to a scenario.
 struct StrictRows {
   const Expectation* strong;
   const Expectation* lease;   // reads under a lease

@@ -1,11 +1,11 @@
 // What a design promises under each class of faults, as data.
 //
 // Each file of sim/design has one or more rows for its model, with one cell per
-// fault class. A cell lists the properties that MAY be violated under faults of
-// that class. The cells decide what a run must satisfy unless its scenario
-// specifies this, and the report prints them. An empty cell is a guarantee that
-// every sweep checks. For every other cell, a stored scenario shows the
-// violation.
+// FaultClass. (The column "orders" is kConfig: the commands of an operator.) A
+// cell lists the properties that MAY be violated under faults of that class.
+// The cells decide what a run must satisfy unless its scenario specifies this,
+// and the report prints them. An empty cell is a guarantee that every sweep
+// checks. For every other cell, a stored scenario shows the violation.
 #ifndef WR_SIM_DESIGN_EXPECTATION_H_
 #define WR_SIM_DESIGN_EXPECTATION_H_
 

@@ -166,8 +166,7 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
         "a healthy primary would be replaced; several heartbeats "
         "are usual");
   }
-  // A scenario with lease reads may need such a long lease, so do not warn
-  // then.
+  // Warn about a long lease only without lease reads, because they may need it.
   if (pb.lease >= pb.failover_timeout && !WantsLeases(s)) {
     diagnostics->Warning(absl::StrCat(kAt, "lease"),
                          absl::StrCat("the lease ", DurationText(pb.lease),
@@ -273,8 +272,9 @@ Design::Expectations SyncRows(const Scenario& s) {
 
 // ---- when the cluster must recover ------------------------------------------
 
-// With `forgetful`, members that run but may not vote count as lost. They stop
-// no primary that is already in office.
+// Explains why the config service cannot appoint a primary, or returns "" if it
+// can. With `forgetful`, its members that run but may not vote count as lost.
+// This is optional, because the current primary can serve without their votes.
 std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;
@@ -659,7 +659,8 @@ bool PrimaryBackup::CanSpareLost(const Scenario& s,
   if (!IsFenced(s) || view == nullptr || WritesWaitForAll(s)) return false;
   const std::size_t left = Remaining(state.Replicas(), state).size();
   if (pb.ack == AckRule::kSync && pb.degrade == DegradeRule::kBlock) {
-    // A replica that is not in sync may be about to join the set.
+    // Writes wait for every in-sync replica, and any other replica may be about
+    // to join them. So no replica may be lost.
     return left == state.Replicas().size();
   }
   const WriteLevelSpec& level = s.workload.levels.write;

@@ -35,8 +35,8 @@ constexpr DesignFacts kQuorumFacts = {
     .real_processes = true,
 };
 
-// Pauses and slow disks do not change a clock, so the node reads the correct
-// time when it continues.
+// Pauses and slow disks are in the fault class kClocks, but they do not change
+// a clock. The node reads the correct time when it continues.
 bool ClockStaysTrue(const Scenario&, FaultKind kind) {
   return kind == FaultKind::kPause || kind == FaultKind::kSlowDisk;
 }

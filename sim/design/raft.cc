@@ -293,12 +293,13 @@ class Raft final : public Design {
         return false;
       }
     }
-    // The witness may know of entries that only the lost nodes have.
+    // The witness may know of entries that only the lost nodes have. It then
+    // votes for none of the remaining nodes.
     return !s.replication.raft.witness || WhyNoService(s, state).empty();
   }
 
-  // A leader that receives nothing must step down, and a voter that receives
-  // nothing must not depose the leader.
+  // A leader that receives nothing must step down (check_quorum). A voter that
+  // receives nothing must not force new elections (pre_vote).
   bool WithstandsOneWayLinks(const Scenario& s) const override {
     return s.replication.raft.pre_vote && s.replication.raft.check_quorum;
   }

@@ -65,7 +65,8 @@ void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
       mix.transfer + mix.multi + mix.pair + mix.lock > 0) {
     risk->loses |= BitOf(FaultClass::kNone);
   }
-  // These transactions read keys that they do not write.
+  // These transactions read keys that they do not write. So two of them may
+  // both commit, although each missed the write of the other (write skew).
   if (isolation == txn::Isolation::kSnapshot && mix.multi + mix.pair > 0) {
     risk->stale |= Risk::kWriteSkew;
   }
@@ -97,7 +98,7 @@ Risk RiskOf(const Scenario& scenario) {
   if (copies && AcknowledgesAlone(scenario.workload.levels.write)) {
     risk.loses |= kFailover;
   }
-  // All nodes may lose their power at once.
+  // More copies do not help here, because all nodes may lose power at once.
   if (!KeepsDurableWrites(scenario.storage, design.facts().has_log)) {
     risk.loses |= BitOf(FaultClass::kPowerLoss);
   }

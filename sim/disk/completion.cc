@@ -145,8 +145,9 @@ void SimDisk::ForgetUnit(Inode& file, const FileUnit& unit) {
   if (!unit.is_write()) --file.size_units;
 }
 
-// Removes from the log the units for which `covered` returns true, because they
-// are on the media now. Processes them in order, so the last size change wins.
+// Removes from the undo log the units for which `covered` returns true, because
+// they are on the media now. Processes them in order, so the last size change
+// wins.
 void SimDisk::PersistIf(Inode& file,
                         absl::FunctionRef<bool(const FileUnit&)> covered) {
   std::size_t left = 0;

@@ -1,6 +1,6 @@
-// Simulates a crash: splits the log into units, chooses the survivors according
-// to the profile's ordering rules, undoes the other units, and damages the
-// sectors that were being written.
+// Simulates a crash: lists the persist units (inode.h), chooses the survivors
+// according to the profile's ordering rules, undoes the other units, and
+// damages the sectors that were being written.
 #include <algorithm>
 #include <limits>
 #include <set>

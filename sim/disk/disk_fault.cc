@@ -118,7 +118,8 @@ void SimDisk::ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high) {
   std::erase_if(file.damages, [&](MediaDamage& damage) {
     if (damage.offset >= high || damage.offset + damage.length <= low)
       return false;
-    // A write to another part of the sector writes the wrong bytes again.
+    // The damage ends only when all wrong bytes are replaced. A write to
+    // another part of the sector stores them again unchanged.
     if (low <= damage.wrong_low) {
       damage.wrong_low = std::max(damage.wrong_low, high);
     } else if (high >= damage.wrong_high) {

@@ -42,8 +42,8 @@ struct IoFault {
   DiskOp op = DiskOp::kRead;
   std::string path;               // matches paths that contain it
   std::uint64_t skip = 0;         // matching operations to let pass first
-  std::uint64_t count = 1;        // times to fire; 0: for ever (sticky)
-  std::uint32_t ppm = 1'000'000;  // of the matching operations
+  std::uint64_t count = 1;        // times to fire; 0: for ever
+  std::uint32_t ppm = 1'000'000;  // chance to fire on a matching operation
   // The call never returns, instead of failing: its fiber waits until the node
   // dies. For kRead, kWrite, kSync and kMetadata.
   bool hangs = false;

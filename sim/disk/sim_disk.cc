@@ -116,8 +116,9 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
 }
 
 // With `size_before_tail`, the part of an append that fills the last page is a
-// write of its own, and its size does not wait for it. This holds for unsynced
-// pages too, because a real system may write them back at any time.
+// write of its own, and the new file size may become durable without it. This
+// holds for unsynced pages too, because a real system may write them back at
+// any time.
 void SimDisk::WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes) {
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t page_end = PagesFor(size) * kPageBytes;

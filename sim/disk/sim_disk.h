@@ -47,6 +47,7 @@ class DiskHost {
   virtual ~DiskHost() = default;
   virtual Nanos Now() const = 0;  // true time
   // Calls disk->OnFlusher() once, at `at`. Replaces an earlier scheduled call.
+  // The flusher is the kernel's background task that writes unsynced changes.
   virtual void ArmFlusher(SimDisk* disk, Nanos at) = 0;
   virtual void DisarmFlusher() = 0;
 };
@@ -280,7 +281,7 @@ class SimDisk {
     InodeId inode;     // ... of this file (0: none) ...
     std::uint64_t low = 0;
     std::uint64_t high = 0;  // ... that touch [low, high)
-    InodeId directory;       // a directory sync without journal
+    InodeId directory;       // the directory that is synced; 0: none
     Fate fate = Fate::kOk;
     bool flush = false;
     bool commit = false;
@@ -309,7 +310,8 @@ class SimDisk {
                     UnitSeq seq);
   UnitSeq TakeSeq(std::uint64_t n);
   void LogSize(Inode& file, std::uint64_t old_size, std::uint64_t new_size);
-  // Ends a truncate-and-rewrite when the file is closed.
+  // Call it when the file is closed. If it was truncated to zero and written
+  // again, applies DiskProfile::replace_forces_data to these writes.
   void SealRewrite(Inode& file);
   void NoteDirty(Inode& file);
   void NoteChange() {

@@ -358,8 +358,9 @@ absl::Status SimFileSystem::SyncDirectoryUpTo(Slice path, UnitSeq upto) {
 
 std::uint64_t SimFileSystem::FreeBytes() const {
   SimDisk* const disk = view_->disk;
-  // A node that finds less than its reserve refuses writes. It gets no error,
-  // but the full disk still affects it. So count this call as an error, too.
+  // A node refuses writes if it finds too little free space. Then no file call
+  // fails, although the full disk affects the node. So count this call as an
+  // error, to record the effect of the fault.
   constexpr std::uint64_t kUsualReserve = 16 << 20;
   if (disk->foreign_bytes_ > 0 && disk->free_bytes() < kUsualReserve)
     ++disk->stats_.no_space_errors;

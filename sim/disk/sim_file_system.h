@@ -115,8 +115,9 @@ class SimFile final : public env::File {
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
     return Write(offset, bytes, options_.direct, /*atomic=*/false);
   }
-  // Repeats a recorded write. If it was `direct`, a new size waits for all its
-  // bytes, even if this file is not opened for direct I/O.
+  // Repeats a recorded write. If it was `direct`, a new file size does not use
+  // DiskProfile::size_before_tail, even if this file is not opened for direct
+  // I/O.
   absl::Status ReplayWrite(std::uint64_t offset, Slice bytes, bool direct) {
     return Write(offset, bytes, direct, /*atomic=*/false);
   }

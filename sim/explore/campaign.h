@@ -10,12 +10,12 @@
 // killed too, the run counts as lost.
 //
 // A campaign can be spread over several processes, on any machines that share
-// the results directory. Each of them executes one shard
-// (CampaignOptions::shard) and calls EndShard. One more process runs nothing
-// and only collects: it calls Resume once, then Collect while the shards run. A
-// shard that was killed can be started again, even if its first process is
-// still alive: recorded runs are not repeated, and a run with two records
-// counts once.
+// the results directory. Each of them executes a part of the runs, called a
+// shard (CampaignOptions::shard), and calls EndShard. One more process runs
+// nothing and only collects: it calls Resume once, then Collect while the
+// shards run. A shard that was killed can be started again, even if its first
+// process is still alive: recorded runs are not repeated, and a run with two
+// records counts once.
 #ifndef WR_SIM_EXPLORE_CAMPAIGN_H_
 #define WR_SIM_EXPLORE_CAMPAIGN_H_
 

@@ -1,8 +1,9 @@
 // A capsule: one failing run in one scenario file. It holds the fully resolved
 // scenario, every fault as an explicit row, and the seed. The table [capsule]
-// describes the original run: its build, verdict and digest, and checkpoints
-// of the digest. With them a replay can tell not only that it differs from the
-// original run but also where the difference begins.
+// describes the original run: its build, verdict and digest, and "checkpoints":
+// values that the digest had during the run. With them a replay can tell not
+// only that it differs from the original run but also where the difference
+// begins.
 //
 // At most kCheckpointsMost checkpoints are kept, so a capsule stays well below
 // 64 KiB however long the run was.

@@ -24,7 +24,7 @@ Slice KindStatusName(KindStatus status);
 struct ComparedKind {
   KindStatus status = KindStatus::kNew;
   FailureKind kind;  // taken from the baseline if kGone
-  // The kind is ongoing in these scenarios, and new in others.
+  // True if `status` is kOngoing, but the same kind is new in other scenarios.
   bool new_elsewhere = false;
 
   // The kind's name, plus the suffix "-ongoing" if new_elsewhere is true.

@@ -68,8 +68,8 @@ bool IsDrawn(Role role) {
   return role == Role::kAny || role == Role::kMinority;
 }
 
-// "old-leader" is the leader that the last fault on "leader" hit, so it depends
-// on faults that name this role.
+// "old-leader" is the leader that the last fault on "leader" hit. So if this
+// returns true, faults on "leader" must keep that role as their target.
 bool NeedsOldLeader(const FaultSpec& fault) {
   const auto is_old_leader = [](Role role) { return role == Role::kOldLeader; };
   const FaultTrigger& trigger = fault.trigger;

@@ -75,7 +75,7 @@ bool IsIdle(const std::string& path) {
 }
 
 // Whether a sweep recorded a failure after it last wrote its findings. This
-// happens if it was killed, or if nobody has collected its shards.
+// happens if it was killed, or if its shards were never collected.
 bool HasUnreportedFailure(const fs::path& folder) {
   std::error_code error;
   if (!fs::exists(folder / "invocation.json", error)) return false;

@@ -10,7 +10,7 @@
 //                         the same for a process that runs shard 3 of 8
 //       shards/3-of-8.end exists when that shard is complete
 //       logs/             output of the shards
-//       index.sqlite      built from the shards
+//       index.sqlite      built from the .jsonl files
 //       findings/         one folder per kind of failure
 //       findings.json     the kinds; the next campaign is compared with them
 //

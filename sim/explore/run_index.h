@@ -2,7 +2,7 @@
 //
 //   sqlite3 results/latest/index.sqlite 'select * from kinds'
 //
-// The index is derived from the shards. The collector fills it while the
+// The index is derived from the record files. The collector fills it while the
 // campaign runs, and rebuilds it completely when the campaign is resumed. So
 // losing it does no harm, and it is written without syncs.
 #ifndef WR_SIM_EXPLORE_RUN_INDEX_H_

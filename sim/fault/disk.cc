@@ -109,7 +109,8 @@ class SlowDisk : public DiskFault {
     slowed_.Stop();
     delay_.Stop();
     disk_->Lift(&condition_);
-    // The device may also be busy with work that the fault did not slow.
+    // The device may also be busy with work that the fault did not slow. So
+    // count at most the delay that the fault caused.
     lasted_longer_ = std::min(disk_->disk().busy_for(), Nanos(delay_.value()));
   }
   FaultEffect effect() const override {

@@ -117,7 +117,8 @@ class FaultTarget {
   virtual OrderResult ChangeMembership(MembershipAction action,
                                        const std::vector<NodeId>& nodes,
                                        GroupId group) = 0;
-  // Splits a shard, or begins to move one. REQUIRES: IsShardFault(order.kind).
+  // Orders a split, move or merge of shards.
+  // REQUIRES: IsShardFault(order.kind).
   virtual OrderResult ChangeShards(const FaultSpec& order) {
     return {false, order.id + ": there are no shards"};
   }

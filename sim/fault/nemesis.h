@@ -10,7 +10,7 @@
 //
 // A drawn fault that would exceed `at_most` is dropped; the others do not
 // change. The faults of the timeline count too, also those that begin later. A
-// fault that waits for a milestone has no known time, so it counts only for
+// fault that waits for a trigger has no known time, so it counts only for
 // `at_most.wiped`.
 #ifndef WR_SIM_FAULT_NEMESIS_H_
 #define WR_SIM_FAULT_NEMESIS_H_

@@ -65,6 +65,8 @@ class OldDiskInjector : public Injector {
       const DeathReport death = cluster.Kill(node, Death::kPowerLoss, {});
       NodeDisk* const disk = cluster.Disk(node);
       // A node that never syncs may have had all its changes in the page cache.
+      // The images are then equal, so changes lost with the power count as one
+      // file.
       const std::uint64_t changed = std::max<std::uint64_t>(
           FilesThatDiffer(disk->disk().SyncedImage(), copy),
           death.units_lost > 0);

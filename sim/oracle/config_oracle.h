@@ -1,5 +1,6 @@
 // Checks that consecutive configurations overlap, so that no two of them can
-// decide independently.
+// decide independently. A view is one decision of the config service: an epoch,
+// its primary and its in-sync set.
 //
 //   view    all nodes install the same view for an epoch; each epoch is the
 //           previous one plus 1, or a multiple of kEpochsPerRound; the

@@ -38,8 +38,8 @@ class DamageOracle final : public Oracle {
   void OnDiskDamaged(NodeId node) override { NoteDamage(node); }
   void OnDiskErrors(NodeId node) override { NoteDamage(node); }
   void OnDeath(const DeathNotice& death) override {
-    // If the node dies while it discards damaged data, it may find the damage
-    // again.
+    // A wipe removes the damage. But if the node dies while it discards damaged
+    // data, it may find the damage again.
     const bool erased = death.disk_wiped && !aside_.contains(death.node);
     if (erased) damaged_.erase(death.node);
     aside_.erase(death.node);

@@ -195,7 +195,8 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
     const std::size_t needed = std::erase_if(
         ledger.known_damage,
         [&view](LogIndex damaged) { return damaged > view.applied.index; });
-    // An earlier boot may have missed the damage, by reading from the page
+    // Recovery found damaged entries that the state still needs. An old fault
+    // may explain them: earlier boots may have read good bytes from the page
     // cache.
     ledger.damaged |= needed > 0 && ledger.ever_damaged;
   }
@@ -235,7 +236,8 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
               absl::StrCat("promised hard state ", ledger.meta.value(),
                            " and came back with ", view.durable.meta.value()));
   }
-  // `found` includes damaged entries, which the node may still truncate.
+  // `found` includes damaged entries, which the node may still truncate. So
+  // after damage, the earlier promises about the log no longer count.
   const LogPosition left = ledger.damaged ? LogPosition{} : found;
   ledger.log = std::min(ledger.log, left);
   ledger.written = std::min(ledger.written, left);
@@ -246,7 +248,8 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.damaged = std::exchange(ledger.damaged_in_boot, false);
 }
 
-// After a disk failure the page cache keeps none of the promised bytes.
+// After a disk failure, unsynced bytes may be lost from the page cache. So
+// promises that rely on such bytes no longer count.
 void PromiseOracle::OnHalted(const replica::ReplicaHalted& halted) {
   Ledger& ledger = ledgers_[halted.node];
   ledger.written = {};

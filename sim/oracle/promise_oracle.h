@@ -16,7 +16,8 @@
 //
 // The oracle lowers the promised position if a new leader makes the node
 // truncate its log, or replaces the log by a snapshot, which may be shorter or
-// of an older term. The node may die before it reports the installation.
+// of an older term. It also does so if the node died after it stored the
+// snapshot and before it reported that.
 //
 // A wiped disk cancels all promises. A damaged disk cancels them if the node
 // reports a loss, refuses to serve, or cannot detect the loss because no later

@@ -33,10 +33,12 @@ class StateOracle final : public Oracle {
     if (death.disk_wiped && promises_.only_copy) slots_.clear();
   }
   void OnDiskDamaged(NodeId) override { final_ &= !promises_.only_copy; }
-  // The node may have been needed for the majority that committed an entry.
+  // The node may have been needed for the majority that committed an entry. A
+  // later leader may then lack that entry and replace it.
   void OnSilentLoss(NodeId) override {
     final_ = false;
-    // An only copy may have lost its term too, and then uses that term again.
+    // A single replica may also have lost its term, and then writes other
+    // entries in the same term.
     if (promises_.only_copy) slots_.clear();
   }
 

@@ -47,7 +47,7 @@ class FinalLook {
   void StartDumps();
   bool dumps_done() const { return state_->dumps_open == 0; }
 
-  // Reports replicas whose data does not match their own digest.
+  // Reports replicas whose data does not match the hash that they keep of it.
   void Audit(RunOracles* oracles) const;
   // Writes the final state into the history. `speaker` is the replica whose
   // data counts as the data of the cluster; kNoNode in leaderless models.

@@ -53,7 +53,8 @@ struct NodeCurve {
   // Messages that had arrived and waited for the node's CPU. The maximum in
   // each bucket.
   std::vector<std::uint64_t> waiting;
-  // Bytes of the disk that files or a fault take. The maximum in each bucket.
+  // Bytes of the disk that are used by files, or filled by a fault. The maximum
+  // in each bucket.
   std::vector<std::uint64_t> disk_used;
   // The part of disk_used that the replicated logs take.
   std::vector<std::uint64_t> log;

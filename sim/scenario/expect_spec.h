@@ -73,7 +73,7 @@ struct ExpectSpec {
   std::optional<Nanos> staleness;  // greatest age of a value read
   // A violation that the run must produce, e.g. "safety/lost-ack".
   std::optional<std::string> violation;
-  // Violations that are tolerated besides `violation`; any other fails the run.
+  // Violations that may come with `violation`; any other fails the run.
   std::vector<std::string> also;
   std::optional<Nanos> converges;  // time limit from the start of settling
   // The cluster must serve again once the faults are over. False: it may stay
@@ -112,7 +112,7 @@ struct CapsuleSpec {
   std::string summary;
   // When the violation was seen, in scenario time; 0: at the end of the run.
   Nanos at = 0;
-  // The digest chain: "event-number.simulated-ns.digest".
+  // The digest at some points of the run: "event-number.simulated-ns.digest".
   std::vector<std::string> checkpoints;
   bool operator==(const CapsuleSpec&) const = default;
 };

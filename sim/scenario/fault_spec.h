@@ -129,7 +129,9 @@ struct FaultSpec {
   PartitionParams partition;
   LinkParams link;
   Ppm keep = 500'000;  // power-loss, os-crash: chance that unsynced data stays
-  std::uint64_t state = 0;   // power-loss: if not 0, replaces `keep`
+  // power-loss: if not 0, selects one of the possible states of the disk, and
+  // `keep` is ignored. Higher numbers lose more.
+  std::uint64_t state = 0;
   Nanos by = 0;              // clock-step
   std::int64_t rate = 0;     // clock-drift, parts per million
   std::uint64_t spare = 0;   // disk-full: bytes that may still be written

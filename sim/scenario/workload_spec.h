@@ -13,8 +13,8 @@
 namespace wringer::sim {
 
 // How keys are picked. "uniform": at random. "ascending": each operation uses
-// the next key. "zipf 0.9": the probability of rank i is proportional to
-// i^-theta.
+// the next key. "zipf 0.9": the probability of the i-th most popular key is
+// proportional to i^-theta, here with theta = 0.9.
 struct KeyPick {
   enum class Kind : std::uint8_t { kUniform, kAscending, kZipf };
   Kind kind = Kind::kUniform;
@@ -77,7 +77,7 @@ struct DaySpec {
 };
 
 // How durable a write must be before it is acknowledged. kDefault: as the model
-// is configured.
+// is configured. engine/wire/levels.h explains the other write and read levels.
 struct WriteLevelSpec {
   enum class Kind : std::uint8_t {
     kDefault,

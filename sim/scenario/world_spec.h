@@ -112,7 +112,7 @@ struct DiskSpec {
 // Drawn once per node at the start of the run.
 struct ClockSpec {
   NanosRange offset{-1 * kMillisecond, 1 * kMillisecond};  // of the wall clock
-  PpmRange drift{-50, 50};  // rate error of both clocks
+  PpmRange drift{-50, 50};  // rate error of the wall and monotonic clocks
   bool operator==(const ClockSpec&) const = default;
 };
 

@@ -1,7 +1,7 @@
-// The evidence that a verdict uses besides the checks: which operations clients
-// made during the load, which writes the logs of the replicas have lost, and
-// which checks had nothing to check. A check without evidence never counts as
-// passed.
+// The evidence that a verdict uses in addition to the checks: which operations
+// clients made during the load, which writes the logs of the replicas have
+// lost, and which checks had nothing to check. A check without evidence never
+// counts as passed.
 #ifndef WR_SIM_VERDICT_EVIDENCE_H_
 #define WR_SIM_VERDICT_EVIDENCE_H_
 
@@ -39,7 +39,8 @@ std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result);
 
 // Returns the acknowledged writes that are in no log at the end, although a
-// leader had them when its term began. REQUIRES: result.forks is set.
+// leader had them when its term began. No failover explains such a loss.
+// REQUIRES: result.forks is set.
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 
 // The check "lost-acks" uses only the answers that clients got. This function

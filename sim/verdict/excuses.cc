@@ -49,7 +49,8 @@ class Excuses {
   }
 
   bool Drops(const Operation& op) const { return dropped_.contains(op.op_id); }
-  // True if the answer may refer to a log position that was dropped.
+  // True if the operation is in a dropped entry and also in the final log. Its
+  // answer may then name the position of the dropped entry.
   bool Repeats(const Operation& op) const {
     return repeated_.contains(op.op_id);
   }

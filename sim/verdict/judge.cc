@@ -234,7 +234,7 @@ class Judgement {
     }
     if (verdict_.excused_from) JudgeManyKeys(*verdict_.excused_from, always);
     // OverlapOracle has checked each answer of a leaderless group against the
-    // copies, also where faults excuse the design's promises.
+    // copies, even the answers that faults excuse. So use its counts.
     const auto& copies = result_.copies;
     if (copies && coverage.judged < coverage.answers) {
       coverage = {.answers = copies->answers, .judged = copies->judged};
@@ -267,8 +267,9 @@ class Judgement {
     KeepViolated(std::move(checks));
   }
 
-  // A broken promise in a part of the history replaces the excused result for
-  // the whole history.
+  // `checks` have judged the part of the history that no fault excuses. If one
+  // of them shows a broken promise, it replaces the excused result of the same
+  // check for the whole history.
   void KeepViolated(std::vector<CheckResult> checks) {
     for (CheckResult& check : checks) {
       if (!check.promised || check.status != CheckStatus::kViolated) continue;

@@ -43,7 +43,7 @@ struct Quiet {
   bool early = false;
   // `faults` ends with a burst of load, which counts as a fault here.
   bool after_burst = false;
-  // `time` is only the end of a quiet time, in which the cluster first served.
+  // `time` is only the last part of a quiet time. The cluster served before it.
   bool served_at_first = false;
 };
 
@@ -89,8 +89,9 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
   return times;
 }
 
-// Returns the quiet times that begin after the repair time, from the last to
-// the first, and then the early one if the last one is too short to judge.
+// Returns the quiet times, the latest first. Each begins after the repair time.
+// If the latest is too short to judge, appends one that is `early`: it begins
+// as soon as the last fault ends.
 std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
                               Nanos repair) {
   const Nanos end = result.load_ended;
@@ -123,8 +124,8 @@ bool HardlyAny(const Tally& tally) {
 }
 
 // Returns the last part of `time`, at least `length` long, in which a stream
-// was not served. Earlier answers hide such a part in the tally of all of
-// `time`.
+// was not served. A tally of the whole `time` would miss this part, because it
+// also counts the earlier answers.
 std::optional<Interval> UnservedEnd(const Streams& streams,
                                     const Interval& time, Nanos length) {
   if (time.length() < length) return std::nullopt;
@@ -190,7 +191,8 @@ class Serving {
     }
     if (excused) return AddLine(LineSign::kNeutral, Text(why), "", verdict);
     if (overload && !ServedBefore()) {
-      // If the scenario expects a violation, the run fails unless it appears.
+      // A run that expects a violation must not become inconclusive here: it
+      // has to fail if the violation does not appear.
       if (scenario_.expect.violation) return;
       verdict->inconclusive = true;
       return AddLine(LineSign::kWarning, Text(why), "INCONCLUSIVE", verdict);
@@ -201,8 +203,8 @@ class Serving {
   }
 
  private:
-  // Whether the scenario raises the load in the quiet time. If that is only its
-  // end: whether the load is high when it ends.
+  // Whether a burst of load begins in the quiet time. With `served_at_first`:
+  // whether a burst is active at the end of that time.
   bool LoadWasRaised() const {
     const Interval& time = quiet_.time;
     return absl::c_any_of(
@@ -262,7 +264,8 @@ class Serving {
 
   bool ServedBefore() const {
     if (!quiet_.faults) return false;
-    // A burst is the cause only if no real fault came before the quiet time.
+    // Look at the time before the first real fault. If only bursts came before
+    // the quiet time, look at the time before the first burst.
     Nanos first = quiet_.time.from_ns;
     for (const Interval& fault : Disturbances(scenario_, result_, {})) {
       first = std::min(first, fault.from_ns);

@@ -21,9 +21,11 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 
 // Judges each part of the load that begins when all earlier faults have ended
 // and the design's repair time has passed, and ends with the next fault. A
-// burst of load counts as a fault. If almost no operation of a stream
-// (streams.h) succeeded in such a part, or at its end for as long as the repair
-// time, adds one of these violations:
+// burst of load counts as a fault if enough time follows to judge the cluster.
+//
+// A stream (streams.h) is not served if almost none of its operations succeed.
+// If that holds for a whole part, or for an end of it that is at least as long
+// as the repair time, the function adds one of these violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason

@@ -24,8 +24,8 @@ constexpr std::size_t kExplainedMost = 100;
 // Delays with a longer gap between them are separate spells.
 constexpr Nanos kGapMost = kSecond;
 // A part of the load is slow if its 99th percentile is at least kTimesUsual
-// times that of a fast part, and at least kNoticed. The median part would be
-// slow itself if a fault lasts for most of the run.
+// times that of a fast part, and at least kNoticed. The median part is not used
+// for this, because it is slow too if a fault lasts for most of the run.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;
@@ -127,7 +127,7 @@ std::vector<Found> KeepLongest(std::size_t most, std::vector<Found>* found) {
 
 // Adds `next` to an earlier spell with the same cause, or as a new spell.
 void Merge(Found next, std::vector<Found>* spells) {
-  // Measured values follow the colon.
+  // Ignore the text after the colon, because its measured values differ.
   const auto cause = [](const Found& one) {
     return one.reason.text.substr(0, one.reason.text.find(':'));
   };

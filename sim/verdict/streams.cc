@@ -79,7 +79,8 @@ PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {
 std::optional<reports::Interval> OutageUntil(const reports::Service& service,
                                              Nanos at) {
   for (const reports::Interval& outage : service.outages()) {
-    // A client that was refused may pause before its next call.
+    // A client that was refused may pause before its next call. Unless an
+    // operation succeeds, the outage continues during this pause.
     const bool paused = outage.to_ns + service.patience() >= at &&
                         service.Open({outage.to_ns, at}).ok == 0;
     if (outage.from_ns < at && (outage.to_ns >= at || paused)) {

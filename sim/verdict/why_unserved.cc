@@ -87,7 +87,7 @@ Failures FailuresOf(const RunResult& result, const Streams& streams,
   return failures;
 }
 
-// Members of the group at a time; every replica if there is one group.
+// The members of the group at time `at`; every replica if there is one group.
 std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
                               std::uint32_t group, Nanos at) {
   std::vector<NodeId> members;
@@ -452,7 +452,8 @@ std::string MissingText(const Scenario& scenario, bool reads,
   const Design& design = DesignOf(scenario);
   const Mistake one_stops = design.WhyOneStops(scenario, reads);
   const std::string failover = FailoverText(away, leaders);
-  // A design without votes waits for its backups, but replaces its primary.
+  // Primary-backup may wait for a missing backup, but it replaces a missing
+  // primary. So do not count the primary.
   const std::size_t replaced = !failover.empty() && !design.facts().votes;
   if (away.nodes.size() > replaced && !one_stops.ok()) {
     return absl::StrCat(away.text, ", and ", one_stops.message, "; ",
@@ -465,7 +466,8 @@ std::string MissingText(const Scenario& scenario, bool reads,
 
 constexpr char kNoAnswerText[] = "no answer came in time";
 
-// The reason if no node was missing or overloaded. `error` is the usual one.
+// The reason if no node was missing or overloaded. `error` is the one that most
+// failed operations had; it may be empty.
 Reason WeakReason(const NodeCurves& curves, const std::string& error,
                   const Away& away, const Interval& time) {
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
@@ -519,8 +521,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const std::string missing = MissingText(
       scenario, stream.reads, members.size(), away, leaders, splits);
   if (!missing.empty()) return {Reason::Kind::kNodesAway, missing};
-  // Nodes that are overloaded answer heartbeats and votes too late, so they may
-  // have no leader either.
+  // Check for overload before a missing leader. Overloaded nodes answer
+  // heartbeats and votes too late, so overload may be why there is no leader.
   const NodeCurves curves = CurvesOf(result, stream.group);
   const Queue messages = LongestOf(curves, &NodeCurve::waiting, time);
   if (messages.mean > kLongQueue) {

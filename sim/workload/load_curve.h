@@ -29,8 +29,9 @@ class LoadCurve {
   // The factor at a time since the load began.
   std::uint64_t At(Nanos elapsed) const;
   // The actual length of a pause that begins at `from` and would last `pause`
-  // at the normal load. Follows the curve only up to the horizon, because a
-  // curve may change for ever and stay at 0. Returns the horizon then.
+  // at the normal load. Returns the horizon if the pause does not end before
+  // it. Without that limit, repeating changes at load 0 would make the search
+  // endless.
   Nanos Stretch(Nanos from, Nanos pause) const;
   // The first moment after `elapsed` at which the factor may change.
   Nanos NextChange(Nanos elapsed) const;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::array<Slice, 4> kColors = {"blue", "green", "red", "yellow"};
 
-// Make draws kind, key and value size before it draws the letters of the value.
+// OpSource::Make draws kind, key and value size before the value's letters.
 constexpr int kDrawsBeforeLetters = 3;
 
 // Turns the lowest forty bits into eight characters of a-z and 2-7, five bits

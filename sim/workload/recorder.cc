@@ -267,8 +267,9 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
       if (j < result.replaced.size()) {
         access.replaced = result.replaced[j].value();
       }
-      // An answer may lack the result of a group. Except at read committed, the
-      // write can replace only the version that was read.
+      // The answer may lack the result of a group, and so the replaced version.
+      // It must be the version that was read, unless the isolation level is
+      // read committed.
       if (access.reads && access.replaced == reports::kInitialTag &&
           isolation != txn::Isolation::kReadCommitted) {
         access.replaced = access.seen;

@@ -351,7 +351,8 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     }
     commands = results.size();
   }
-  // A leaderless gateway reads a key before it deletes it.
+  // A leaderless gateway reads a key before it deletes it. If the deletion
+  // still follows, this read does not complete the command.
   const bool continues =
       completion.fate == Fate::kOk &&
       completion.operation.kind == OpKind::kGet &&
@@ -375,7 +376,8 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     // put.
     done.reply.tag = command.kind == OpKind::kPut ? command.op : results[i].tag;
     if (completion.operation.kind == OpKind::kRead) continue;
-    // A read inside a transaction that writes sees the writes before it.
+    // Record the order within the batch, because a read in it sees the writes
+    // before it.
     done.place = static_cast<std::uint32_t>(i + 1);
     if (command.kind != OpKind::kGet) continue;
     done.reply.read_level = {wire::ReadLevelKind::kStrong, 0};

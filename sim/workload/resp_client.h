@@ -5,7 +5,7 @@
 //                                              client::SpreadClient ──> bus
 //
 // The gateway runs inside the simulated client, just as it runs inside the node
-// in a real process. Missing are the sockets, and the parts that serve many
+// in a real process. It has no sockets, and none of the parts that serve many
 // connections together: gateway::Lanes and gateway::Shortcuts. Operations that
 // are submitted in one event are sent together, sometimes as a transaction.
 // Their bytes arrive in pieces, and sometimes the connection breaks.

@@ -58,7 +58,8 @@ void UnknownSubcommand(Slice command, Slice word, Writer& out) {
                          "' of ", command));
 }
 
-// ACL SETUSER and CONFIG SET requirepass are refused, but clients send them.
+// ACL SETUSER and CONFIG SET requirepass are refused. They are listed here
+// because a client may still send them, with a password.
 bool MayHavePassword(resp::CommandId id) {
   return id == resp::CommandId::kAuth || id == resp::CommandId::kHello ||
          id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;
@@ -66,7 +67,7 @@ bool MayHavePassword(resp::CommandId id) {
 
 // Returns the error if a client may not give itself this name, else null.
 const char* WhyNoName(Slice name) {
-  // Names do not count for the memory limit of clients.
+  // The memory limit of clients does not count names, so they need their own.
   if (name.size() > 1024) return "ERR Client names have at most 1024 bytes.";
   // CLIENT LIST separates its fields with spaces, and its clients with
   // newlines.
@@ -175,8 +176,8 @@ void Connection::Time(Writer& out) const {
 
 namespace {
 
-// Takes the same time for a wrong password as for the right one, if they are
-// equally long.
+// Does not stop at the first difference, so that an attacker cannot learn from
+// the time how many characters are right.
 bool SamePassword(const std::string& right, Slice password) {
   unsigned differs = right.size() != password.size() ? 1 : 0;
   for (std::size_t i = 0; i < password.size() && i < right.size(); ++i) {

@@ -101,7 +101,8 @@ struct ReplicaOptions {
   std::uint64_t checkpoint_bytes = 4 << 20;
   // With less free space than this, the disk counts as nearly full.
   std::uint64_t reserve_bytes() const { return 4 * checkpoint_bytes; }
-  std::uint64_t checkpoint_entries = 0;  // as above, in entries; 0: no limit
+  // Like checkpoint_bytes, but counts entries. 0: no limit.
+  std::uint64_t checkpoint_entries = 0;
   // When a checkpoint truncates the log, this many bytes of log are kept. A
   // replica that was down can then catch up from the log instead of a snapshot.
   // All replicas keep these bytes, because each may become leader. The bytes

@@ -81,7 +81,7 @@ bool ConfigLink::OnReply(NodeId from, Slice body) {
     return true;
   }
   silent_beats_ = 0;
-  // Only the leader of the config group sends a view.
+  // Only the leader of the config group sends a view, so ask this member next.
   target_ = static_cast<std::size_t>(
       std::find(known.begin(), known.end(), from) - known.begin());
   if (view_.has_value() && reply.view.epoch < view_->epoch) return true;

@@ -167,7 +167,8 @@ absl::Status Applier::ApplyEntry(const LogEntry& entry) {
   WR_RETURN_IF_ERROR(Execute(entry, &result));
   WR_RETURN_IF_ERROR(indexes_.Follow(engine_, &batch_));
   WR_RETURN_IF_ERROR(Write(entry));
-  // Only now: the expirer would forget a time whose record it cannot find yet.
+  // Report the expiry time only after its record is written. A scan of the
+  // expirer would not find the record earlier, and would forget the time.
   if (new_end_ != 0) FoundEnd(std::exchange(new_end_, 0));
   bytes_applied_ += entry.payload.size();
   host_->OnExecuted(entry, result);
@@ -276,7 +277,7 @@ absl::Status Applier::TakeFormat(Slice number) {
   return absl::OkStatus();
 }
 
-// Updates first_end_. Only the commands checked below can set an expiry time.
+// Updates `new_end_`. Only the commands checked below can set an expiry time.
 void Applier::NoteEnds(const wire::CommandView& command) {
   const bool may = command.time.has_value() || command.kind == OpKind::kTxn ||
                    command.kind == OpKind::kShard;

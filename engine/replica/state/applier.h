@@ -6,10 +6,10 @@
 // state, sessions and cursor always agree after a recovery, and a boot reads
 // the cursor instead of all data.
 //
-// Each log index maps to two sequence numbers of the engine, so the engine's
-// durable sequence number tells which entries a checkpoint covers. The offset
-// between the two numberings changes only when a replica snapshot replaces the
-// contents; Load then computes it again.
+// The sequence number of a batch is computed from its log index, so the
+// engine's durable sequence number tells which entries a checkpoint covers. The
+// offset between the two numberings changes only when a replica snapshot
+// replaces the contents; Load then computes it again.
 #ifndef WR_ENGINE_REPLICA_STATE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_APPLIER_H_
 

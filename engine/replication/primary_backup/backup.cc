@@ -105,7 +105,8 @@ bool PrimaryBackup::Accept(NodeId from, const Append& append, Ready& ready) {
       ready.truncate_after = entry.index.prev();
     }
     if (entry.term < log_.last().term) return false;  // not a valid log
-    // After damage the log may end before the state, which then must agree too.
+    // After damage the log may end before the last executed entry. The log then
+    // cannot show a conflict, so compare with the term of that executed entry.
     const bool differs = entry.index == applied_ ? entry.term != applied_term_
                                                  : entry.term > applied_term_;
     if (entry.index <= applied_ && differs) {

@@ -48,8 +48,8 @@ void PrimaryBackup::AskFor(Ticket ticket, wire::ReadLevel level, NodeId node,
 PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
   const bool to_chain_end = node != view_.primary;
   // Bounded reads that arrive at the same time share a question. Reads of a
-  // chain do not: if the clock stands still, the answer may be older than they
-  // are.
+  // chain must be linearizable, so they do not: if the clock stands still, the
+  // question may have been sent before the read arrived.
   const bool shared = !chained() && !questions_.empty() &&
                       questions_.back().asked_at == now_.monotonic &&
                       questions_.back().to_chain_end == to_chain_end;

@@ -72,7 +72,8 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
     return;
   }
   if (GetsEntriesFromChain(to, progress)) {
-    // The heartbeat must not refer to entries that are still in the chain.
+    // The heartbeat must not refer to entries that are still in the chain: it
+    // may arrive before them, and the backup would reject it.
     if (probe) SendEntries(to, progress.match, progress.match, ready);
     return;
   }

@@ -67,9 +67,10 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
   Promise promise{{}, meta_version_, {}};
   if (chained()) {
     promise.log = {log_.TermAt(upto), upto};
-    // Entries of earlier epochs are committed only with one of this epoch.
-    // While a replica is joining, the end of the chain does not know all
-    // replicas that must hold an entry, so only the primary commits.
+    // Setting `needed` lets the end of the chain commit. Entries of earlier
+    // epochs are committed only together with an entry of this epoch. While a
+    // replica is joining, the end of the chain does not know all replicas that
+    // must hold an entry, so only the primary commits.
     const auto in_sync = std::size_t(
         std::count_if(progress_.begin(), progress_.end(),
                       [this](const auto& one) { return InSync(one.first); }));

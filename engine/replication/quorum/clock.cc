@@ -11,8 +11,8 @@
 namespace wringer::replication::quorum {
 
 namespace {
-// How far the durable bound is set ahead of the clock. One second means one
-// write to the meta cell per second.
+// How far the durable bound is set ahead of the clock. It is written to the
+// meta cell again when half of this time has passed.
 constexpr std::uint64_t kBoundStep = 1 * kSecond;
 }  // namespace
 

@@ -56,7 +56,8 @@ Capabilities QuorumCapabilities(const ReplicationOptions& options);
 
 // State of a node that reads all its data back after its disk was lost.
 struct Rebuild {
-  std::uint64_t rebuild_id = 0;        // even if this disk is an old copy
+  // An even number if this disk is an old copy, otherwise an odd one.
+  std::uint64_t rebuild_id = 0;
   bool needs_all = false;              // a peer with an old copy answered
   std::map<NodeId, std::string> next;  // next key to ask for, by member
   std::set<NodeId> complete;

@@ -189,7 +189,8 @@ void Raft::OnMembershipChanged(Ready& ready) {
 void Raft::RememberDemotion(Ready& ready) {
   if (forgot_ == 0) return;
   for (const auto& [index, membership] : members_.changes()) {
-    // Rule 5: a change begins only after the previous one is committed.
+    // Rule 5: a change begins only after the previous one is committed. So all
+    // changes before the newest one are committed.
     const bool committed = index <= commit_ || index < members_.current_index();
     if (!committed || index > durable_) return;
     const auto mine = membership.demoted.find(options_.self);

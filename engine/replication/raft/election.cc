@@ -68,8 +68,9 @@ void Raft::OnElectionTimeout(Ready& ready) {
   // needs the leader to report the result to.
   if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
-  // A new term needs another sync. So if a sync takes longer than the timeout,
-  // no vote would ever be durable in time.
+  // Start no election until the last vote is durable. Each new term needs
+  // another sync, so if syncs take longer than the timeout, no vote would ever
+  // be durable in time.
   if (durable_meta_ < vote_version_) return;
   // A node that is being removed, or whose disk is an old copy, always uses
   // PreVote, so that it does not disturb the group.
@@ -130,8 +131,9 @@ void Raft::CountVotes(Ready& ready) {
 // Rule 9: whether every voter has voted for this node, including voters with an
 // old copy (marked votes).
 bool Raft::AllVoted(const std::set<NodeId>& votes) const {
-  // If a node has got a vote since these copies were made, they do not name all
-  // voters. Later nodes have greater numbers.
+  // An old copy does not know the voters that joined after it was made. Such
+  // nodes have greater ids. So if the operator's list has a greater id than all
+  // known voters, the vote of that node may be missing.
   if (options_.members_are_current && !marked_votes_.empty() &&
       !voters().Includes(options_.members.back()) &&
       options_.members.back() > voters().incoming.back()) {

@@ -66,8 +66,8 @@ struct SnapshotReply {
 struct TimeoutNow {};  // start an election at once
 
 // Lets the receiver vote without a mark again (rule 9 in raft.h). This is safe
-// because all voters elected the sender, so no disk has entries that the
-// receiver's log lacks.
+// because all voters elected the sender, so no disk had a newer log, and the
+// receiver now has the sender's log.
 struct Pardon {
   std::uint64_t forgot = 0;  // the mark of the receiver's vote
 };

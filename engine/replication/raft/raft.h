@@ -14,7 +14,7 @@
 //  4. PreVote and CheckQuorum (dissertation, 9.6 and 6.2): a node that was cut
 //     off does not disturb the group when it returns, and a leader that is cut
 //     off stops leading.
-//     A leader also steps down if its disk hangs, so that it executes nothing.
+//     A leader also steps down if its disk hangs: it cannot execute entries.
 //  5. A membership change is in force when appended. No change begins before
 //     an entry of the leader's own term has committed. Joint consensus is used
 //     when more than one voter changes (dissertation, 4.1 to 4.3).
@@ -274,7 +274,7 @@ class Raft : public Replicator {
   Status status_;
   Now now_;  // time of the current input
 
-  // Hard state.
+  // State that is stored on disk, in the meta cell.
   Term term_;
   NodeId voted_for_;
   LogPosition promised_;  // rule 6: acknowledged, but perhaps lost since
@@ -321,8 +321,8 @@ class Raft : public Replicator {
   std::map<NodeId, Progress> progress_;
   Broadcast broadcast_;
   LogIndex term_start_;  // the no-op that opened this term
-  // Rule 10: durable_ at the heartbeats of the last election timeout. Empty
-  // without a witness.
+  // Rule 10: the value of `durable_` at each recent heartbeat, oldest first.
+  // The oldest is about one election timeout old. Empty without a witness.
   std::deque<LogIndex> beats_;
   // Rule 11: spare voters get entries up to here. Unset outside a period.
   std::optional<LogIndex> spare_end_;

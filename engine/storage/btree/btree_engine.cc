@@ -151,9 +151,9 @@ absl::Status BtreeEngine::MakeRoom() {
   }
   patience_ = 0;
   if (!absl::IsResourceExhausted(status)) return status;
-  // The disk is full. Accept the batch anyway: the journal refuses it if it has
-  // no space. Without a journal the replicated log is full as well, which
-  // bounds the memory.
+  // The disk is full. Do not fail here: the journal rejects the batches that do
+  // not fit. Without a journal, the replicated log is on the full disk too, and
+  // that limits the growth of `recent_`.
   patience_ = recent_->bytes();
   return absl::OkStatus();
 }
@@ -207,8 +207,8 @@ absl::StatusOr<std::optional<Slice>> BtreeEngine::Find(Slice key,
   }
   if (found == Changes::Found::kDeleted) return std::optional<Slice>();
   if (found == Changes::Found::kPut) {
-    // Copy the value, because a merge may free the changes before the next
-    // write.
+    // The result must stay valid until the next write, but a merge may free
+    // these changes earlier. So copy the value.
     buffer->assign(changed.data(), changed.size());
     return std::optional<Slice>(*buffer);
   }

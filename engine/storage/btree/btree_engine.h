@@ -136,8 +136,10 @@ class BtreeEngine : public StorageEngine {
   MergeState merge_;
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed
   std::optional<VacuumState> vacuum_;
-  bool publish_ = false;         // write a new head after merging and freeing
-  bool vacuum_allowed_ = false;  // allowed once per checkpoint of new batches
+  bool publish_ = false;  // write a new head after merging and freeing
+  // A checkpoint allows one vacuum. The checkpoint at the end of a vacuum does
+  // not, or vacuums could repeat forever.
+  bool vacuum_allowed_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   // The key where the next Verify begins; unset: it begins a new pass.
   std::optional<std::string> verify_from_;

@@ -94,7 +94,7 @@ class NodeCache {
   std::size_t bytes() const { return bytes_; }
 
  private:
-  static constexpr std::size_t kFrameBytes = 200;  // memory besides the image
+  static constexpr std::size_t kFrameBytes = 200;  // memory without the image
   static constexpr std::size_t kUsualNode = 4 << 10;
   static constexpr std::size_t kMostSpares = 8;
   static constexpr std::size_t kMostSpareBytes = 64 << 10;

@@ -159,7 +159,7 @@ absl::Status PageStore::ReadMap(const Head& head) {
       return PageDamage(extent, "malformed page map");
     }
   }
-  // The stored map does not contain its own pages.
+  // The stored map shows its own pages as free, so take them now.
   bool free = map_->TakeThese(directory_extent_);
   for (const ChunkHome& home : homes_) free &= map_->TakeThese({home.page, 1});
   return free ? absl::OkStatus()
@@ -325,7 +325,8 @@ absl::Status PageStore::WriteHead(const Head& head) {
   if (!WR_MUTANT(kBtreeHeadBeforePages)) WR_RETURN_IF_ERROR(Sync());
   WR_RETURN_IF_ERROR(Write(head.transaction % kSlots * kSlotBytes, slot));
   WR_RETURN_IF_ERROR(Sync());
-  // Copy the head to the other slot. If this fails, the next head goes there.
+  // Copy the head to the other slot. An error can be ignored, because the head
+  // is already durable in its own slot.
   Write((head.transaction + 1) % kSlots * kSlotBytes, slot).IgnoreError();
   return absl::OkStatus();
 }

@@ -3,8 +3,9 @@
 // A table keeps one slot for each of its blocks, and the cache empties the slot
 // when it evicts the block. So a lookup is an array access. The CLOCK algorithm
 // (clock_ring.h) evicts blocks that were not used since it last visited them.
-// Blocks in use (see BlockPin) are not evicted. A full cache admits a block
-// only on its second miss.
+// Blocks in use (see BlockPin) are not evicted. A full cache keeps a block only
+// when it is read from disk a second time, so that one long scan does not evict
+// the other blocks.
 #ifndef WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 #define WR_ENGINE_STORAGE_LSM_BLOCK_CACHE_H_
 

@@ -32,11 +32,13 @@ struct CompactionPlan {
   std::uint64_t output_run = 0;  // 0: a new sorted run, newest in its level
   // Sorted runs that are older than all inputs and may hold the same keys.
   std::vector<RunRef> older = {};
-  // Entries whose keys these newer runs have are left out.
+  // Sorted runs that are newer than the inputs. If they hold a key, its entry
+  // in the inputs is outdated, and the merge drops it.
   std::vector<RunRef> newer = {};
   // True if the tables can change their level without being rewritten.
   bool move = false;
-  // True if a first pass only measures how much the merge would drop.
+  // If true, a first pass writes nothing and counts the bytes that the merge
+  // would drop. The real merge follows only if MergeJob::DropsEnough().
   bool measures = false;
 };
 
@@ -44,7 +46,7 @@ struct CompactionPlan {
 std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);
 
-// Rewrites the table with this number without its overwritten entries. Returns
+// Plans to rewrite table `number` without its overwritten entries. Returns
 // nullopt if the table is gone, or if no newer table overlaps it. Pure.
 std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
                                           std::uint64_t number);

@@ -143,8 +143,9 @@ class LsmEngine : public StorageEngine {
   bool compaction_due_ = false;
   std::vector<std::uint64_t> to_reclaim_;  // numbers of tables
   bool reclaimed_last_ = false;  // the last plan came from `to_reclaim_`
-  // If the last due compaction lacked space: it needs more than so many bytes,
-  // or an unknown amount (0) because the tables have changed since.
+  // Set if the last regular compaction failed on a full disk. It is retried
+  // only when more than this many bytes are free. 0: the tables have changed
+  // since then, so it is retried at once.
   std::optional<std::uint64_t> needs_more_than_;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.

@@ -137,8 +137,10 @@ bool LsmEngine::HasWork() const {
          compaction_due_ || !to_reclaim_.empty();
 }
 
-// A user's deletion is a short value that overwrites a long one. So it makes no
-// level grow, and no compaction due.
+// Regular compactions may never free the space of deleted data: a replica
+// stores a user's deletion as a short value
+// (engine/replica/state/stored_value.h), so the levels hardly grow. This queues
+// every table for PlanReclaim.
 void LsmEngine::Reclaim() {
   if (!to_reclaim_.empty()) return;
   for (const PlacedTable& table : state_->tables->All()) {
@@ -209,7 +211,8 @@ absl::Status LsmEngine::FinishFlush() {
   const Frozen frozen = frozen_.front();
   const std::uint64_t bytes = flush_->bytes();
   WR_ASSIGN_OR_RETURN(auto tables, flush_->Finish());
-  // At boot the batches come from the journal, so they are durable already.
+  // No barrier is needed at boot: these batches come from the journal, so they
+  // are durable already.
   if (barrier_ && opened_) barrier_(frozen.last);
   const wal::WalId wal = journal_.id();
   Edit edit{.base = {.generation = journal_.generation(),
@@ -236,9 +239,11 @@ absl::Status LsmEngine::FinishFlush() {
 
 // ---- compaction ----
 
-// Chooses the next plan. Leaves `plan_` empty if a table needs no reclaiming.
+// Chooses the next plan: a regular compaction, or a rewrite of a table from
+// `to_reclaim_`. Leaves `plan_` empty if that table needs no rewrite.
 absl::Status LsmEngine::BeginCompaction() {
-  // The two kinds take turns, unless the due compaction waits for space.
+  // Rewrites and regular compactions take turns. While the regular compaction
+  // waits for disk space, rewrites come first, because they free space.
   reclaimed_last_ = !to_reclaim_.empty() &&
                     (needs_more_than_ || !compaction_due_ || !reclaimed_last_);
   if (reclaimed_last_) {
@@ -271,7 +276,7 @@ absl::Status LsmEngine::Compact() {
   if (!reclaimed_last_) needs_more_than_.reset();
   if (absl::IsResourceExhausted(status)) {
     if (!reclaimed_last_) needs_more_than_ = written;
-    // The log needs the space of the unfinished tables.
+    // Remove the unfinished tables now, because the log needs their space.
     while (!space_->dead.empty()) RemoveDead();
   }
   return status;

@@ -113,7 +113,7 @@ class MemoryEngine : public StorageEngine {
   std::uint64_t next_number_ = 1;
   std::uint64_t bytes_since_checkpoint_ = 0;
 
-  std::unique_ptr<CheckpointScrub> scrub_;  // null: Verify starts from the top
+  std::unique_ptr<CheckpointScrub> scrub_;  // null: Verify begins a new pass
   std::uint64_t checkpoints_ = 0;
   std::uint64_t checkpoint_bytes_written_ = 0;
   std::uint64_t checkpoint_syncs_ = 0;

@@ -76,7 +76,7 @@ class Table {
 
   std::uint64_t keys() const { return keys_; }
   std::uint64_t live_bytes() const { return live_bytes_; }
-  // Versions that are kept for pins, besides the newest ones; for tests.
+  // The number of older versions that are kept for pinned readers; for tests.
   std::uint64_t old_versions() const { return old_versions_; }
 
   // Visits the keys visible at one point in time, even if the table changes

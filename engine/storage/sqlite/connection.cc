@@ -99,11 +99,12 @@ Connection::~Connection() {
 // Work. Also turns off cache spills (writing dirty pages before the commit),
 // because the engine keeps a transaction's batches in memory anyway.
 absl::Status Connection::Configure() {
-  // The cache size is given in pages. With a size in bytes, the number of pages
-  // would depend on the platform's size of SQLite's own structures. The
-  // reserved bytes take effect when the database is created.
+  // Reserve room for the checksum in every page. This takes effect when the
+  // database is created.
   int reserved = kPageChecksumBytes;
   sqlite3_file_control(db_, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
+  // The cache size is given in pages. With a size in bytes, the number of pages
+  // would depend on the platform's size of SQLite's own structures.
   WR_RETURN_IF_ERROR(Execute(absl::StrCat(
       "PRAGMA page_size = ", options_.page_bytes, "; PRAGMA cache_size = ",
       std::max<std::uint64_t>(options_.cache_bytes / options_.page_bytes, 1),

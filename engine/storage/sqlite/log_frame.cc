@@ -52,7 +52,8 @@ absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
                out->size() == kFrameHeaderBytes + n &&
                Slice(*out).substr(kSaltInFrame, kLogSaltBytes) == salt;
   if (valid) {
-    // Almost every log has the byte order of this computer, little-endian.
+    // A log has the byte order of the computer that wrote it. That is almost
+    // always little-endian, so try it first.
     LogChecksum little(/*big_endian=*/false, stored);
     little.AddFrame(*out);
     LogChecksum big(/*big_endian=*/true, stored);

@@ -59,7 +59,7 @@ class DepthFirst {
   };
   struct Frame {
     Config config;
-    std::uint32_t event = 0;  // a return whose operation has no effect yet
+    std::uint32_t event = 0;  // return of an operation not yet applied
     Phase phase = kLastChance;
     std::uint32_t next = 0;  // slot or class to try next in this phase
   };

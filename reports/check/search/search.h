@@ -7,7 +7,7 @@
 // applied one by one until it has. No operation is applied earlier than
 // necessary (Lowe, "Testing for linearizability", 2017). Optimizations:
 //   - a configuration has one bit per pending operation, not per operation of
-//     the history, so it takes 16 bytes for any length of history;
+//     the history, so its size does not grow with the history;
 //   - pure (read-only) operations take effect as early as possible, which
 //     excludes no order;
 //   - equal operations of unknown outcome are counted, not distinguished, and

@@ -305,7 +305,7 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
 }
 
 // Complains and returns false if the scenario of a seed exists but has errors.
-// Such a seed cannot run, so nobody knows whether it still fails.
+// Such a seed cannot run, so it is not known whether it still fails.
 bool SourcesLoad(const Corpus& corpus) {
   for (const CorpusSeed& seed : corpus.seeds) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
@@ -330,7 +330,8 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
   std::vector<std::string> dropped;
   std::erase_if(corpus->seeds, [&](const CorpusSeed& seed) {
     const auto run = runs->find({SourceOf(seed), seed.seed});
-    // A run has no record if its worker was killed from outside.
+    // If the scenario exists but the run has no record, its worker was killed
+    // from outside. The seed may still fail, so keep it.
     const bool keep = run == runs->end()
                           ? corpus->sources.count(SourceOf(seed)) > 0
                           : StillShows(seed, run->second);

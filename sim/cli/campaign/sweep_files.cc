@@ -129,7 +129,8 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
     seeds = std::max(seeds, scenario.runs);
   }
   if (options.guided) {
-    // The guide chooses the same seeds again. It does not take --seeds.
+    // --guided cannot be combined with --seeds, but it chooses the same seeds
+    // again.
     absl::StrAppend(&line, " --guided --runs ", o.tally->runs + o.lost.size(),
                     options.first_seed == SweepOptions().first_seed
                         ? ""

@@ -30,8 +30,9 @@ using sim::PlannedScenario;
 constexpr char kPlanFormat[] = "wringer-sweep-invocation-1";
 constexpr std::uint64_t kDefaultSeeds = 100;
 
-// Normally the scenario already includes the settings. The swarm applies them
-// later, so with --swarm they are appended to the identity.
+// The identity is a hash of the scenario, which normally includes the values of
+// --set. The swarm applies these values later, for each seed. So with --swarm,
+// the flags are appended to the hash.
 std::string IdentityOf(const sim::Scenario& scenario,
                        const SweepOptions& options) {
   std::string identity = sim::IdentityOf(scenario);

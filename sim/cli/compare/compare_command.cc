@@ -48,9 +48,10 @@ constexpr Measure kUsualBest[] = {
     Measure::kStaleReads,        Measure::kSyncs,    Measure::kDiskWritten,
     Measure::kWriteAmplification};
 
-// Returns the conditions that are added to `given`. A design that loses
-// acknowledged writes, or loses money in transfers, is never the best, unless a
-// condition allows lost writes.
+// Returns the default conditions, which are added to those of the user
+// (`given`). The best design must keep all acknowledged writes, and transfers
+// between accounts must keep the sum of the accounts. Both conditions are left
+// out if `given` allows lost writes.
 std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   ComparedRun one_lost;
   one_lost.values[std::size_t(Measure::kLostAcks)] = 1;
@@ -70,8 +71,8 @@ std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   return usual;
 }
 
-// Returns why the runs of `cell` do not show what one failure of a node costs,
-// or "" if they show it.
+// --a-year estimates a year from the cost of one node failure. Returns why the
+// runs of `cell` do not show this cost, or "" if they show it.
 std::string WhyNoYear(const sim::Scenario& scenario,
                       const reports::ComparedCell& cell) {
   const bool stops_a_node =
@@ -271,8 +272,9 @@ class Compare {
     return sum / static_cast<double>(cell.runs.size());
   }
 
-  // Drops the conditions of UsualNeeds that no run could have broken. This
-  // keeps a comparison with a read-only workload valid.
+  // Drops the conditions of UsualNeeds that no run tested, for example because
+  // the workload only reads. An untested condition counts as not met, so it
+  // would rule out every design.
   void DropUntestedNeeds() {
     const auto usual = c_.needs.begin() + usual_needs_;
     const auto untested =
@@ -442,7 +444,7 @@ class Compare {
   absl::Status RunCampaign(sim::Campaign* campaign) {
     CompareScreen screen(common_, matrix_.cells.size(), seeds_, AtATime());
     const auto on_record = [&](const sim::RunRecord& record, bool) {
-      // The results may come from a comparison with more seeds.
+      // With --resume, the saved runs may include seeds that are not needed.
       if (record.seed - options_.first_seed >= seeds_) return;
       Take(record);
       screen.OnRun(numbers_[record.scenario], record.real_ns);

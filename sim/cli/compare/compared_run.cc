@@ -148,9 +148,10 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
-// Describes a stream that got no answer in the last part of the load, or
-// returns "". The end of the run does not show such an outage, because settling
-// ends all faults, also those that the scenario makes permanent.
+// A stream is the reads or the writes of one group. Describes a stream that got
+// no answer in the last part of the load, or returns "". The end of the run
+// does not show such an outage, because the simulator ends the faults after the
+// load, also those that the scenario makes permanent.
 std::string UnservedAtTheEnd(const sim::Scenario& scenario,
                              const sim::RunResult& result,
                              const sim::Streams& streams) {
@@ -163,7 +164,8 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   const Nanos length = std::max(kShortest, std::min(end / 2, repair));
   if (length > end) return "";
   const reports::Interval last{end - length, end};
-  // A late fault that would end explains only an outage that begins with it.
+  // A temporary fault may still be active in the interval `last`. It excuses
+  // the outage, but only if the stream got answers shortly before the fault.
   Nanos late_fault = end;
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
     const bool late = entry.ended_at < 0 || entry.ended_at > last.from_ns;
@@ -188,8 +190,8 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
 }
 
 // Describes a stream whose last outage is due to disks that the data has
-// filled, or returns "". Such an outage is no failover, so its length does not
-// matter.
+// filled, or returns "". A short outage counts too, because it does not end by
+// itself as a failover does.
 std::string FullAtTheEnd(const sim::Scenario& scenario,
                          const sim::RunResult& result,
                          const sim::Streams& streams) {
@@ -226,7 +228,8 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   return full.empty() ? UnservedAtTheEnd(scenario, result, streams) : full;
 }
 
-// Returns ComparedRun::unmet.
+// Describes a target of [expect], such as a latency limit, that the run missed
+// or could not measure. Returns "" if there is none.
 std::string UnmetOf(const sim::Scenario& scenario, const sim::RunResult& result,
                     const sim::Streams& streams) {
   sim::Verdict verdict;

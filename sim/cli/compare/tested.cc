@@ -77,9 +77,10 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
-// The fault classes that the scenario does not contain. Only the kinds that the
-// text of a class names count: a slow disk does not try "a wrong clock". Skips
-// kConfig, because an operator's commands are not accidental faults.
+// The fault classes that the scenario does not contain. A class counts as tried
+// only if the scenario has a fault that the text of the class describes. For
+// example, a slow disk is not "a wrong clock". Skips kConfig, because an
+// operator's commands are not accidental faults.
 std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
   using enum sim::FaultKind;
   if (faults.random) {
@@ -101,7 +102,8 @@ std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
   return absl::StrJoin(missing, ", ");
 }
 
-// True if `expect` asks for more than the service levels.
+// True if `expect` has entries that a comparison ignores. It uses only the five
+// targets below.
 bool ExpectsMore(const sim::ExpectSpec& expect) {
   sim::ExpectSpec levels;
   levels.availability = expect.availability;

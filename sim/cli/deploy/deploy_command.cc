@@ -158,7 +158,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .say = Out,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
-  // Names of other folders are made by appending to this one.
+  // Remove a final slash, because names like FOLDER.rescued are made from this.
   while (order.spec.folder.ends_with('/')) order.spec.folder.pop_back();
   if (!order.spec.hosts.empty() && order.spec.certificates.empty()) {
     order.deployment.authority = order.spec.folder + "/authority";
@@ -202,7 +202,7 @@ int CarryOutTask(const DeployOptions& options) {
 // Returns false if another command is in the way.
 bool Lock(const Verb& verb, const std::string& folder) {
   if (verb.name == "plan" || verb.name == "status") return true;
-  // A backup may take hours, so it keeps out only other backups.
+  // A backup may take hours. So it has its own lock, and blocks only backups.
   const bool backs_up = verb.run == deploy::BackUp;
   return deploy::LockDeployment(backs_up ? folder + "/backup" : folder);
 }

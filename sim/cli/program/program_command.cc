@@ -246,7 +246,8 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
   }
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const sim::ProgramFinding& finding = result.findings[i];
-    if (finding.saved.verify.empty()) break;  // not explained
+    // Only the first few findings are explained and have a state to save.
+    if (finding.saved.verify.empty()) break;
     const std::string below = absl::StrCat("/findings/", folders.size() + 1);
     const absl::Status saved = sim::SaveCase(
         finding.saved, FindingReadme(options, result, i), *place + below);

@@ -50,7 +50,7 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   std::set<std::uint64_t> entries;
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = result.history.op(i);
-    // Only a write's index identifies its own log entry. A read's index is just
+    // For a write, `witness.index` is its own log entry. For a read, it is only
     // the last entry that the node had applied.
     if (question.has_log && op.witness.present() && op.Writes()) {
       entries.insert(op.witness.entry());

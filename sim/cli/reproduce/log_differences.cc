@@ -20,7 +20,8 @@ void LogDifferences::OnInstalled(
 
 void LogDifferences::AfterEvent(const sim::EventRecord& event) {
   const Nanos now = world_->scenario_now();
-  // The scenario clock restarts at zero when the cluster is ready.
+  // The scenario clock restarts at zero when the cluster is ready. If it had
+  // reached `at_` before that, the logs were compared too early.
   if (now < seen_) done_ = false;
   seen_ = now;
   if (done_ || (now < at_ && event.number != last_)) return;

@@ -193,7 +193,8 @@ class ShrinkSession {
   // Runs the shrunk scenario, adapts its expectations to that run, and returns
   // the story of the failure.
   std::string Examine(sim::ShrinkResult* shrunk);
-  // Sets `besides_`. Returns the verdict that the saved file will get.
+  // Stores the other violations of the shrunk run that are not excused. Returns
+  // the verdict that the saved file will get.
   sim::Verdict FindBesides(const sim::ShrinkResult& shrunk,
                            const sim::RunResult& result);
   // Loads and runs the saved file. It must repeat the run of Examine and show

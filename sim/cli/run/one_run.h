@@ -1,4 +1,4 @@
-// The steps that `run` and `replay` share: prepare a run, make it, and print
+// The steps that `run` and `replay` share: prepare a run, execute it, and print
 // it.
 #ifndef WR_SIM_CLI_RUN_ONE_RUN_H_
 #define WR_SIM_CLI_RUN_ONE_RUN_H_
@@ -25,8 +25,8 @@ std::optional<sim::RunOptions> PrepareRun(const CommonOptions& common,
 void OutRunHead(const CommonOptions& common, Slice subject,
                 const sim::Scenario& scenario, std::uint64_t seed);
 
-// Makes the run within run.limits.wall, and shows on a terminal how far a long
-// run is: "3.2 s of 60.0 s simulated". In a debugger a run has no time limit,
+// Executes the run within run.limits.wall. A terminal shows the progress of a
+// long run: "3.2 s of 60.0 s simulated". In a debugger a run has no time limit,
 // because stepping takes long.
 absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
                                                const sim::Scenario& scenario,

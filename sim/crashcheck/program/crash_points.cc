@@ -20,7 +20,7 @@ namespace {
 
 using Kind = FileOperation::Kind;
 
-// Work is counted in pages: see CrashPointOptions::work_max.
+// For CrashPointOptions::work_max, each file counts as this many extra pages.
 constexpr std::uint64_t kWorkOfFile = 16;
 // Each page of each state costs a pointer in memory.
 constexpr std::uint64_t kPagesHeldMax = 100'000'000;
@@ -231,8 +231,9 @@ class Finder {
     return all;
   }
 
-  // Returns 2 to 5. Kinds 0 and 1 are states in which no unsynced data
-  // survives: 0 right after a promise, 1 at other moments.
+  // The kind of a state, for RankOf. 2: nothing is lost; 3: one piece is lost;
+  // 4: a prefix of the pieces is kept; 5: any other. The caller uses 0 (right
+  // after a promise) and 1 for states in which no unsynced data survives.
   static int KindOf(const ProgramCrash& crash) {
     if (crash.lost <= 1) return 2 + int(crash.lost);
     return IsPrefix(crash.kept) ? 4 : 5;

@@ -55,7 +55,7 @@ constexpr std::size_t kStepsShown = 12;
 // A check may take this many times as long as the check of the undamaged
 // folder.
 constexpr int kSlower = 10;
-// Larger folders are not written again for each check.
+// A larger folder is written only once: see VerifierOptions::base_folder.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
 // The target number of states per file system if time is limited.
 constexpr std::size_t kStatesWanted = 6000;
@@ -192,7 +192,8 @@ class ProgramCheck {
     for (const std::string& file_system : options_.real) {
       WR_RETURN_IF_ERROR(AskRealFileSystem(file_system));
     }
-    // Programs are killed more often than computers lose power.
+    // Show findings that need no power loss first, because programs are killed
+    // more often than computers lose power.
     absl::c_stable_sort(result_.findings,
                         [](const ProgramFinding& a, const ProgramFinding& b) {
                           return a.needs_power_loss < b.needs_power_loss;

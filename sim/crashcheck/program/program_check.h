@@ -5,6 +5,9 @@
 //   options.verify = "python3 load.py";
 //   absl::StatusOr<ProgramCheckResult> result = CheckProgram(options, {});
 //
+// A *promise* is a line that the program appends to the file $WRINGER_ACKS to
+// say what must not be lost. The *check* is the command `verify`.
+//
 // The program runs once, under a tracer. Its file operations are repeated on
 // the virtual disk, and the check runs on the folders that a power loss may
 // leave. These steps prevent false findings:
@@ -77,7 +80,7 @@ struct ProgramFinding {
   // False: nothing was lost, so a process kill at this moment is enough.
   bool needs_power_loss = true;
   TestedSync cure;
-  std::string advice;  // if writes or syncs failed, instead of a cure
+  std::string advice;  // replaces `cure` if writes or syncs failed
   std::vector<std::string> seen_on;  // real file systems with this failure
   SavedCase saved;                   // the smallest state
 };

@@ -52,7 +52,7 @@ class OwnMounts {
   const bool good_;
 };
 
-// The `paths` are quoted, because they begin with $TMPDIR.
+// Quotes the `paths`, because they are in $TMPDIR, which may have any name.
 absl::Status Command(std::string line,
                      const std::vector<std::string>& paths = {}) {
   for (const std::string& path : paths) {

@@ -76,8 +76,9 @@ absl::Status Replay::Step() {
   return absl::OkStatus();
 }
 
-// btrfs logs a new name of a file that it has logged since the last commit, and
-// each sync writes the whole log (btrfs_log_new_name in fs/btrfs/tree-log.c).
+// If a file was synced since the last commit, btrfs adds its new names to a
+// log. The next sync of any file writes that whole log, and so makes these
+// names durable (btrfs_log_new_name in fs/btrfs/tree-log.c).
 void Replay::NoteForLog(const FileOperation& op) {
   using Kind = FileOperation::Kind;
   if (op.kind == Kind::kWrite || op.kind == Kind::kResize) {
@@ -153,8 +154,8 @@ absl::Status Replay::Apply(const FileOperation& op) {
 // A direct write bypasses the page cache, so a power loss may tear it at any
 // sector.
 absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
-  // The disk syncs a write only as a whole, so a sync of some pages needs one
-  // write for each page.
+  // The virtual disk cannot sync a part of a write. So if the program syncs
+  // only some pages of this file, write each page separately.
   const bool by_page = partly_synced_.contains(op.file) &&
                        op.offset + op.data.size() <= file->Size();
   for (std::size_t at = 0, step = 0; at < op.data.size(); at += step) {

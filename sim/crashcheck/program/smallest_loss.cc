@@ -145,7 +145,7 @@ absl::Status LossReducer::GiveBack(Lost* lost) {
       }
       if (less.size() == lost->size() || IsOver()) continue;
       const std::vector<CrashUnit> units = Without(less);
-      Lost closed;  // the file system may not allow this choice
+      Lost closed;  // also has the pieces that depend on a lost one
       for (const CrashUnit& unit : units) {
         if (!unit.kept) closed.insert(unit.seq);
       }

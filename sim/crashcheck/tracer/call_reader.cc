@@ -391,7 +391,8 @@ bool CallReader::Begin(TracedCall* call) {
     case SYS_bind:
       return !SocketPath(*call).empty();
     case SYS_mmap:
-      // The mapping can be written to as soon as the call is complete.
+      // Note the mapping before the call, because the program can write to it
+      // as soon as the call is complete.
       BeginOfMapping(*call);
       return false;
     case SYS_close:

@@ -269,7 +269,8 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   // The mirror ignores devices, but a device may have replaced a known file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
-  // A rename that was not recorded, because the thread was killed in the call.
+  // A folder has only one name, so this one was renamed. That was not recorded,
+  // because the thread was killed in the call.
   if (file->type == Type::kFolder && file->names > 0) {
     return NoteRename(*file->folder, file->name, &folder, name, false);
   }
@@ -277,7 +278,8 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   if (file->type != Type::kFolder) {
     FileOperation& link = Record(Kind::kLink, file);
     link.first_name = is_new;
-    // Without contents, Adopt records only the creation.
+    // If Adopt has recorded more than the creation, the file already had
+    // contents, so it came from outside the folder.
     link.moved_in = replaces || (adopted > before + 1 && recording_->setup > 0);
     for (std::size_t i = before + 1; i < adopted; ++i) {
       recording_->operations[i].path = link.path;

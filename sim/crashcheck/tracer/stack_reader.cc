@@ -119,7 +119,8 @@ bool FollowsCall(pid_t thread, std::uint64_t address) {
 bool IsStandardLibrary(const std::string& line) {
   if (absl::StrContains(line, "/rustc/")) return true;
   if (!absl::StrContains(line, ".go:")) return false;
-  // A function that was inlined has the name of its caller, but its own file.
+  // Check the file as well as the function: for an inlined function, addr2line
+  // shows the name of its caller.
   for (const char* package :
        {"syscall", "os", "io", "bufio", "runtime", "internal", "io/ioutil"}) {
     if (absl::StartsWith(line, absl::StrCat(package, ".")) ||

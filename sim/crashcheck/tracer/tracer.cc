@@ -216,7 +216,8 @@ class Tracer {
     return absl::OkStatus();
   }
 
-  // Without namespaces, the other processes do not end with the first one.
+  // Kills each process, because without namespaces the others do not end with
+  // the first one.
   void KillAll() {
     recording_.timed_out = true;
     const auto kill = [](pid_t process) {

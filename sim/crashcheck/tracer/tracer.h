@@ -16,7 +16,7 @@
 
 namespace wringer::sim {
 
-// The folder of the command is the one that is recorded.
+// The tracer records the changes in the folder of the command.
 struct TraceOptions : ShellCommand {
   std::string acks{};  // each line that is written to this file is a promise
   std::string printed_acks{};  // PrintedAcks::Make; empty: none. Needs `output`

@@ -1,5 +1,6 @@
-// Starts the shards of a campaign in processes of their own, here or on other
-// machines, and collects their records.
+// Starts the shards of a campaign (parts of its runs, not of the keys) in
+// processes of their own, here or on other machines, and collects their
+// records.
 //
 // A shard appends its records to the results directory and creates an end file
 // there when it is complete. The runner relies only on these files, not on exit

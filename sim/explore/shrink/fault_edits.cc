@@ -160,7 +160,8 @@ std::vector<Scenario> WeakerFaults(const Scenario& scenario,
     next.faults.timeline[fault] = changed;
     proposals.push_back(std::move(next));
   };
-  // A wipe becomes a power loss that keeps no unsynced bytes.
+  // Try a milder kind first. For example, a wipe becomes a power loss that
+  // keeps no unsynced bytes.
   if (const auto milder = InfoOf(old.kind).milder) {
     FaultSpec changed = old;
     changed.kind = *milder;

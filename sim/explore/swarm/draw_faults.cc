@@ -310,8 +310,9 @@ void DrawMembership(std::uint64_t seed, Scenario* s) {
   }
 }
 
-// Replaces the whole set of voters at once through joint changes, and often
-// restores all of them later.
+// Replaces the whole set of voters at once. During such a "joint" change, Raft
+// needs a majority of the old and of the new voters. Often a later change makes
+// all nodes voters again.
 void DrawJointChanges(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 100;
   Draw draw(seed, SwarmGroup::kMembership, kStream);

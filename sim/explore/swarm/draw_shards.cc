@@ -37,8 +37,8 @@ FaultSpec OrderOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   return order;
 }
 
-// Changes the voters of one group to all nodes except a few. At least two
-// voters remain, because no node has two replicas of a group.
+// Changes the voters of one group to all nodes except a few. The group has
+// `copies` nodes, so leaving out at most `copies` - 2 keeps two voters.
 FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec change;
   change.id = absl::StrCat("swarm-group-voters-", round);

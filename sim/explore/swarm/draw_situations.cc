@@ -364,7 +364,7 @@ void DrawLateParts(Draw draw, Scenario* s) {
   StrikesAt(draw.Moment(s->run.length * 2 / 3), &parts);
   parts.link.from = {Target::Of(Role::kClients)};
   parts.link.to = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
-  // Groups end a transaction after about a second.
+  // Groups end an unfinished transaction after about a second, so delay longer.
   const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
   if (!on || s->cluster.groups < 2 || s->workload.mix.transfer == 0) return;
@@ -408,7 +408,7 @@ void DrawLeftOut(Draw draw, Scenario* s) {
   const bool chain = facts.leader_changes && !facts.votes &&
                      replication::IsChain(s->replication.primary_backup.ship);
   if (!on || !chain) return;
-  // Only lease reads are sent to the replicas of a chain.
+  // Use lease reads, because the tail of a chain may answer them itself.
   s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
   s->faults.timeline.push_back(std::move(cut));
 }

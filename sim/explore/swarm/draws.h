@@ -41,8 +41,6 @@ class Draw : public Chooser {
   Nanos Moment(Nanos last) { return Between(std::min(kQuiet, last), last); }
 };
 
-// Each family of faults has one draw that turns it on in about half of the
-// seeds. Damage and membership changes become timeline rows.
 void DrawRun(std::uint64_t seed, RunSpec* run);
 CoreRule DrawCore(std::uint64_t seed);
 void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);

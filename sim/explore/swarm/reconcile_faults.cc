@@ -191,7 +191,7 @@ void LoseNoUnnoticedPages(Scenario* s) {
   if (loses) std::erase_if(s->faults.timeline, IsLostWrite);
 }
 
-// The swarm damages one disk at most.
+// Removes lost writes if there is other damage, so that only one disk is hit.
 void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
   const bool damaged = std::any_of(
       timeline->begin(), timeline->end(),

@@ -10,7 +10,8 @@
 namespace wringer::sim {
 namespace {
 
-// Restores a part of the base if it differs from `unset`, its default value.
+// Replaces the drawn part by that of the base scenario, if the base sets it.
+// `unset` is the default value of the part.
 template <typename Part>
 void Keep(const Part& base, Part* drawn, const Part& unset = Part{}) {
   if (!(base == unset)) *drawn = base;

@@ -12,9 +12,9 @@
 // majority of the voters at its previous commit is also accepted.
 //
 // A witness stores no data. So a leader may count it only after detecting that
-// too few other voters keep up (Mark::kRaftWitnessNeeded). This is checked only
-// if the entry is recent and the voters that lack it hold all entries committed
-// before.
+// too few other voters keep up (Mark::kRaftWitnessNeeded). The oracle checks
+// this only when no voter can seem late: the entry is recent, and the voters
+// that lack it hold all entries committed before.
 #ifndef WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 

@@ -2,16 +2,16 @@
 // replaced by a write whose coordinator had not seen them.
 //
 // A write has "seen" the value that its coordinator's store held before the
-// write, and everything that this value had seen. Values with dots (dotted
-// version vectors, engine/replication/dotted.h) record this themselves. A write
-// is lost if no value at the end of the run has seen it.
+// write, and everything that this value had seen. Values "with dots" (dotted
+// version vectors, engine/replication/dotted.h) list the writes that they have
+// seen. A write is lost if no value at the end of the run has seen it.
 //
-// A store must never replace a value with dots by a value that has not seen it,
+// If a value has dots, a store may replace it only by a value that has seen it,
 // even after a disk fault. The oracle checks this at each change, because a
 // later write of the same node would hide the loss from a check at the end.
 //
-// The opposite is also an error: a write replaced a value with dots that its
-// coordinator held when the write was called, but the value comes back.
+// The opposite is also an error. A write replaces the values that its
+// coordinator held at the call. If they have dots, they must not come back.
 // Exception: after a tombstone has expired and was removed, a node that was
 // down may bring the deleted value back.
 //

@@ -1,5 +1,6 @@
 // Checks that acknowledged writes of a leaderless group have enough durable
-// copies, and that durable copies are not lost.
+// copies, and that durable copies are not lost. The owners of a key are the
+// nodes that must store it; the owner of a hint is the node it is kept for.
 //
 //   hint   when a write is acknowledged, as many owners as its level requires
 //          hold its version or a newer one. Hints count as copies if the level

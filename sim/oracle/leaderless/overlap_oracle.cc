@@ -115,7 +115,7 @@ OverlapOracle::Version OverlapOracle::Least(const std::vector<Since>& values,
 bool OverlapOracle::JudgeRead(const Answer& read) {
   const Copies& copies = Of(read.key);
   // The read may have asked one owner before a tombstone arrived there, and
-  // another after it had removed that tombstone.
+  // another after it had removed that tombstone. Such a read is not judged.
   const auto removal = absl::c_lower_bound(copies.removals, read.called);
   if (removal != copies.removals.end() && *removal <= read.answered)
     return false;

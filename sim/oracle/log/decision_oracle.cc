@@ -41,8 +41,8 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       step.kind == txn::Step::Kind::kDecide &&
       !pins_.contains(step.txn().value()) && applied.result != nullptr &&
       txn::DecodeStepResult(applied.result->value, &result).ok();
-  // Only the first decision has an effect. A group that has silently lost its
-  // vote may abort what the others commit.
+  // kYes marks the first decision, the only one with an effect. Without
+  // `final_`, a group may have lost its vote and abort what the others commit.
   if (!final_ || !decides || result.vote != txn::StepResult::Vote::kYes) return;
   const auto [known, is_new] =
       decisions_.try_emplace(step.txn().value(), step.commit);

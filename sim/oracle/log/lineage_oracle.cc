@@ -70,7 +70,7 @@ void LineageOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
 }
 
 // A replica may have died after it stored a snapshot and before it reported the
-// installation.
+// installation. So check at each boot which entry its state belongs to.
 void LineageOracle::OnServing(const replica::ReplicaView& view) {
   const auto standing = last_executed_.find(view.id);
   if (standing == last_executed_.end()) return;

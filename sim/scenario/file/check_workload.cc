@@ -186,7 +186,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      " is never seen"),
         "raise run.settle, or lower converges");
   }
-  // A shrunk run may have fewer nodes than the scenario that failed.
+  // Capsules are not checked, because shrinking may have left only one node.
   if (e.converges && DesignOf(s).CopiesOfAKey(s) == 1 &&
       !diagnostics->IsWritten("capsule")) {
     diagnostics->Error("expect.converges",
@@ -319,7 +319,8 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
         "cannot change",
         "set workload.pace = \"open 500/s\", or a think time: \"closed 5ms\"");
   }
-  // The load generator steps through every hour of every day.
+  // The load generator makes one step for each hour of the simulated day. A
+  // step must last at least a millisecond.
   if (w.day.length > 0 && w.day.length < 24 * kMillisecond) {
     diagnostics->Error("workload.day.length", "this day is too short",
                        "set \"24ms\" or more, or \"0s\" for no daily curve");

@@ -15,8 +15,9 @@ namespace wringer::sim {
 // faults.timeline.cut.for=1s. If KEY names a fault and VALUE is a table, the
 // table replaces the fault, or is added if the id is new. VALUE is TOML, or
 // plain text if the key takes a string. `source` numbers the settings from 1;
-// it is stored in the spans. Later settings of the same key win. The value
-// itself is checked when the document is read.
+// with it, a diagnostic can show the setting that has the mistake. Later
+// settings of the same key win. The value itself is checked when the document
+// is read.
 void ApplySetting(Slice setting, std::uint32_t source,
                   settings::DocValue* document, settings::DiagnosticLog* log);
 

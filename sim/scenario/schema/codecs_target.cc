@@ -1,5 +1,5 @@
 // Codecs of nodes, zones and targets. Whether a node or zone exists is checked
-// later, when the cluster is known (check_faults.cc).
+// later, when the cluster is known (CheckTarget).
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
