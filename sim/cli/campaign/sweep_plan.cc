@@ -147,6 +147,19 @@ bool Seed(const Json* text, std::uint64_t* seed) {
   return parsed.has_value();
 }
 
+// The results may have been copied to another machine since the first start.
+// Warns if the file of an input, or the folder of an output, is missing.
+bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
+  std::error_code error;
+  if (path.empty() ||
+      std::filesystem::exists(output ? path.parent_path() : path, error)) {
+    return true;
+  }
+  Err(absl::StrCat("warning: continuing without --", flag, " ", path.string(),
+                   ", which no longer exists\n"));
+  return false;
+}
+
 }  // namespace
 
 std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
@@ -188,7 +201,11 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("guided", options.guided);
   json.Field("model", Slice(options.swarm.model));
   json.Field("baseline", Slice(options.baseline));
-  json.Field("junit", Slice(options.junit)).Field("html", Slice(options.html));
+  const auto absolute = [](const std::string& path) {
+    return path.empty() ? path : std::filesystem::absolute(path).string();
+  };
+  json.Field("junit", Slice(absolute(options.junit)));
+  json.Field("html", Slice(absolute(options.html)));
   json.Field("corpus", Slice(options.corpus)).Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
     json.Field(s.path, Slice(s.identity));
@@ -230,9 +247,13 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   fill("corpus", &options->corpus);
   // A shard writes no summary.
   if (!options->shards.shard.empty()) return absl::OkStatus();
-  fill("baseline", &options->baseline);
-  fill("junit", &options->junit);
-  fill("html", &options->html);
+  for (const auto& [name, file] : {std::pair("baseline", &options->baseline),
+                                   std::pair("junit", &options->junit),
+                                   std::pair("html", &options->html)}) {
+    if (!file->empty()) continue;
+    fill(name, file);
+    if (!MayStillUse(name, *file, file != &options->baseline)) file->clear();
+  }
   return absl::OkStatus();
 }
 

@@ -170,6 +170,15 @@ class Resume(InScratch):
         for name in ("j.xml", "p.html"):
             self.assertTrue(os.path.exists(self.path(name)), name)
 
+    def test_a_path_of_the_first_start_may_be_gone(self):
+        os.mkdir(self.path("gone"))
+        self.sweep(self.tiny, "--seeds", "1..2", "--runs", "0",
+                   "--junit", self.path("gone/j.xml"))
+        os.rmdir(self.path("gone"))
+        done = self.sweep("--resume", self.latest())
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("without --junit", done.stderr)
+
     def test_a_baseline_is_never_the_sweep_itself(self):
         self.sweep(self.tiny, "--runs", "1")
         self.sweep(self.tiny, *MUTANT, "--seeds", "1..4", "--baseline",
