@@ -100,8 +100,8 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
       !IsShunned(believed, now)) {
     return believed;
   }
-  // The hint may name a new member of the group, which the client does not know
-  // yet.
+  // Do not require Knows(hint), because the leader may be a new member of the
+  // group.
   const bool believable = hint != kNoNode && hint != failed &&
                           !silent_.contains(hint) &&
                           !absl::c_linear_search(search->followed, hint);

@@ -108,9 +108,9 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   for (const Commands& commands : files) {
     absl::Status done =
         absl::UnavailableError("the new cluster does not serve");
-    // After the error -TRYAGAIN, send the whole file again. After -UNKNOWN that
-    // is not safe: the first command could still take effect later, and
-    // overwrite the data of a later file.
+    // -TRYAGAIN means that a command was not executed, so send the whole file
+    // again. Do not retry after -UNKNOWN: that command could still take effect,
+    // and overwrite the data of a later file.
     const auto imported = [&] {
       done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
       return !absl::StrContains(done.message(), "-TRYAGAIN");
@@ -118,7 +118,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
     if (up && !imported()) WaitUntil(kRetrySeconds, imported);
     if (!done.ok()) {
       order.Complain(done.message());
-      Down(fresh);  // clients must not use a part of the data
+      Down(fresh);  // clients must not see incomplete data
       ComplainAboutUnfinished(order);
       return Outcome::kUnhealthy;
     }

@@ -58,8 +58,8 @@ struct Index {
   IndexSpec spec;
   // The log entry that completed the index; 0 during the build.
   LogIndex complete{};
-  // During the build: records before this routing key are indexed. Records
-  // written since the build began are always indexed.
+  // During the build: records before this routing key (shard/placement.h) are
+  // indexed. Records written since the build began are always indexed.
   std::string built_to{};
   bool operator==(const Index&) const = default;
 };

@@ -85,15 +85,15 @@ class LostAckChecker {
     Report();
   }
 
-  // The replica whose final state counts for the key: the leader, or in a
-  // leaderless group any owner of the key if all owners agree. Null if there
-  // is none.
+  // Returns the replica whose final state counts for the key, or null. With one
+  // log, this is the leader. With shards or without a leader, it is any replica
+  // that must hold the key, if all such replicas agree.
   const FinalReplica* ReferenceReplicaFor(KeyId key) const {
     const FinalState& end = history_.final_state();
     const KeyOwners* owners = end.OwnersOf(key);
     if (owners == nullptr) return leader_;
-    // If the replicas have not finished applying entries, a group's only
-    // remaining replica may lack committed entries.
+    // Agreement proves nothing while replicas still apply entries: a group may
+    // have only one replica left, and that replica may lag.
     if (!end.at_rest) return nullptr;
     const FinalReplica* first = nullptr;
     std::size_t agree = 0;
@@ -155,8 +155,8 @@ class LostAckChecker {
     return static_cast<std::size_t>(at - acked_.begin());
   }
 
-  // Operation `i` saw version `tag`. So it missed all writes that were called
-  // after that version was written and returned before `i` was called.
+  // Operation `i` saw version `tag`. So it missed every write that began after
+  // the write of `tag` returned, and that ended before `i` was called.
   void Passed(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;

@@ -339,8 +339,8 @@ struct FinalState {
   std::int64_t limit_ns =
       0;  // allowed time from healed_ns to converged_ns; 0: no limit
   std::vector<FinalReplica> replicas{};
-  // Leaderless models; sorted by key after History::Seal. A key that is not
-  // listed belongs to every replica.
+  // Set for leaderless models and with shards; sorted by key after
+  // History::Seal. A key that is not listed belongs to every replica.
   std::vector<KeyOwners> owners{};
 
   // Null if the key belongs to every replica. REQUIRES: sealed.

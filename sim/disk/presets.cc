@@ -17,7 +17,9 @@ constexpr std::uint64_t kMebibyte = 1 << 20;
 DeviceOptions Hdd7200() {
   DeviceOptions d;
   d.name = "hdd-7200";
-  d.physical_sector = 512;  // 512e: writes tear at emulated sectors
+  // The disk emulates 512-byte sectors ("512e"). The model treats them as
+  // physical sectors, so a torn write damages no neighbouring sector.
+  d.physical_sector = 512;
   d.write_op = 100 * kMicrosecond;
   d.read_bytes_per_second = d.write_bytes_per_second = 250 * kMegabyte;
   d.seek_min = 500 * kMicrosecond;
@@ -170,8 +172,9 @@ DiskProfile XfsLike() {
   return p;
 }
 
-// A copy-on-write file system. A sync saves one file with its names. All other
-// changes wait for the periodic commit, every 5 s here (30 s in a real btrfs).
+// A copy-on-write file system. A sync makes one file and its directory entries
+// durable. All other changes wait for the periodic commit, every 5 s here (30 s
+// in a real btrfs).
 DiskProfile Btrfs() {
   DiskProfile p = Journaled("btrfs");
   p.syncs_own_names = true;

@@ -61,7 +61,7 @@ class CurveRecorder {
     const SimNode* node = nullptr;
     std::uint64_t lag = 0;      // now
     std::uint64_t backlog = 0;  // now
-    std::uint64_t waiting = 0;  // messages, when they were last counted
+    std::uint64_t waiting = 0;  // messages queued for the CPU (CountWaiting)
     Nanos queue_time = 0;       // its disk's total, at the last sample
     NodeWork work;              // total since its start, at the last sample
     std::vector<Point> points;

@@ -384,8 +384,9 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
   }
 }
 
-// The group may have received the keys of a batch at different times. If a key
-// has moved since the batch was routed, its log position is unknown.
+// Each key of a batch needs its own `since`, because the shards of the keys may
+// have moved to the group in different epochs. If a shard has moved after the
+// batch was routed, the old epoch is unknown, so the position is cleared.
 void RespClient::DateKey(Slice key, ShardEpoch routed,
                          wire::ClientReply* reply) {
   if (reply->position.index == LogIndex()) return;

@@ -1,8 +1,9 @@
-// Checks that the data of a replica matches its stored digest and its indexes.
+// Checks that the data of a replica matches its indexes and its stored digest.
+// The digest is a hash of all user data. The replica updates it with each
+// write, unless ReplicaOptions::keeps_digest is false.
 //
-// This reads all data, so it is for the end of a simulated run and for tools. A
-// serving replica keeps its digest up to date instead, or has none
-// (ReplicaOptions::keeps_digest).
+// The check reads all data, so only tools and the end of a simulated run use
+// it.
 #ifndef WR_ENGINE_REPLICA_AUDIT_STATE_AUDIT_H_
 #define WR_ENGINE_REPLICA_AUDIT_STATE_AUDIT_H_
 

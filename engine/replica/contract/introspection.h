@@ -86,10 +86,10 @@ struct EntryApplied {
   const session::Result* result = nullptr;
 };
 
-// A key in the store of a leaderless node has changed. The change is as durable
-// as the sync policy makes it. The removal of a tombstone is reported before it
-// is written, because after a crash it is unknown whether the write happened.
-// If the observer watches_store, a boot reports every item.
+// A key in the store of a leaderless node has changed. The node reports this
+// after the write, which is synced only if the sync policy requires it. But it
+// reports the removal of a tombstone before the write, because a crash could
+// prevent a later report. If watches_store() is true, a boot reports every key.
 struct StoreChanged {
   NodeId node;
   replication::StoreSpace space = replication::StoreSpace::kData;
@@ -154,8 +154,8 @@ struct OwnershipChanged {
   LogPosition position;                   // of the change
   const shard::Change* change = nullptr;  // without its records
   const shard::Ownership* owned = nullptr;
-  // The group's data in the range. Set only if the range was frozen or granted
-  // and the observer watches_store.
+  // A summary of the group's records in the range. Set only if watches_store()
+  // is true and the group stops (freeze) or begins (grant) to own the range.
   shard::Contents held{};
 };
 
@@ -163,7 +163,7 @@ struct ReplicaHalted {
   NodeId node;
   Incarnation incarnation;
   absl::Status why;
-  bool wants_crash = false;  // OnFailure::kCrash
+  bool wants_crash = false;  // the observer must crash the node
 };
 
 // The node has left the group and deletes its replica. If the node becomes a
