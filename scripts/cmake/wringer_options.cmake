@@ -54,6 +54,9 @@ target_compile_options(
 # which take longer to start than memcpy and memset take in all.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   target_compile_options(wringer_options INTERFACE -mstringop-strategy=libcall)
+  # These passes cost build time, and do not make a simulation faster.
+  target_compile_options(wringer_options INTERFACE -fno-gcse -fno-ipa-icf
+                                                   -fno-schedule-insns2)
 endif()
 # Only headers of the standard library and of Abseil: a header of ours would
 # make every change to it a full build.

@@ -9,6 +9,7 @@ wringer_library(
     names.cc
     presets.cc
     regions.cc
+    scenario.cc
     synced_store.cc
     schema/codecs_file.cc
     schema/codecs_load.cc
@@ -27,7 +28,6 @@ wringer_library(
     fault_kind.h
     fault_spec.h
     random_kinds.h
-    scenario.h
     target_spec.h
     values.h
     workload_spec.h

@@ -52,6 +52,14 @@ struct RunSpec {
 };
 
 struct Scenario {
+  // These are defined in scenario.cc, because each is kilobytes of code.
+  Scenario();
+  Scenario(const Scenario&);
+  Scenario(Scenario&&) noexcept;
+  Scenario& operator=(const Scenario&);
+  Scenario& operator=(Scenario&&) noexcept;
+  ~Scenario();
+
   std::uint32_t format = kScenarioFormat;
   std::string name;
   std::string about;

@@ -176,6 +176,7 @@ void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ExpectSpec& e = s.expect;
+  static const ExpectSpec unset;
   if (e.converges && *e.converges > s.run.settle) {
     diagnostics->Error(
         "expect.converges",
@@ -193,23 +194,23 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "there is one replica only, so replicas never differ",
                        "leave converges out, or raise cluster.nodes");
   }
-  const bool window = e.availability != AvailabilitySpec();
+  const bool window = e.availability != unset.availability;
   if (window && !e.availability.min) {
     diagnostics->Error("expect.availability",
                        "without `min`, the availability is not judged",
                        "add min = \"99%\"");
   }
-  if (e.throughput != ThroughputSpec() && !e.throughput.min) {
+  if (e.throughput != unset.throughput && !e.throughput.min) {
     diagnostics->Error("expect.throughput",
                        "without `min`, the throughput is not judged",
                        "add min = 1000");
   }
-  if (e.lag != LagSpec() && !e.lag.max) {
+  if (e.lag != unset.lag && !e.lag.max) {
     diagnostics->Error("expect.lag", "without `max`, the lag is not judged",
                        "add max = 100");
   }
   const bool limits = e.latency.p50 || e.latency.p99 || e.latency.max;
-  if (e.latency != LatencySpec() && !limits) {
+  if (e.latency != unset.latency && !limits) {
     diagnostics->Error("expect.latency",
                        "without a limit, the latency is not judged",
                        "add p50, p99 or max: p99 = \"50ms\"");
