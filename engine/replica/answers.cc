@@ -70,6 +70,12 @@ void Answers::FailAll() {
 
 void Answers::OnExecuted(LogPosition executed, const session::Result& result,
                          std::vector<Reply>* replies) {
+  if (result.outcome == Outcome::kWrongShard ||
+      result.outcome == Outcome::kLocked) {
+    constexpr std::size_t kMostRefusals = 4096;
+    refusals_[executed.index] = result.outcome;
+    if (refusals_.size() > kMostRefusals) refusals_.erase(refusals_.begin());
+  }
   ReplyAfterApply waiter;
   while (waiters_.TakeUpTo(executed.index, &waiter)) {
     if (waiter.at.index < executed.index) {
@@ -109,6 +115,12 @@ ClientReply Answers::ReplyFromSession(const ReplyAfterApply& waiter,
   const SessionTable::Lookup seen = sessions.Find(open->client, open->seq);
   if (seen.verdict == SessionTable::Verdict::kAnswered) {
     return ReplyOf(*seen.result, waiter.delivered);
+  }
+  // The term shows that the refused entry is the one of this waiter.
+  const auto refusal = refusals_.find(waiter.at.index);
+  if (refusal != refusals_.end() && term_at == waiter.at.term) {
+    reply.outcome = refusal->second;
+    return reply;
   }
   const bool registered =
       open->kind == wire::OpKind::kRegisterSession &&

@@ -9,6 +9,7 @@
 #define WR_ENGINE_REPLICA_ANSWERS_H_
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -86,6 +87,9 @@ class Answers {
   std::function<void(const wire::ClientReply&)> own_;
   Tickets tickets_;
   ApplyWaiters waiters_;
+  // The last entries that met a lock or a moved shard. Sessions do not store
+  // these results, but ReplyFromSession needs them.
+  std::map<LogIndex, wire::Outcome> refusals_;
   std::string body_;
 };
 

@@ -368,6 +368,12 @@ void Driver::StartRead(const replication::Read& read) {
        .read = open->read,
        .epoch = open->epoch,
        .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal});
+  // A read may wait for an index that a failover has lost. Such reads must not
+  // use all tickets, or the writes that would reach the index are refused.
+  const std::size_t most = parts_->options.limits.open_requests / 2;
+  if (const auto ticket = parts_->reader->DropFurthest(most)) {
+    answers_.Answer(*ticket, Outcome::kUnavailable);
+  }
 }
 
 void Driver::OnRead(replication::Ticket ticket,

@@ -221,7 +221,8 @@ void Maintenance::Report(std::uint64_t keep) {
   if (applier_ == nullptr) return;
   const LogIndex upto =
       DropLimit(applier_->IndexAt(engine_->durable_sequence()), keep);
-  if (upto <= reported_) return;
+  // On a nearly full disk, the same position lets the model drop more.
+  if (upto < reported_ || (upto == reported_ && !making_room_)) return;
   reported_ = upto;
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.

@@ -293,6 +293,8 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
     return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
   }
   if (!wire::IsRead(request.command.kind) && LacksSpace(request.command)) {
+    // Usually an executed write starts the work that frees space.
+    parts_.maintenance->Poke();
     HandOverFullDisk();
     return driver_->Refuse(from, request, wire::Outcome::kNoSpace);
   }

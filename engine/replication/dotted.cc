@@ -333,6 +333,16 @@ std::vector<std::string> OtherValues(const Versioned& value) {
                        part->dot != value.version;
     if (other) others.push_back(part->value);
   }
+  for (const Kind kind : {Kind::kCounter, Kind::kSet}) {
+    Dots of_kind;
+    for (const Part& part : dots.parts) {
+      if (part.kind == kind) of_kind.parts.push_back(part);
+    }
+    if (of_kind.parts.empty()) continue;
+    Versioned shown;
+    Show(of_kind, &shown);
+    if (shown.value != value.value) others.push_back(shown.value);
+  }
   return others;
 }
 

@@ -57,8 +57,8 @@ std::optional<std::string> AfterChange(const std::optional<Versioned>& held,
 // copy again changes nothing.
 Versioned Join(const Versioned& a, const Versioned& b);
 
-// The register values that are concurrent with the visible value, newest first.
-// Deletions are left out.
+// The values that are concurrent with the visible value: the registers, newest
+// first, then a counter and a set. Deletions are left out.
 std::vector<std::string> OtherValues(const Versioned& value);
 
 // The versions of all register parts of `value`, deletions included.

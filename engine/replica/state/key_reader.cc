@@ -44,6 +44,13 @@ void KeyReader::Submit(ReadJob job) {
   waiting_.insert(place, std::move(job));
 }
 
+std::optional<replication::Ticket> KeyReader::DropFurthest(std::size_t most) {
+  if (waiting_.size() <= most) return std::nullopt;
+  const replication::Ticket ticket = waiting_.back().ticket;
+  waiting_.pop_back();
+  return ticket;
+}
+
 void KeyReader::Begin(ReadJob job) {
   if (job.kind == wire::OpKind::kMeasure) {
     measures_.push_back(std::move(job));

@@ -5,6 +5,7 @@
 #define WR_ENGINE_REPLICA_STATE_KEY_READER_H_
 
 #include <deque>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -45,6 +46,9 @@ class KeyReader {
   // during the call.
   void Submit(ReadJob job);
   void OnApplied(LogIndex applied);
+  // If more than `most` reads wait for the log, removes the one that needs the
+  // highest index and returns its ticket.
+  std::optional<replication::Ticket> DropFurthest(std::size_t most);
   // Reads the newest version without yielding. False if it is not in memory.
   // `found->value` is valid until the next read or write.
   bool ReadNow(Slice key, StoredValue* found);

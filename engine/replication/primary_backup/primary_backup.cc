@@ -138,8 +138,10 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       self.OnInstalled(in, ready);
     }
     void operator()(const Checkpointed& in) const {
-      if (in.upto.index.value() <= kKeptEntries) return;
-      const LogIndex index = in.upto.index - kKeptEntries;
+      const std::uint64_t at = in.upto.index.value();
+      const LogIndex index =
+          std::max(in.at_least,
+                   LogIndex(at - std::min<std::uint64_t>(at, kKeptEntries)));
       if (index <= self.log_.base().index) return;
       const LogPosition upto{self.log_.TermAt(index), index};
       self.log_.DropPrefix(upto);

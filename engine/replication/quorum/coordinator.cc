@@ -93,7 +93,7 @@ void QuorumReplicator::OnSubmit(const Submit& submit, Ready& ready) {
   op.value.expires = op.value.tombstone ? 0 : command.time.value_or(0);
   if (keeps_dots()) ++writing_[command.key].operations;
   if (abd() || keeps_dots()) {
-    StartCollect(id, q_.r, ready);
+    StartCollect(id, ReadsBeforeWrite(op), ready);
     return;
   }
   op.phase = Operation::Phase::kClock;
@@ -105,6 +105,22 @@ bool QuorumReplicator::InScope(NodeId owner) const {
   const std::vector<NodeId>& region = options_.region;
   return q_.scope == QuorumScope::kAll || owner == options_.self ||
          std::binary_search(region.begin(), region.end(), owner);
+}
+
+// A change of a counter or set must see all earlier writes of this node
+// (dotted.h). If its own store does not have them, it asks so many owners that
+// one of them took part in each of these writes.
+std::size_t QuorumReplicator::ReadsBeforeWrite(const Operation& op) const {
+  if (q_.versions != VersionScheme::kMerge) return q_.r;
+  std::size_t owners = 0;
+  std::size_t others = 0;
+  for (const NodeId owner : op.owners) {
+    if (owner == options_.self && !rebuilding()) return q_.r;
+    owners += InScope(owner) ? 1u : 0u;
+    others += InScope(owner) && owner != options_.self ? 1u : 0u;
+  }
+  const std::size_t overlap = owners - std::min<std::size_t>(q_.w, owners) + 1;
+  return std::max<std::size_t>(q_.r, std::min(overlap, others));
 }
 
 void QuorumReplicator::StartCollect(std::uint64_t id, std::size_t need,

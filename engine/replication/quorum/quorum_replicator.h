@@ -175,6 +175,7 @@ class QuorumReplicator : public Replicator {
   void OnSubmit(const Submit& submit, Ready& ready);
   bool Supported(const Submit& submit) const;
   std::size_t WriteNeed(const wire::WriteLevel& level) const;
+  std::size_t ReadsBeforeWrite(const Operation& op) const;
   void StartCollect(std::uint64_t id, std::size_t need, Ready& ready);
   void StartStore(std::uint64_t id, std::size_t need, Ready& ready);
   void OnReadReply(NodeId from, const ReadReply& reply, Ready& ready);

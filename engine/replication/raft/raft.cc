@@ -399,7 +399,7 @@ void Raft::BecomeFollower(Term term, NodeId leader, Ready& ready) {
 // leader.
 void Raft::ForgetLeader(Ready& ready) {
   agreed_ = commit_;
-  leader_commit_ = commit_;
+  leader_commit_ = asked_for_ = commit_;
   round_seen_ = 0;
   fresh_at_ = -1;
   for (const Question& question : questions_) {

@@ -224,6 +224,7 @@ class Raft : public Replicator {
   void ReleaseReads(Ready& ready);
   bool LeaseHolds() const;
   void OnReadDone(const ReadDone& done, Ready& ready);
+  void AskForCommit(LogIndex index, Ready& ready);
   void AskLeader(Ticket ticket, wire::ReadLevel level, Ready& ready);
   void OnReadIndexRequest(NodeId from, const ReadIndexRequest& request,
                           Ready& ready);
@@ -344,6 +345,7 @@ class Raft : public Replicator {
   // The log agrees with that of this term's leader up to here.
   LogIndex agreed_;
   LogIndex leader_commit_;
+  LogIndex asked_for_;  // by AskForCommit
   std::uint64_t round_seen_ = 0;
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;

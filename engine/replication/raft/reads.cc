@@ -29,6 +29,7 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       ready.reads.push_back({ticket, committed_at_start_, level, false});
       return;
     case ReadLevelKind::kSession:
+      AskForCommit(submit.request.token.index, ready);
       ready.reads.push_back(
           {ticket, std::max(submit.request.token.index, committed_at_start_),
            level, false});
@@ -177,6 +178,18 @@ void Raft::AskLeader(Ticket ticket, ReadLevel level, Ready& ready) {
     }
     questions_.pop_front();
   }
+}
+
+// A follower learns that an entry is committed from the leader's next message,
+// which may be a heartbeat. A question starts a round of heartbeats at once.
+// Its answer is not needed.
+void Raft::AskForCommit(LogIndex index, Ready& ready) {
+  if (leads() || status_.leader == kNoNode ||
+      index <= std::max({commit_, leader_commit_, asked_for_})) {
+    return;
+  }
+  asked_for_ = index;
+  Send(status_.leader, {term_, ReadIndexRequest{++question_id_}}, {}, ready);
 }
 
 void Raft::OnReadIndexRequest(NodeId from, const ReadIndexRequest& request,

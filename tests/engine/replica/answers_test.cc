@@ -63,6 +63,15 @@ TEST_F(LateAnswerTest, AnEvictedSessionHasLostTheResult) {
   EXPECT_EQ(ReplyTo(OpKind::kPut).outcome, Outcome::kUnknown);
 }
 
+// With the level `all`, an entry is executed before its reply may be sent.
+TEST_F(LateAnswerTest, ARefusalIsKnownAlthoughNoSessionStoresIt) {
+  session::Result result;
+  result.outcome = Outcome::kWrongShard;
+  std::vector<replication::Reply> replies;
+  answers_.OnExecuted(kWrite, result, &replies);
+  EXPECT_EQ(ReplyTo(OpKind::kPut).outcome, Outcome::kWrongShard);
+}
+
 TEST_F(LateAnswerTest, ARegistrationThatWasEvictedIsRefused) {
   Register(ClientId{2}, LogIndex{3});
   EXPECT_EQ(ReplyTo(OpKind::kRegisterSession).outcome,

@@ -131,6 +131,17 @@ TEST(Dotted, ConcurrentValuesAreKeptUntilAWriteReplacesThem) {
   EXPECT_EQ(OtherValues(regions.At(1)), Strings{});
 }
 
+TEST(Dotted, AHiddenCounterOrSetIsListed) {
+  for (const char* hidden : {"7", "{x}"}) {
+    Regions regions(2);
+    regions.Write(0, hidden);
+    regions.Write(1, "new");
+    regions.MeetAll();
+    EXPECT_EQ(regions.Read(0), "new");
+    EXPECT_EQ(OtherValues(regions.At(0)), Strings{hidden});
+  }
+}
+
 TEST(Dotted, ALaterWriteReplacesWhatItsRegionKnew) {
   Regions regions(2, /*typed=*/false);
   regions.Write(0, "a");

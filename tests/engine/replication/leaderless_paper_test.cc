@@ -24,8 +24,8 @@ using quorum::WriteRequest;
 // n1 coordinates; three owners, N = 3, W = 2, R = 2.
 class QuorumPaper : public ::testing::Test {
  protected:
-  void Boot(VersionScheme versions, RepairRule repair) {
-    ReplicationOptions options;
+  void Boot(VersionScheme versions, RepairRule repair,
+            ReplicationOptions options = {}) {
     options.model = "quorum";
     options.self = NodeId{1};
     options.members = {NodeId{1}, NodeId{2}, NodeId{3}};
@@ -235,7 +235,25 @@ TEST_F(QuorumPaper, AnAbdWriteUsesATimeAboveAllThatItRead) {
   EXPECT_EQ(writes[0].second.value.version.time, 42u);
 }
 
-// From the same paper: a reader stores the value that it will return at a
+// Preguica et al.: a node must know its own earlier writes. If it is no owner,
+// the owner that answers first may lack them.
+TEST_F(QuorumPaper, ANodeThatIsNoOwnerFindsItsOwnWritesBeforeItMerges) {
+  ReplicationOptions options;
+  options.quorum.n = 2;
+  options.quorum.r = options.quorum.w = 1;
+  Boot(VersionScheme::kMerge, RepairRule::kNone, options);
+  Submit write = Write();
+  std::vector<std::pair<NodeId, ReadRequest>> asked;
+  while (asked.size() != 2) {
+    write.request.command.key += "k";
+    asked = Said<ReadRequest>(Give(write));
+  }
+  const ReadReply nothing{asked[0].second.id, std::nullopt};
+  EXPECT_TRUE(Said<WriteRequest>(Hear(2, nothing)).empty());
+  EXPECT_EQ(Said<WriteRequest>(Hear(3, nothing)).size(), 2u);
+}
+
+// Attiya, Bar-Noy and Dolev: a reader stores the value that it will return at a
 // majority first, so that no later read can return an older value.
 TEST_F(QuorumPaper, AnAbdReadWritesBackBeforeItAnswers) {
   Boot(VersionScheme::kAbd, RepairRule::kNone);
