@@ -342,6 +342,7 @@ void FileTree::Charge(Inode& inode) {
           ? inode.name_bytes / kPageBytes
           : PagesFor(std::max(inode.bytes.size(), inode.reserved));
   used_pages_ += pages - inode.charged_pages;
+  peak_pages_ = std::max(peak_pages_, used_pages_);
   inode.charged_pages = pages;
 }
 

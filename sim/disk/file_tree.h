@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -85,6 +86,10 @@ class FileTree {
   // Recomputes how much space the inode occupies.
   void Charge(Inode& inode);
   std::uint64_t used_pages() const { return used_pages_; }
+  // The greatest used_pages() since the last call. For one observer only.
+  std::uint64_t TakePeakPages() const {
+    return std::exchange(peak_pages_, used_pages_);
+  }
 
   // Live inodes by id; entries may be null. Index 0 is unused.
   const std::vector<std::unique_ptr<Inode>>& inodes() const { return inodes_; }
@@ -100,6 +105,7 @@ class FileTree {
   std::vector<std::unique_ptr<Inode>> inodes_;
   std::vector<NameUnit> pending_;
   std::uint64_t used_pages_ = 0;
+  mutable std::uint64_t peak_pages_ = 0;
   void (*on_free_)(void*, Inode&) = nullptr;
   void* on_free_object_ = nullptr;
 };

@@ -225,6 +225,12 @@ std::uint64_t SimDisk::used_bytes() const {
   return tree_.used_pages() * kPageBytes;
 }
 
+std::uint64_t SimDisk::TakePeakBytes() const {
+  const std::uint64_t peak = tree_.TakePeakPages() * kPageBytes;
+  return std::max(std::min(peak, options_.capacity_bytes),
+                  options_.capacity_bytes - free_bytes());
+}
+
 void SimDisk::SetFull(std::uint64_t spare) {
   foreign_bytes_ = 0;
   const std::uint64_t free = free_bytes();

@@ -213,6 +213,8 @@ class SimDisk {
   }
   std::uint64_t free_bytes() const;
   std::uint64_t used_bytes() const;  // by files of the node, in whole pages
+  // The most bytes that were not free since the last call.
+  std::uint64_t TakePeakBytes() const;
 
   // ---- errors ----
   IoFaultId AddFault(IoFault fault) { return faults_.Add(std::move(fault)); }

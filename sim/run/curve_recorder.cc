@@ -88,6 +88,7 @@ void CurveRecorder::Start(Nanos now) {
   for (Node& node : nodes_) {
     node.queue_time = node.node->disk().device().queue_time().Until(now);
     node.work = WorkOf(*node.node);
+    node.node->disk().TakePeakBytes();  // that of the preload
   }
 }
 
@@ -181,9 +182,8 @@ void CurveRecorder::Record(Nanos now) {
     point.lag = std::max(point.lag, node.lag);
     point.backlog = std::max(point.backlog, node.backlog);
     point.waiting = std::max(point.waiting, node.waiting);
-    const SimDisk& disk = node.node->disk();
-    point.disk_used = std::max(
-        point.disk_used, disk.options().capacity_bytes - disk.free_bytes());
+    point.disk_used =
+        std::max(point.disk_used, node.node->disk().TakePeakBytes());
     point.log = std::max(point.log, LogBytesOf(*node.node));
     const NodeWork work = WorkOf(*node.node);
     point.work += Added(std::exchange(node.work, work), work);

@@ -138,6 +138,18 @@ class Runner {
   void AwaitReady(Nanos deadline) {
     RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
+  // Runs a script over all keys until `done`. That may take longer than
+  // `period`, as long as each period brings many answers.
+  template <typename Done>
+  bool RunScript(Nanos period, Done done) {
+    constexpr std::uint64_t kMany = 500;
+    for (;;) {
+      const std::uint64_t before = cluster_->recorder().counts().ok;
+      if (RunUntil(world_.now() + period, done)) return true;
+      if (over() || cluster_->recorder().counts().ok < before + kMany)
+        return false;
+    }
+  }
   void RunTo(Nanos deadline) {
     RunUntil(deadline, [] { return false; });
   }
@@ -264,7 +276,7 @@ void Runner::Boot() {
 }
 
 // Writes every key before the clock of the scenario starts, which happens at a
-// whole second. If the cluster is slow, preloading stops at kPreloadLimit.
+// whole second. If the cluster is very slow, preloading stops early.
 void Runner::Preload() {
   AwaitReady(world_.now() + kBootLimit);
   OpSource& source = cluster_->source();
@@ -276,7 +288,7 @@ void Runner::Preload() {
   const auto done = std::make_shared<bool>(false);
   SimClient& client = cluster_->NewScriptClient();
   client.StartScript(std::move(puts), 16, [done] { *done = true; });
-  if (!RunUntil(kPreloadLimit, [&done] { return *done; })) client.Stop();
+  if (!RunScript(kPreloadLimit, [&done] { return *done; })) client.Stop();
   if (over()) return;
   const Nanos second = (world_.now() + kSecond - 1) / kSecond * kSecond;
   RunTo(second);
@@ -552,8 +564,7 @@ void Runner::LastLook() {
   FinalLook look(cluster_.get(), core_.get(), &result_.history);
   if (scenario_.workload.final_reads && serving) {
     look.StartReads();
-    RunUntil(world_.now() + kLastLookLimit,
-             [&look] { return look.reads_done(); });
+    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
   }
   ReadReplicas(&look);
   if (!oracles_.empty()) look.Audit(oracles_.front().get());

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
@@ -38,14 +39,21 @@ std::string WithoutText(const RunResult& result) {
   return text;
 }
 
+// Whether scans and transactions must be right. A weaker `consistency` speaks
+// of single keys, so it does not remove what the design promises for these.
+bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
+  return expect.consistency == Consistency::kLinearizable ||
+         (expect.consistency != Consistency::kNone && (may & kLin) == 0);
+}
+
 // Returns the isolation level that transactions must satisfy. Returns nullopt
-// if the scenario states no level and linearizability is not required.
+// if neither the scenario nor the design promises one.
 std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
                                             std::uint8_t may) {
   const ExpectSpec& expect = scenario.expect;
   const bool linear = expect.consistency == Consistency::kLinearizable ||
                       (!expect.consistency && (may & kLin) == 0);
-  if (!linear && !expect.isolation) return std::nullopt;
+  if (!PromisesOrder(expect, may) && !expect.isolation) return std::nullopt;
   switch (expect.isolation.value_or(scenario.workload.levels.isolation)) {
     case txn::Isolation::kSerializable:
       return linear ? reports::TxnLevel::kStrict
@@ -110,8 +118,8 @@ reports::CheckOptions Promises(const Scenario& scenario,
   if (states_linear) options.only_claimed = false;
   if (states_linear || (!expect.consistency && (may & kLin) == 0)) {
     promise(Check::kLinearizable);
-    promise(Check::kScans);
   }
+  if (PromisesOrder(expect, may)) promise(Check::kScans);
   if (!result.history.scans().empty()) options.checks.push_back(Check::kScans);
   if (expect.consistency == Consistency::kRegular) {
     options.checks.push_back(Check::kRegular);
@@ -414,6 +422,7 @@ class Judgement {
   // expect a violation need no check of the load: they fail if the violation
   // does not appear.
   void JudgeLoad() {
+    TellShortPreload();
     // Includes the final reads: a cluster that answers them is not dead.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
@@ -425,6 +434,22 @@ class Judgement {
       return Inconclusive("workload",
                           "no client asked for anything during the load");
     }
+  }
+
+  void TellShortPreload() {
+    if (!scenario_.workload.preload) return;
+    const auto written = static_cast<std::uint64_t>(absl::c_count_if(
+        result_.history.ops(), [](const reports::Operation& op) {
+          return op.call_ns < 0 && op.outcome == reports::Outcome::kOk;
+        }));
+    const std::uint64_t keys = scenario_.workload.keys.count;
+    if (written >= keys) return;
+    verdict_.lines.push_back(
+        {LineSign::kWarning, "preload",
+         absl::StrCat("only ", reports::CountText(written), " of ",
+                      reports::CountText(keys),
+                      " keys were written before the start"),
+         ""});
   }
 
   void JudgeFaults() {
@@ -547,7 +572,8 @@ class Judgement {
     JudgeLostCount();
     JudgeServiceLevel(scenario_, result_, streams, &verdict_);
     for (Violation& violation : verdict_.violations) {
-      const bool stated = absl::StartsWith(violation.id, "expectation/");
+      const bool stated = absl::StartsWith(violation.id, "expectation/") ||
+                          absl::StartsWith(violation.id, "liveness/");
       if (stated) violation.excused = Named(violation.id);
     }
   }

@@ -11,6 +11,7 @@
 #include "reports/report/figures.h"
 #include "reports/stats/throughput.h"
 #include "sim/design/design.h"
+#include "sim/verdict/evidence.h"
 #include "sim/verdict/why_unserved.h"
 
 namespace wringer::sim {
@@ -168,13 +169,62 @@ void JudgeLatency(const LatencySpec& spec, const RunResult& result,
   AddLine("latency", std::move(text), held, verdict);
 }
 
+// From the first to the last call of the load; empty if there was none.
+reports::Interval TimeOfCalls(const RunResult& result) {
+  reports::Interval time{result.load_ended, 0};
+  const auto add = [&](const auto& calls) {
+    for (const auto& call : calls) {
+      if (call.call_ns < 0 || call.call_ns >= result.load_ended) continue;
+      time = {std::min(time.from_ns, call.call_ns),
+              std::max(time.to_ns, call.call_ns + 1)};
+    }
+  };
+  add(result.history.ops());
+  add(result.history.scans());
+  add(result.history.transactions());
+  return time;
+}
+
+// The load ends early if the clients have called all planned operations.
+Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
+  const std::uint64_t planned =
+      workload.operations.value_or(workload.script.size());
+  const bool all = planned > 0 && CountLoad(result).asked() >= planned;
+  return all ? TimeOfCalls(result).to_ns : result.load_ended;
+}
+
+// Clients start when the cluster is ready, so they do not see an earlier
+// outage. That matters only to expectations that include the times of faults.
+void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
+                      Verdict* verdict) {
+  const LatencySpec& latency = expect.latency;
+  const bool matters =
+      (expect.availability.min && !expect.availability.outside_faults) ||
+      (expect.throughput.min && !expect.throughput.outside_faults) ||
+      ((latency.p50 || latency.p99 || latency.max) && !latency.outside_faults);
+  if (!matters) return;
+  const Nanos start = TimeOfCalls(result).from_ns;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.verdict() != FaultVerdict::kEffective || entry.fired_at < 0 ||
+        entry.ended_at <= entry.fired_at || entry.ended_at > start) {
+      continue;
+    }
+    return AddInconclusive(
+        "faults",
+        absl::StrCat(entry.fault.id, " ended before the first call, at ",
+                     reports::ShortDuration(start), "; let it begin later"),
+        verdict);
+  }
+}
+
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      const std::vector<reports::Interval>& faults,
                      Verdict* verdict) {
   const ThroughputSpec& spec = scenario.expect.throughput;
   if (!spec.min) return;
   const auto worst = reports::WorstThroughput(
-      result.history, spec.window, {.from = 0, .to = result.load_ended},
+      result.history, spec.window,
+      {.from = 0, .to = EndOfCalls(scenario.workload, result)},
       spec.outside_faults ? faults : std::vector<reports::Interval>{},
       PlannedLoadOf(scenario.workload, result.load_ended).pauses);
   if (!worst) {
@@ -240,6 +290,9 @@ void JudgeLag(const Scenario& scenario, const RunResult& result,
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
   const Behind behind = LongestBehind(result, judged);
   if (behind.time.length() == 0) {
+    if (CountLoad(result).writes.ok == 0) {
+      return AddInconclusive("lag", "nothing was written", verdict);
+    }
     return AddLine("lag",
                    absl::StrCat("never more than ", limit,
                                 JudgedText(spec.outside_faults, result)),
@@ -286,6 +339,7 @@ void JudgeDisks(const Scenario& scenario, const RunResult& result,
 
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
                        const Streams& streams, Verdict* verdict) {
+  JudgeEarlyFaults(scenario.expect, result, verdict);
   JudgeAvailability(scenario, result, streams, verdict);
   const std::vector<reports::Interval> faults =
       reports::FaultTimes(result.history);

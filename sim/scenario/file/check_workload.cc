@@ -194,6 +194,11 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "there is one replica only, so replicas never differ",
                        "leave converges out, or raise cluster.nodes");
   }
+  if (e.lag.max && DesignOf(s).CopiesOfAKey(s) == 1 &&
+      !diagnostics->IsWritten("capsule")) {
+    diagnostics->Error("expect.lag", "there is one replica only, so none lags",
+                       "leave lag out, or raise cluster.nodes");
+  }
   const bool window = e.availability != unset.availability;
   if (window && !e.availability.min) {
     diagnostics->Error("expect.availability",
@@ -227,6 +232,39 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (e.latency.p99 && e.latency.max && *e.latency.p99 > *e.latency.max) {
     diagnostics->Error("expect.latency.p99", "the p99 is above the maximum",
                        "p99 cannot exceed max");
+  }
+}
+
+// Finds parts of the load that would never happen.
+void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const auto too_late = [&](Nanos at, const std::string& path) {
+    if (at < s.run.length || diagnostics->IsWritten("capsule")) return false;
+    diagnostics->Warning(
+        path,
+        absl::StrCat("this never happens, because the load ends at ",
+                     DurationText(s.run.length)),
+        "raise run.length, or choose an earlier time");
+    return true;
+  };
+  too_late(w.index_at, "workload.index_at");
+  for (std::size_t i = 0; i < w.script.size(); ++i) {
+    if (too_late(w.script[i].at, absl::StrCat("workload.script.", i, ".at")))
+      break;
+  }
+  for (std::size_t i = 0; i < w.changes.size(); ++i) {
+    const LoadChange& change = w.changes[i];
+    const std::string path = absl::StrCat("workload.changes.", i);
+    too_late(change.at, path + ".at");
+    if (change.times && !change.every) {
+      diagnostics->Error(path + ".times", "without `every`, nothing repeats",
+                         "add every = \"10s\"");
+    }
+    if (change.every && !change.duration) {
+      diagnostics->Error(path + ".every",
+                         "a change that never ends cannot begin again",
+                         "add for = \"2s\"");
+    }
   }
 }
 
@@ -326,6 +364,7 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.day.length", "this day is too short",
                        "set \"24ms\" or more, or \"0s\" for no daily curve");
   }
+  CheckTimes(s, diagnostics);
   CheckResp(s, diagnostics);
   CheckScript(s, diagnostics);
   CheckWriteLevel(s, diagnostics);

@@ -40,20 +40,20 @@ Goal FindGoal(const std::vector<Slice>& path) {
   return goal;
 }
 
-// The element of an array of tables that has `name` as position or id; null if
-// none.
+// The element of an array of tables that has `name` as id, or else as position;
+// null if none.
 DocValue* ElementOf(DocValue* array, Slice name) {
-  std::uint64_t index = 0;
-  if (absl::SimpleAtoi(name, &index) && index < array->items.size()) {
-    return &array->items[index];
-  }
   for (DocValue& item : array->items) {
     const DocEntry* id = item.Find("id");
-    if (id != nullptr && id->value.text == name) {
+    if (id != nullptr && id->value.kind == DocValue::Kind::kString &&
+        id->value.text == name) {
       return &item;
     }
   }
-  return nullptr;
+  std::uint64_t index = 0;
+  if (!absl::SimpleAtoi(name, &index) || index >= array->items.size())
+    return nullptr;
+  return &array->items[index];
 }
 
 // The value at `path` in the document; missing tables are created. Null if the
@@ -171,7 +171,8 @@ void ApplySetting(Slice setting, std::uint32_t source, DocValue* document,
     return;
   }
   const bool element = goal.element && value.is_table();
-  if (element && value.Find("id") == nullptr) {
+  if (element && value.Find("id") == nullptr &&
+      goal.field->table().Find("id") != nullptr) {
     value.entries.push_back(
         {"id", key_span, DocValue::String(std::string(path.back()), key_span)});
   }

@@ -57,6 +57,21 @@ TEST(Settings, FaultsGoByIdOrPosition) {
   EXPECT_FALSE(Set({"faults.timeline.cot.for=2s"}).ok());
 }
 
+TEST(Settings, AnIdWinsOverAPosition) {
+  const Scenario s = Got({R"(faults.timeline=[
+      { id = "1", at = "1s", do = "crash", node = "n1" },
+      { id = "2", at = "2s", do = "crash", node = "n2" }])",
+                          "faults.timeline.1.at=3s"});
+  EXPECT_EQ(s.faults.timeline[0].trigger.at, 3 * kSecond);
+  EXPECT_EQ(s.faults.timeline[1].trigger.at, 2 * kSecond);
+}
+
+TEST(Settings, ARowWithoutIdIsReplacedByPosition) {
+  const Scenario s = Got({R"(workload.changes=[{ at = "1s", load = "50%" }])",
+                          R"(workload.changes.0={ at = "2s", load = "50%" })"});
+  EXPECT_EQ(s.workload.changes.at(0).at, 2 * kSecond);
+}
+
 TEST(Settings, ATableIsAWholeFault) {
   const std::string crash = R"({ at = "2s", do = "crash", node = "n2" })";
   const Scenario added = Got({"faults.timeline.stop=" + crash});
