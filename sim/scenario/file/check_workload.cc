@@ -176,7 +176,7 @@ void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ExpectSpec& e = s.expect;
-  static const ExpectSpec unset;
+  const ExpectSpec unset = Scenario().expect;
   if (e.converges && *e.converges > s.run.settle) {
     diagnostics->Error(
         "expect.converges",
