@@ -142,6 +142,44 @@ void CallReader::ReadAcks() {
   if (promises_ > before + 1) buffered_ = true;
 }
 
+// After a truncation (">" instead of ">>"), the next promise is written at the
+// new end of the file.
+void CallReader::NoteSizeOfAcks() {
+  if (printed_ != nullptr) printed_->NoteSize();
+  struct stat stat;
+  if (::fstat(acks_, &stat) != 0) return;
+  acks_read_ = std::min(acks_read_, std::uint64_t(stat.st_size));
+}
+
+void CallReader::EndOfAck(std::uint64_t n) {
+  const auto bytes_read = [this] {
+    return acks_read_ + (printed_ == nullptr ? 0 : printed_->bytes_read());
+  };
+  const std::uint64_t before = bytes_read();
+  ReadAcks();
+  if (bytes_read() - before < n) overwritten_ = true;
+}
+
+std::string CallReader::ProblemOfPromises() const {
+  struct stat stat;
+  if (overwritten_ || (::fstat(acks_, &stat) == 0 && stat.st_nlink == 0)) {
+    return "the file with the promises was overwritten or replaced. Append to "
+           "it, for instance with >>";
+  }
+  if (!line_.empty() || (printed_ != nullptr && printed_->EndsInPromise())) {
+    return "the last promise does not end with a newline";
+  }
+  if (printed_ != nullptr && printed_->buffered()) {
+    return "many lines were printed at once, so the output is probably "
+           "buffered. Flush after each line. If the lines are one promise, let "
+           "--ack match only the last line";
+  }
+  if (!buffered_) return "";
+  return "many lines were written to $WRINGER_ACKS at once, so the file is "
+         "probably buffered. Flush after each line. If the lines are one "
+         "promise, write them as one line";
+}
+
 // ------------------------------------------------------------------- paths
 
 MirrorFile* CallReader::FileOf(pid_t thread, std::uint64_t descriptor) {
@@ -257,7 +295,13 @@ bool CallReader::BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor) {
   call->file = mirror_->Find(KeyOf(stat));
   call->acknowledges = KeyOf(stat) == acks_key_ ||
                        (printed_ != nullptr && printed_->IsOutput(stat));
-  if (call->number == SYS_syncfs) mirror_->outside().NoteSyncOfAll();
+  if (call->number == SYS_syncfs) {
+    if (call->file == nullptr && !mirror_->outside().IsOnDevice(stat)) {
+      return false;
+    }
+    mirror_->outside().NoteSyncOfAll();
+    return true;
+  }
   if (call->file != nullptr || call->acknowledges) return true;
   BeginOutside(*call, descriptor, stat);
   return false;
@@ -312,21 +356,6 @@ std::string CallReader::TakeLine(const TracedCall& call) {
 
 // The sync also covers earlier writes through mappings, so record them first.
 void CallReader::BeginOfSync(TracedCall* call) {
-  const std::vector<MirrorFile*> mapped = mirror_->ReadOnlyMappings();
-  if (!mapped.empty()) {
-    const std::string maps =
-        ReadText(absl::StrCat("/proc/", call->thread, "/maps"));
-    for (MirrorFile* file : mapped) {
-      // "7f00-7f10 rw-s 00000000 fe:00 1234  /path"
-      const std::string inode = absl::StrCat(" ", file->key.second, " ");
-      for (std::size_t at = maps.find(inode); at != std::string::npos;
-           at = maps.find(inode, at + 1)) {
-        const std::size_t start = maps.rfind('\n', at) + 1;
-        const std::string mode = maps.substr(maps.find(' ', start) + 1, 4);
-        if (mode[1] == 'w' && mode[3] == 's') mirror_->NoteMapping(*file, true);
-      }
-    }
-  }
   mirror_->RecordMappedWrites(true);
   call->covers = mirror_->operations();
 }
@@ -395,6 +424,9 @@ bool CallReader::Begin(TracedCall* call) {
       // as soon as the call is complete.
       BeginOfMapping(*call);
       return false;
+    case SYS_mprotect:
+    case SYS_pkey_mprotect:
+      return !mirror_->ReadOnlyMappings().empty();
     case SYS_close:
 #ifdef SYS_open
     case SYS_dup2:  // closes its second argument
@@ -539,7 +571,8 @@ bool CallReader::NeedsSpace(const TracedCall& call) {
 // --------------------------------------------------------------------- end
 
 void CallReader::End(const TracedCall& call, std::int64_t result, bool alone) {
-  if (mirror_->has_mapped()) mirror_->RecordMappedWrites(false);
+  mirror_->RecordMappedWrites(AddsNameOnly(call.number));
+  NoteSizeOfAcks();
   const std::uint64_t n = std::uint64_t(result);
   switch (call.number) {
     case SYS_write:
@@ -547,7 +580,7 @@ void CallReader::End(const TracedCall& call, std::int64_t result, bool alone) {
     case SYS_pwrite64:
     case SYS_pwritev:
     case SYS_pwritev2:
-      if (call.acknowledges) return ReadAcks();
+      if (call.acknowledges) return EndOfAck(n);
       return EndOfWrite(call, n);
     case SYS_sendfile:
     case SYS_copy_file_range:
@@ -571,6 +604,9 @@ void CallReader::End(const TracedCall& call, std::int64_t result, bool alone) {
     case SYS_sync:
     case SYS_syncfs:
       return EndOfSync(call);
+    case SYS_mprotect:
+    case SYS_pkey_mprotect:
+      return EndOfProtect(call);
 #ifdef SYS_open
     case SYS_open:
     case SYS_creat:
@@ -652,6 +688,21 @@ void CallReader::EndOfFallocate(const TracedCall& call) {
       (a[1] & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE)) != 0;
   mirror_->NoteChanges(*call.file, a[2],
                        moves ? ~std::uint64_t{0} : a[2] + a[3]);
+}
+
+void CallReader::EndOfProtect(const TracedCall& call) {
+  const std::string maps =
+      ReadText(absl::StrCat("/proc/", call.thread, "/maps"));
+  for (MirrorFile* file : mirror_->ReadOnlyMappings()) {
+    // "7f00-7f10 rw-s 00000000 fe:00 1234  /path"
+    const std::string inode = absl::StrCat(" ", file->key.second, " ");
+    for (std::size_t at = maps.find(inode); at != std::string::npos;
+         at = maps.find(inode, at + 1)) {
+      const std::size_t start = maps.rfind('\n', at) + 1;
+      const std::string mode = maps.substr(maps.find(' ', start) + 1, 4);
+      if (mode[1] == 'w' && mode[3] == 's') mirror_->NoteMapping(*file, true);
+    }
+  }
 }
 
 void CallReader::EndOfSync(const TracedCall& call) {

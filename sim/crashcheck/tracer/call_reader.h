@@ -57,9 +57,9 @@ class CallReader {
   // Reads acknowledgements that were written since the last call.
   void ReadAcks();
   std::size_t promises() const { return promises_; }
-  // True if several promises arrived at once, so the program probably made some
-  // of them earlier.
-  bool buffered() const { return buffered_; }
+  // Call it after the last ReadAcks. Returns why promises were missed or seen
+  // too late, or "" if they were not.
+  std::string ProblemOfPromises() const;
   // The source line that a script reported (script_lines.h) just before this
   // call.
   std::string TakeLine(const TracedCall& call);
@@ -83,6 +83,9 @@ class CallReader {
   void BeginOutside(const TracedCall& call, std::uint64_t descriptor,
                     const struct stat& file);
   void BeginOfSync(TracedCall* call);
+  void NoteSizeOfAcks();
+  void EndOfAck(std::uint64_t n);
+  void EndOfProtect(const TracedCall& call);
   void BeginOfMapping(const TracedCall& call);
   void NoteLine(const TracedCall& call);
   void NoteSyncOfWrite(MirrorFile* file, ByteRange written, int open_flags,
@@ -118,7 +121,8 @@ class CallReader {
   std::uint64_t acks_read_ = 0;
   std::string line_;  // the last, incomplete line of the acks file
   std::size_t promises_ = 0;
-  bool buffered_ = false;
+  bool buffered_ = false;     // several promises arrived at once
+  bool overwritten_ = false;  // a write was not at the end of its file
 };
 
 }  // namespace wringer::sim

@@ -22,7 +22,7 @@ using Type = FileAttributes::Type;
 
 constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
 // Files above this size are compared only at the end. Mapped files above this
-// size are compared only at syncs.
+// size are compared only at syncs, promises, renames and links.
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
 constexpr std::size_t kOutsideMax = 100;

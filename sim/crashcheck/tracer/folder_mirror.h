@@ -114,7 +114,6 @@ class FolderMirror {
   // Records the bytes that changed through mappings. Large files are checked
   // only if `all` is true, because that is slow.
   void RecordMappedWrites(bool all);
-  bool has_mapped() const { return !mapped_.empty(); }
 
   // Rescans all names. Needed after a thread was killed during a call.
   void Rescan();

@@ -21,8 +21,11 @@ class OutsideFiles {
 
   // Only files on the device of the folder can be moved into it.
   void set_device(dev_t device) { device_ = device; }
+  bool IsOnDevice(const struct stat& file) const {
+    return file.st_dev == device_;
+  }
   bool CanMoveIn(const struct stat& file) const {
-    return S_ISREG(file.st_mode) && file.st_dev == device_;
+    return S_ISREG(file.st_mode) && IsOnDevice(file);
   }
 
   // `file` is the result of stat() before the call. REQUIRES: CanMoveIn(file).

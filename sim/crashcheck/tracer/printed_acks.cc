@@ -3,8 +3,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/slice.h"
 #include "sim/crashcheck/tracer/host_io.h"
@@ -13,6 +15,10 @@ namespace wringer::sim {
 
 absl::StatusOr<std::unique_ptr<PrintedAcks>> PrintedAcks::Make(
     const std::string& pattern, int output, std::string acks) {
+  if (absl::StrContains(pattern, "\\d")) {
+    return absl::InvalidArgumentError(
+        "--ack does not know \\d; write [0-9] instead");
+  }
   std::unique_ptr<PrintedAcks> made(new PrintedAcks(output, std::move(acks)));
   const int error = ::regcomp(&made->pattern_, pattern.c_str(), REG_EXTENDED);
   if (error != 0) {
@@ -22,7 +28,15 @@ absl::StatusOr<std::unique_ptr<PrintedAcks>> PrintedAcks::Make(
         absl::StrCat("\"", pattern, "\" is no regular expression: ", why));
   }
   ::fstat(output, &made->file_);
+  // The program may open the output a second time. Without O_APPEND, the first
+  // descriptor would then write at its old position.
+  ::fcntl(output, F_SETFL, O_APPEND);
   return made;
+}
+
+void PrintedAcks::NoteSize() {
+  ::fstat(output_, &file_);
+  read_ = std::min(read_, std::uint64_t(file_.st_size));
 }
 
 void PrintedAcks::Copy() {

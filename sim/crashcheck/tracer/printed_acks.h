@@ -30,6 +30,14 @@ class PrintedAcks {
   }
   // Copies the matching lines that were printed since the last call.
   void Copy();
+  // Call it after the output may have been truncated ("> /dev/stdout").
+  void NoteSize();
+  std::uint64_t bytes_read() const { return read_; }
+  // True if the last line is a promise, but has no newline.
+  bool EndsInPromise() const {
+    return !line_.empty() &&
+           ::regexec(&pattern_, line_.c_str(), 0, nullptr, 0) == 0;
+  }
   // True if one write had several promises, or a promise in what looks like a
   // full buffer. Then the program made a promise earlier than it was seen.
   bool buffered() const { return buffered_; }

@@ -75,6 +75,11 @@ FileAttributes Unpack(Slice packed) {
   return out;
 }
 
+std::string FolderOf(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
+}
+
 std::string ShownPath(const std::string& path) {
   if (path.empty()) return "a file without a name";
   return path == "/" ? "$WRINGER_DIR" : path.substr(1);

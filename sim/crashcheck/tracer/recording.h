@@ -93,6 +93,11 @@ struct FileOperation {
     return kind == Kind::kSync || kind == Kind::kDataSync ||
            kind == Kind::kSyncFolder || kind == Kind::kSyncAll;
   }
+  bool changes_name() const {
+    return kind == Kind::kLink || kind == Kind::kRename ||
+           kind == Kind::kExchange || kind == Kind::kRemove ||
+           kind == Kind::kMakeFolder;
+  }
 };
 
 struct Recording {
@@ -143,6 +148,8 @@ std::string Pack(const FileAttributes& attributes);
 // REQUIRES: a result of Pack.
 FileAttributes Unpack(Slice packed);
 
+// "/data" for "/data/log".
+std::string FolderOf(const std::string& path);
 // A path within the folder, for people: "data/log" for "/data/log".
 std::string ShownPath(const std::string& path);
 // "write of 512 bytes at 0 of data/log", for people.

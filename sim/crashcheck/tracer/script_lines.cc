@@ -14,17 +14,21 @@ namespace {
 // A Python audit hook sees each call before it is made. It skips stack frames
 // of the standard library, because users need the line in their own program.
 constexpr char kPython[] = R"py(
+import builtins
+import io
 import os
 import sys
 
 CHANGES = ("os.rename", "os.remove", "os.link", "os.symlink", "os.mkdir",
            "os.rmdir", "os.truncate")
 LIBRARY = os.path.dirname(os.__file__)
+ACKS = os.environ.get("WRINGER_ACKS")
+OPEN = io.open
 
 
 def is_library(name):
-    return name.startswith("<") or (name.startswith(LIBRARY)
-                                    and "-packages" not in name)
+    return name == __file__ or name.startswith("<") or (
+        name.startswith(LIBRARY) and "-packages" not in name)
 
 
 def note(event, details):
@@ -49,7 +53,18 @@ def note(event, details):
         pass
 
 
+# Like open(), but a promise does not wait in a buffer. This is not a function,
+# because a function in a class attribute would become a method.
+class Open:
+    def __call__(self, file, mode="r", buffering=-1, *more, **named):
+        if (isinstance(file, (str, os.PathLike))
+                and os.fspath(file) == ACKS and "r" not in mode):
+            buffering = 0 if "b" in mode else 1
+        return OPEN(file, mode, buffering, *more, **named)
+
+
 sys.addaudithook(note)
+builtins.open = io.open = Open()
 
 # The system may have a module of this name, too.
 sys.path.remove(os.path.dirname(__file__))

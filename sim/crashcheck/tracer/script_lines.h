@@ -4,7 +4,8 @@
 // Each interpreter loads a small module before the program. The module calls
 // write() with a descriptor that cannot exist, so the call has no effect. The
 // tracer still sees the text: a path, a zero byte, and the source line, such as
-// "save.py:9 in save".
+// "save.py:9 in save". The Python module also makes open() flush each line of
+// $WRINGER_ACKS.
 #ifndef WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 #define WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 

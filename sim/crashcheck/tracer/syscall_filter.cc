@@ -107,6 +107,8 @@ class FilterWriter {
 #endif
     TraceIfAnyBit(SYS_openat, 2, kCreates | (O_TMPFILE & ~O_DIRECTORY));
     TraceSharedMappings();
+    TraceIfAnyBit(SYS_mprotect, 2, PROT_WRITE);
+    TraceIfAnyBit(SYS_pkey_mprotect, 2, PROT_WRITE);
     TraceClones();
     for (const int call : {SYS_io_uring_setup, SYS_io_setup}) {
       Add(BPF_JMP | BPF_JEQ | BPF_K, std::uint32_t(call), 0, 1);

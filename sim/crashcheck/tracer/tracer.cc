@@ -161,23 +161,10 @@ class Tracer {
       if (thread > 0) OnChange(thread, status);
       if (alarm.Rang()) KillAll();
     }
-    for (MirrorFile* file : mirror_.ReadOnlyMappings()) {
-      mirror_.NoteMapping(*file, true);
-    }
     mirror_.RecordMappedWrites(true);
     reader_.ReadAcks();
-    if (printed_ != nullptr && printed_->buffered()) {
-      recording_.unfollowed.push_back(
-          "the moments of the promises: many lines were printed at once, so "
-          "the output is probably buffered. Flush after each line, or start "
-          "the program with stdbuf -oL. If the lines are one promise, let "
-          "--ack match only the last line");
-    } else if (reader_.buffered()) {
-      recording_.unfollowed.push_back(
-          "the moments of the promises: many lines were written to "
-          "$WRINGER_ACKS at once, so the file is probably buffered. Flush "
-          "after each line. If the lines are one promise, write them as one "
-          "line");
+    if (const std::string why = reader_.ProblemOfPromises(); !why.empty()) {
+      NoteUnfollowed(absl::StrCat("the moments of the promises: ", why));
     }
     if (mirror_.mismatch().empty()) return absl::OkStatus();
     return absl::DataLossError(mirror_.mismatch());
@@ -191,8 +178,13 @@ class Tracer {
     }
     SandboxOptions sandbox{options_};
     // Promises must be seen when they are printed, not when a buffer is full.
-    if (printed_ != nullptr)
+    if (printed_ != nullptr) {
       sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
+      sandbox.command = absl::StrCat(
+          "exec $(command -v stdbuf > /dev/null && echo stdbuf "
+          "-oL) /bin/sh -c ",
+          QuotedForShell(options_.command));
+    }
     sandbox.output = options_.output;
     sandbox.filter = MakeSyscallFilter();
     sandbox.gate = gate[0];
