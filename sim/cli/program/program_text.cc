@@ -46,8 +46,13 @@ std::string CureText(const sim::TestedSync& cure) {
                         CountText(cure.still_fail), " of ",
                         CountText(cure.checked), " folders still fail");
   }
-  return absl::StrCat(cure.what, ". With this sync added, 0 of ",
-                      CountText(cure.checked), " fail");
+  return absl::StrCat(
+      cure.what, ". With this sync added, 0 of ", CountText(cure.checked),
+      " fail",
+      cure.other_fail == 0
+          ? ""
+          : absl::StrCat(" in this way, but ", CountText(cure.other_fail),
+                         " for another reason"));
 }
 
 std::string FindingText(const Style& style,
@@ -221,12 +226,14 @@ std::string ProgramText(const Style& style,
                     " failed the check once and passed it then\n");
   }
   if (ExitCodeOf(result) != kHeld) return out;
+  // The extra tests check only a sample.
+  const bool all = FoundAll(result) && result.verified == result.states &&
+                   result.further_states == 0;
   return absl::StrCat(
       out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
       result.promises > 0 ? "no acknowledged line was lost, and the check"
                           : "the check",
-      " succeeded in ",
-      FoundAll(result) && result.verified == result.states ? "all " : "these ",
+      " succeeded in ", all ? "all " : "these ",
       Plural(result.verified + result.further_states, "folder"), "\n");
 }
 
@@ -291,6 +298,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
     json.Field("advice", Slice(finding.advice));
     json.Field("checked_with_sync", finding.cure.checked);
     json.Field("failed_with_sync", finding.cure.still_fail);
+    json.Field("failed_otherwise_with_sync", finding.cure.other_fail);
     json.Key("by_file_system").Object();
     for (std::size_t p = 0; p < options.profiles.size(); ++p) {
       json.Field(options.profiles[p].c_str(), finding.by_profile[p]);

@@ -55,9 +55,6 @@ class Describer {
     for (const CrashUnit& unit : units) Sort(unit);
     for (const auto& [file, lost] : bytes_) TellBytes(lost);
     Shorten(&story_.lost);
-    // Leave out the last operation: it is mentioned anyway, as the moment of
-    // the power loss.
-    if (!story_.kept.empty()) story_.kept.pop_back();
     if (story_.kept.size() > 1) {
       story_.kept.erase(story_.kept.begin(), story_.kept.end() - 1);
     }
@@ -75,7 +72,10 @@ class Describer {
         const auto lost = bytes_.find(unit.inode);
         if (lost != bytes_.end()) lost->second.all = false;
       }
-      if (any_lost_ && unit.kind == Piece::kName) {
+      // Leave out the last operation: it is mentioned anyway, as the moment of
+      // the power loss.
+      if (any_lost_ && unit.kind == Piece::kName &&
+          replay_.OperationOf(unit.seq) + 1 != replay_.done()) {
         story_.kept.push_back(DescribeWithOrigin(recording_, CauseOf(unit)));
       }
       return;

@@ -18,20 +18,9 @@ bool ChangesContents(const Op& op) {
   return op.kind == Op::Kind::kWrite || op.kind == Op::Kind::kResize;
 }
 
-bool ChangesName(const Op& op) {
-  return op.kind == Op::Kind::kLink || op.kind == Op::Kind::kRename ||
-         op.kind == Op::Kind::kExchange || op.kind == Op::Kind::kRemove ||
-         op.kind == Op::Kind::kMakeFolder;
-}
-
 // The name that the operation changed last.
 const std::string& NameOf(const Op& op) {
   return op.to.empty() ? op.path : op.to;
-}
-
-std::string FolderOf(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
 // Guesses whether the same code made both operations.
@@ -143,7 +132,7 @@ std::optional<MissingSync> ProposeSync(const Recording& recording,
   std::vector<std::string> repairs;
   for (const std::size_t lost : loss.lost) {
     const Op& op = recording.operations[lost];
-    if (!ChangesContents(op) && !ChangesName(op)) continue;
+    if (!ChangesContents(op) && !op.changes_name()) continue;
     const std::string repair = writer.Repair(lost);
     if (!absl::c_linear_search(repairs, repair)) {
       repairs.push_back(repair);

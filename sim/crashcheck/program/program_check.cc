@@ -18,6 +18,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/check_states.h"
 #include "sim/crashcheck/program/crash_points.h"
@@ -49,7 +51,7 @@ constexpr int kCureRounds = 3;  // syncs that may be missing for one failure
 // Limits for the extra tests: recoveries in which the power fails again, runs
 // in which calls fail, and checked states for each of them.
 constexpr std::size_t kRecoveries = 8;
-constexpr std::size_t kFailingRuns = 16;
+constexpr std::size_t kFailingRuns = 32;
 constexpr std::size_t kFurtherStates = 24;
 constexpr std::size_t kStepsShown = 12;
 // A check may take this many times as long as the check of the undamaged
@@ -149,6 +151,25 @@ std::vector<ProgramStep> StepsBefore(const Recording& recording,
   return steps;
 }
 
+// Returns the numbers below `count` in the order in which an extra test tries
+// them: the first one of each kind, and then the others. These are shuffled,
+// because a fixed step could always hit the same part of a loop in the program.
+std::vector<std::size_t> EachKindFirst(
+    std::size_t count, const std::function<std::string(std::size_t)>& kind_of) {
+  std::set<std::uint64_t> kinds;
+  std::vector<std::size_t> firsts;
+  std::vector<std::size_t> others;
+  for (std::size_t i = 0; i < count; ++i) {
+    const bool is_new = kinds.insert(Hash64(KindOfMessage(kind_of(i)))).second;
+    (is_new ? firsts : others).push_back(i);
+  }
+  absl::c_sort(others, [](std::uint64_t a, std::uint64_t b) {
+    return a * 0x9e3779b97f4a7c15u < b * 0x9e3779b97f4a7c15u;
+  });
+  firsts.insert(firsts.end(), others.begin(), others.end());
+  return firsts;
+}
+
 class ProgramCheck {
  public:
   ProgramCheck(const ProgramCheckOptions& options,
@@ -225,19 +246,34 @@ class ProgramCheck {
     const std::int64_t start = CpuMicroseconds();
     WR_ASSIGN_OR_RETURN(run_.points, FindCrashPoints(run_.recording, search));
     result_.search_us = CpuMicroseconds() - start;
-    const std::string difference =
-        DifferenceFrom(run_.points.last, home_->folder());
-    if (!difference.empty()) return absl::DataLossError(difference);
     result_.points = run_.points.points;
     result_.states = run_.points.crashes.size();
     result_.sampled = run_.points.sampled;
     result_.left_out = run_.points.left_out;
-    if (!run_.points.widened_sync.empty()) {
-      result_.unfollowed.push_back(absl::StrCat(
-          "the ", run_.points.widened_sync,
+    return CheckRecording(run_);
+  }
+
+  // Compares the replay of `run` with the folder, and adds to the result what
+  // the tracer or the virtual disk could not follow.
+  absl::Status CheckRecording(const TestedRun& run) {
+    const std::string difference =
+        DifferenceFrom(run.points.last, home_->folder());
+    if (!difference.empty()) return absl::DataLossError(difference);
+    std::vector<std::string> unfollowed = run.recording.unfollowed;
+    if (!run.points.widened_sync.empty()) {
+      unfollowed.push_back(absl::StrCat(
+          "the ", run.points.widened_sync,
           " (msync or O_SYNC): the file also had a new size, so the test took "
           "its other bytes as synced, although they may be lost. Call fsync "
           "after the size changes"));
+    }
+    for (std::string& what : unfollowed) {
+      const auto is_same = [&](const std::string& known) {
+        return absl::StartsWith(known, what);
+      };
+      if (absl::c_any_of(result_.unfollowed, is_same)) continue;
+      if (!run.during.empty()) absl::StrAppend(&what, " (", run.during, ")");
+      result_.unfollowed.push_back(std::move(what));
     }
     return absl::OkStatus();
   }
@@ -329,7 +365,6 @@ class ProgramCheck {
     }
     result_.operations =
         all.size() - recording.setup - result_.promises - result_.syncs;
-    result_.unfollowed = recording.unfollowed;
     result_.asynchronous = recording.asynchronous;
     result_.outside = WrittenOutside(recording);
     if (result_.operations == 0) {
@@ -340,6 +375,10 @@ class ProgramCheck {
               : absl::StrCat(", but it wrote ", result_.outside,
                              ". Make it use the folder, for instance with "
                              "HOME=$WRINGER_DIR")));
+    }
+    if (result_.promises == 0 && !options_.printed_acks.empty()) {
+      return absl::FailedPreconditionError(
+          "--ack matches no complete line that --run printed");
     }
     run_.promises = PromisesOf(result_.promises == 0, &recording);
     return absl::OkStatus();
@@ -489,6 +528,7 @@ class ProgramCheck {
       const auto same = verdicts.failures.find(KindOfMessage(finding->message));
       cure.still_fail =
           same == verdicts.failures.end() ? 0 : same->second.crashes.size();
+      cure.other_fail = verdicts.failed - cure.still_fail;
       if (cure.still_fail == 0 || is_over()) break;
       const ProgramCrash& crash = points.crashes[same->second.crashes.front()];
       LossReducer reducer(repaired, run.promises, options_.tear_bytes,
@@ -518,8 +558,14 @@ class ProgramCheck {
     }
     const std::function<bool()> is_over = OverAfterPart(4);
     std::size_t done = 0;
-    for (std::size_t i = 0; i < crashes.size() && !is_over(); ++i) {
-      if (done == kRecoveries) break;
+    const auto names = [&](std::size_t i) -> std::string {
+      if (failed.contains(i)) return "";
+      const DurableImage& state = crashes[i].state;
+      return absl::StrCat(absl::StrJoin(state.directories(), " "), " ",
+                          absl::StrJoin(state.Files(), " "));
+    };
+    for (const std::size_t i : EachKindFirst(run_.verdicts.verified, names)) {
+      if (done == kRecoveries || is_over()) break;
       if (failed.contains(i)) continue;
       WR_RETURN_IF_ERROR((this->*test)(crashes[i], &done));
     }
@@ -633,14 +679,20 @@ class ProgramCheck {
     const bool full = kind == FailingCalls::Kind::kDiskFull;
     const std::size_t calls =
         (full ? run_.recording.space_calls : run_.recording.sync_calls).size();
-    const std::size_t stride = std::max<std::size_t>(1, calls / kFailingRuns);
+    const auto describe = [&](std::size_t call) {
+      const FileOperation* op = FirstToFail(full, call);
+      return op == nullptr ? "call" : Describe(*op);
+    };
+    std::vector<std::size_t> order = EachKindFirst(calls, describe);
+    order.resize(std::min(calls, kFailingRuns));
     const std::function<bool()> is_over = OverAfterPart(4);
-    for (std::size_t from = 0; from < calls && !is_over(); from += stride) {
+    for (const std::size_t from : order) {
+      if (is_over()) break;
       EmptyFolder(home_->folder());
       WR_RETURN_IF_ERROR(SetUp());
       TestedRun run;
       const FileOperation* first = FirstToFail(full, from);
-      const std::string what = first == nullptr ? "call" : Describe(*first);
+      const std::string what = describe(from);
       run.during =
           full ? absl::StrCat("with a disk that is full from the ", what, " on")
                : absl::StrCat("if only sync number ", from + 1, " fails (",
@@ -668,6 +720,7 @@ class ProgramCheck {
 
   absl::Status CheckRun(TestedRun* run) {
     WR_ASSIGN_OR_RETURN(run->points, FindCrashPoints(run->recording, Search()));
+    WR_RETURN_IF_ERROR(CheckRecording(*run));
     if (run->points.crashes.size() > kFurtherStates) {
       run->points.crashes.resize(kFurtherStates);
     }
@@ -675,6 +728,7 @@ class ProgramCheck {
                         CheckStates(run->recording, run->points.crashes,
                                     run->promises, verifier_.get(), {}, {}));
     result_.further_states += run->verdicts.verified;
+    result_.flaky += run->verdicts.flaky;
     // Do not report a known failure again, unless it needs different advice.
     for (const ProgramFinding& finding : result_.findings) {
       if (!finding.advice.empty() && finding.advice != run->advice) continue;

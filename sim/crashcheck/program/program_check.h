@@ -58,6 +58,7 @@ struct TestedSync {
   std::string what;            // empty: no missing sync was found
   std::size_t checked = 0;     // states checked with the sync added
   std::size_t still_fail = 0;  // states that still fail in the same way
+  std::size_t other_fail = 0;  // states that fail with another message
 };
 
 // What the program did before the power failed.

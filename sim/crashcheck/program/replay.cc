@@ -3,13 +3,39 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 
 namespace wringer::sim {
 namespace {
 
+using Kind = FileOperation::Kind;
+
 constexpr std::size_t kSectorBytes = 512;
+
+// Whether `op` changes the file or folder that has the number `file` and, after
+// `op`, the name `path`.
+bool Changes(const FileOperation& op, FileNumber file,
+             const std::string& path) {
+  if (op.file == file) return file != 0 && op.kind != Kind::kClose;
+  if (!op.changes_name()) return false;
+  return FolderOf(op.path) == path ||
+         (!op.to.empty() && FolderOf(op.to) == path) ||
+         (op.kind == Kind::kExchange && op.path == path);
+}
+
+// Returns what `path` was before `op`, which may have renamed a folder above
+// it.
+std::string PathBefore(const FileOperation& op, const std::string& path) {
+  if (op.to.empty()) return path;
+  if (absl::StartsWith(path, op.to + "/")) {
+    return op.path + path.substr(op.to.size());
+  }
+  const bool exchanged =
+      op.kind == Kind::kExchange && absl::StartsWith(path, op.path + "/");
+  return exchanged ? op.to + path.substr(op.path.size()) : path;
+}
 
 }  // namespace
 
@@ -80,7 +106,6 @@ absl::Status Replay::Step() {
 // log. The next sync of any file writes that whole log, and so makes these
 // names durable (btrfs_log_new_name in fs/btrfs/tree-log.c).
 void Replay::NoteForLog(const FileOperation& op) {
-  using Kind = FileOperation::Kind;
   if (op.kind == Kind::kWrite || op.kind == Kind::kResize) {
     synced_.erase(op.file);
   } else if (op.kind == Kind::kLink || op.kind == Kind::kRename) {
@@ -111,7 +136,6 @@ void Replay::WriteLog(std::size_t covers) {
 }
 
 absl::Status Replay::Apply(const FileOperation& op) {
-  using Kind = FileOperation::Kind;
   if (op.is_sync() || op.kind == Kind::kFailedSync) return ApplySync(op);
   SimFile* file = nullptr;
   if (const auto found = open_.find(op.file); found != open_.end()) {
@@ -168,14 +192,36 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   return absl::OkStatus();
 }
 
+// Whether the file or folder of `sync` has a change that is not durable yet. If
+// it has none, a real fsync does not commit the journal, so the names of other
+// files may still be lost. The virtual disk would commit it.
+bool Replay::HasUnsyncedChange(const FileOperation& sync) {
+  const auto& all = recording_.operations;
+  // Try the operations since the last sync first, because PendingUnits is slow.
+  for (std::size_t i = sync.covers; i > 0 && !all[i - 1].is_sync(); --i) {
+    if (Changes(all[i - 1], sync.file, sync.path)) return true;
+  }
+  const std::vector<CrashUnit> units = disk().PendingUnits();
+  std::string path = sync.path;
+  for (auto unit = units.rbegin(); unit != units.rend(); ++unit) {
+    const std::size_t i = OperationOf(unit->seq);
+    if (i < sync.covers && Changes(all[i], sync.file, path)) return true;
+    path = PathBefore(all[i], path);
+  }
+  return false;
+}
+
 absl::Status Replay::ApplySync(const FileOperation& op) {
-  using Kind = FileOperation::Kind;
   const UnitSeq upto = op.covers == 0 ? 0 : changes_[op.covers - 1];
   if (op.kind == Kind::kSyncAll) {
     disk().SyncAll(upto);
     return absl::OkStatus();
   }
   if (op.kind == Kind::kSyncFolder) {
+    // On ext4, the sync of any folder commits the journal.
+    if (disk().options().profile.name == "xfs-like" && !HasUnsyncedChange(op)) {
+      return absl::OkStatus();
+    }
     // A folder that was removed meanwhile needs no sync.
     const absl::Status synced = files_->SyncDirectoryUpTo(op.path, upto);
     return absl::IsNotFound(synced) ? absl::OkStatus() : synced;
@@ -190,7 +236,8 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
   const auto [low, high] = op.synced;
   if (widened_sync_ == nullptr && file.SyncExceeds(upto, low, high))
     widened_sync_ = &op;
-  return file.SyncUpTo(upto, op.kind == Kind::kSync, low, high);
+  const bool full = op.kind == Kind::kSync && HasUnsyncedChange(op);
+  return file.SyncUpTo(upto, full, low, high);
 }
 
 void Replay::FailSync(const FileOperation& op, UnitSeq upto) {

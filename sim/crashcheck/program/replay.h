@@ -65,6 +65,7 @@ class Replay {
   absl::Status Apply(const FileOperation& op);
   absl::Status Write(const FileOperation& op, SimFile* file);
   absl::Status ApplySync(const FileOperation& op);
+  bool HasUnsyncedChange(const FileOperation& sync);
   void FailSync(const FileOperation& op, UnitSeq upto);
   void NoteForLog(const FileOperation& op);
   void WriteLog(std::size_t covers);

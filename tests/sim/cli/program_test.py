@@ -97,6 +97,63 @@ async function save() {
 save().then(() => console.log("saved 1"));
 """
 
+PROMISE_EARLY_IN_C = """
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+int main(void) {
+  int file = open("log", O_WRONLY);
+  dprintf(file, "1");
+  printf("saved 1\\n");
+  return fsync(file);
+}
+"""
+
+PROMISE_EARLY_IN_PYTHON = """import os
+with open(os.environ["WRINGER_ACKS"], "a") as acks:
+    file = os.open("log", os.O_WRONLY)
+    os.write(file, b"1")
+    acks.write("1\\n")
+    os.fsync(file)
+"""
+
+WRITE_AND_PROTECT = """
+#include <fcntl.h>
+#include <string.h>
+#include <sys/mman.h>
+int main(void) {
+  char* page = mmap(0, 4096, PROT_READ, MAP_SHARED, open("db", O_RDWR), 0);
+  mprotect(page, 4096, PROT_READ | PROT_WRITE);
+  memcpy(page, "DATA", 4);
+  mprotect(page, 4096, PROT_READ);
+  return msync(page, 4096, MS_SYNC);
+}
+"""
+
+MAP_AND_RENAME = """import mmap, os
+file = os.open("new", os.O_RDWR | os.O_CREAT)
+os.ftruncate(file, 2000000)
+with mmap.mmap(file, 0) as mapped:
+    mapped[:4] = b"DATA"
+os.rename("new", "db")
+"""
+
+IGNORE_THE_SECOND_SYNC = """import os
+a, b = (os.open(name, os.O_WRONLY | os.O_APPEND) for name in "ab")
+for n in range(32):
+    os.write(a, b"x\\n")
+    os.fsync(a)
+    os.write(b, b"x\\n")
+    try:
+        os.fsync(b)
+    except OSError:
+        pass
+    print("saved", flush=True)
+"""
+
+# Fails if the file "state" has a smaller number than the last promise.
+HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
+
 
 class Programs(house.InScratch):
     def check(self, run, verify, *words, setup=None, env=None):
@@ -111,6 +168,11 @@ class Programs(house.InScratch):
         return self.check(PYTHON + folder + "save.py " + how,
                           PYTHON + folder + "load.py", *words,
                           setup=PYTHON + folder + "save.py setup")
+
+    def compiled(self, text):
+        source, program = self.write("save.c", text), self.path("save")
+        subprocess.run(["gcc", "-g", "-o", program, source], check=True)
+        return program
 
     def test_a_rename_needs_a_sync_of_the_folder(self):
         done, text = self.check_save("sync", "--json")
@@ -173,9 +235,7 @@ class Programs(house.InScratch):
         self.assertFalse(os.path.exists(self.path("planted")))
 
     def test_the_line_of_source_is_shown(self):
-        source = self.write("save.c", SAVE_IN_C)
-        program = self.path("save")
-        subprocess.run(["gcc", "-g", "-o", program, source], check=True)
+        program = self.compiled(SAVE_IN_C)
         done, text = self.check(
             program, 'test ! -s "$WRINGER_ACKS" || test -s state')
         self.assertEqual(done.returncode, 1, text)
@@ -403,6 +463,101 @@ class Programs(house.InScratch):
             "mkdir d; mv ../old f", 'test ! -s "$WRINGER_ACKS" || test -d d',
             "--file-system", "ext4", setup="echo 1 > ../old")
         self.assertEqual(done.returncode, 1, text)
+
+    def test_a_sync_of_something_unchanged_saves_no_rename(self):
+        save = "echo 1 > a/b/new; sync a/b/new; mv a/b/new a/b/state; "
+        verify = 'test ! -s "$WRINGER_ACKS" || grep -q 1 ?/b/state'
+        for then, on_ext4, on_xfs in (
+                ("sync other", 1, 1), ("sync .", 0, 1), ("sync -f ..", 0, 0),
+                ("sync other a/b", 0, 0), ("sync other a/b/state", 0, 0),
+                ("mv a c; sync other c/b", 0, 0)):
+            for name, code in (("ext4", on_ext4), ("xfs", on_xfs)):
+                with self.subTest(then=then, file_system=name):
+                    done, text = self.check(
+                        save + then, verify, "--file-system", name,
+                        setup="mkdir -p a/b; echo 0 > a/b/state; touch other")
+                    self.assertEqual(done.returncode, code, text)
+
+    def test_no_promise_is_dropped(self):
+        # Only the first save is synced.
+        run = ("for n in 1 2; do echo $n > new; sync new; mv new state; "
+               "test $n = 2 || sync .; %s; done")
+        ack = ("--ack", "^saved ([0-9]+)")
+        for promise, words, code, said in (
+                ("echo $n > $WRINGER_ACKS", (), 1, "2 acknowledgements"),
+                ("echo saved $n > /dev/stdout", ack, 1, "2 acknowledgements"),
+                ("echo saved $n; echo > /dev/stderr", ack, 1, "2 acknowl"),
+                ("echo $n 1<> $WRINGER_ACKS", (), 4, "overwritten"),
+                ("echo 0 >> $WRINGER_ACKS; rm $WRINGER_ACKS", (), 4, "replaced"),
+                ("printf 0 >> $WRINGER_ACKS", (), 4, "with a newline"),
+                ("printf '\\nsaved %s' $n", ack, 4, "with a newline"),
+                ("echo stored $n", ack, 4, "--ack matches no"),
+                ("echo saved $n", ("--ack", r"saved (\d+)"), 2, "write [0-9]")):
+            with self.subTest(promise):
+                done, text = self.check(
+                    run % promise, HAS_LAST if code == 1 else "true", *words,
+                    setup="echo 0 > state")
+                self.assertEqual(done.returncode, code, text)
+                self.assertIn(said, text)
+
+    def test_one_promise_does_not_wait_in_a_buffer(self):
+        for run, *words in (
+                (self.compiled(PROMISE_EARLY_IN_C), "--ack", "^saved"),
+                ("/usr/bin/python3 " +
+                 self.write("save.py", PROMISE_EARLY_IN_PYTHON),)):
+            with self.subTest(run):
+                done, text = self.check(
+                    run, 'test ! -s "$WRINGER_ACKS" || test -s log', *words,
+                    setup="touch log")
+                self.assertEqual(done.returncode, 1, text)
+
+    def test_extra_tests_try_each_kind_of_call_and_folder(self):
+        done, text = self.check(
+            PYTHON + self.write("save.py", IGNORE_THE_SECOND_SYNC),
+            "test $(grep -ac x b) -ge $(wc -l < $WRINGER_ACKS)",
+            "--ack", "saved", "--also", "full", "--file-system", "xfs",
+            "--for", "8", setup="touch a b")
+        self.assertIn("fails (fsync of b)", done.stdout, text)
+        done, text = self.check(
+            "set -Ce; for n in $(seq 10); do echo $n > new; sync new; "
+            "mv new state; sync .; echo $n >> $WRINGER_ACKS; done", "true",
+            "--also", "again", setup="touch state")
+        self.assertIn("--run does not work any more", done.stdout, text)
+
+    def test_extra_tests_are_judged_like_the_first_run(self):
+        recover = "test -e db || exit 0; " + PYTHON + self.write(
+            "save.py", SYNC_A_PART)
+        for how, code, said in (("append", 4, "not followed: .* recovers"),
+                                ("dsync", 0, "succeeded in these")):
+            with self.subTest(how):
+                done, text = self.check("truncate -s 16K new; mv new db",
+                                        f"{recover} {how}", "--also",
+                                        "recovery", "--file-system", "ext4")
+                self.assertEqual(done.returncode, code, text)
+                self.assertRegex(done.stdout, said)
+
+    def test_writes_through_a_mapping_keep_their_place(self):
+        done, text = self.check(
+            self.compiled(WRITE_AND_PROTECT),
+            'test ! -s "$WRINGER_ACKS" || grep -q DATA db',
+            setup="truncate -s 4096 db")
+        self.assertEqual(done.returncode, 0, text)
+        done, text = self.check(PYTHON + self.write("save.py", MAP_AND_RENAME),
+                                "test ! -e db || grep -q DATA db")
+        self.assertEqual(done.returncode, 1, text)
+        self.assertNotIn("kill -9", done.stdout)
+
+    def test_a_finding_names_what_was_kept_and_what_a_sync_leaves(self):
+        run = "echo 1 > new; mv new state; echo 1 >> $WRINGER_ACKS"
+        empty = "test -s state || { echo empty; exit 1; }"
+        for verify, said in (
+                ('test ! -s "$WRINGER_ACKS" || ' + empty,
+                 "kept: +rename of new to state"),
+                (f"{empty}; {HAS_LAST}", r"but \d+ for another reason")):
+            with self.subTest(said):
+                done, text = self.check(run, verify, "--file-system", "xfs",
+                                        setup="echo 0 > state")
+                self.assertRegex(done.stdout, said, text)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
