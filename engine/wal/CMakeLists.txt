@@ -14,6 +14,7 @@ wringer_library(
     engine_base
     engine_env
     absl::any_invocable
+    absl::function_ref
     absl::status
     absl::statusor
     absl::strings

@@ -112,14 +112,15 @@ std::optional<RecordView> ParseUnchecked(Slice rest) {
 }
 
 std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
-                                      std::uint64_t file_offset, Slice rest) {
+                                      std::uint64_t file_offset, Slice rest,
+                                      CrcFunction crc) {
   const std::optional<RecordView> record = ParseUnchecked(rest);
   if (!record.has_value()) return std::nullopt;
   // One call covers the rest of the header and the payload, because they are
   // adjacent.
   const std::uint64_t place[] = {file_offset};
-  const std::uint32_t want = Crc32c(rest.substr(4, record->size() - 4),
-                                    Crc32c(BytesOf(place), identity.seed()));
+  const std::uint32_t want = crc(rest.substr(4, record->size() - 4),
+                                 Crc32c(BytesOf(place), identity.seed()));
   return Reader(rest).U32() == want ? record : std::nullopt;
 }
 

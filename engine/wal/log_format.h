@@ -14,6 +14,8 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
+#include "engine/base/crc32c.h"
 #include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
 #include "engine/base/types.h"
@@ -94,9 +96,12 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
                  Slice head, Slice body, std::string* out);
 
 // Parses the record at `file_offset`, where `rest` begins. Returns nullopt if
-// these bytes are not a record written to exactly that position.
+// these bytes are not a record written to exactly that position. `crc` gets a
+// part of `rest`, and must return the same as Crc32c.
+using CrcFunction = absl::FunctionRef<std::uint32_t(Slice, std::uint32_t)>;
 std::optional<RecordView> ParseRecord(const SegmentIdentity& identity,
-                                      std::uint64_t file_offset, Slice rest);
+                                      std::uint64_t file_offset, Slice rest,
+                                      CrcFunction crc = Crc32c);
 // Like ParseRecord, but does not look at the checksum.
 std::optional<RecordView> ParseUnchecked(Slice rest);
 

@@ -8,6 +8,7 @@
 #define WR_ENGINE_WAL_SCANNER_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "engine/base/slice.h"
 #include "engine/wal/log_format.h"
@@ -38,7 +39,9 @@ class SegmentScanner {
   bool sealed() const { return sealed_; }
 
  private:
-  bool ParseAt(std::uint64_t offset);
+  bool ParseAt(std::uint64_t offset, CrcFunction crc);
+  std::uint32_t CrcOfPart(Slice part, std::uint32_t seed);
+  std::uint32_t CrcOfPrefix(std::size_t length);
 
   const SegmentIdentity identity_;
   const Slice bytes_;
@@ -48,6 +51,8 @@ class SegmentScanner {
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = kSegmentHeaderBytes;
   RecordView record_;
+  // The CRCs of the first 0, 1, 2, ... times kPrefixStep bytes.
+  std::vector<std::uint32_t> prefixes_{0};
 };
 
 // Whether every byte is zero, as in a file that was extended but not written.

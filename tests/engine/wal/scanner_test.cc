@@ -66,6 +66,22 @@ TEST(SegmentScanner, FindsTheRecordsBehindADamagedOne) {
   EXPECT_EQ(Scan(s.bytes_), (Items{"a", "gap 20", "c"}));
 }
 
+// A search that reads every possible record needs minutes for this segment.
+TEST(SegmentScanner, FindsLongRecordsBehindDataThatLooksLikeHeaders) {
+  const Slice header("\0\0\x80\0\7\0\0\0\1\0\0\0", 12);  // of 8 MiB
+  std::string payload;
+  while (payload.size() < (16 << 20))
+    payload.append(header.data(), header.size());
+  for (const std::size_t length : {8200u, 300'001u}) {
+    Segment s;
+    const std::uint64_t bad = s.Add(payload);
+    s.Add(payload.substr(0, length));
+    s.bytes_[bad] ^= 1;
+    const std::string gap = "gap " + std::to_string(payload.size() + 16);
+    EXPECT_TRUE(Scan(s.bytes_) == (Items{gap, payload.substr(0, length)}));
+  }
+}
+
 TEST(SegmentScanner, TornTailIsOneGap) {
   Segment s;
   s.Add("a");
