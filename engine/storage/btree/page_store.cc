@@ -93,11 +93,28 @@ absl::Status PageStore::Create() {
 absl::Status PageStore::ReadHead(Head* head) {
   std::string slots[kSlots];
   Head heads[kSlots];
-  for (std::size_t i = 0; i < kSlots; ++i) {
-    const absl::Status read =
-        file_->ReadAt(i * kSlotBytes, kSlotBytes, &slots[i]);
-    if (!read.ok() && !absl::IsDataLoss(read)) return read;
-    if (!read.ok() || !DecodeHead(slots[i], &heads[i])) heads[i] = {};
+  // Keeps the newest head that a read of each slot has returned.
+  const auto read_slots = [&]() -> absl::Status {
+    for (std::size_t i = 0; i < kSlots; ++i) {
+      std::string slot;
+      Head found;
+      const absl::Status read =
+          file_->ReadAt(i * kSlotBytes, kSlotBytes, &slot);
+      if (!read.ok() && !absl::IsDataLoss(read)) return read;
+      if (read.ok() && DecodeHead(slot, &found) &&
+          found.transaction > heads[i].transaction) {
+        heads[i] = found;
+        slots[i] = std::move(slot);
+      }
+    }
+    return absl::OkStatus();
+  };
+  WR_RETURN_IF_ERROR(read_slots());
+  // A faulty read can hide the newest head, and the repair would overwrite it.
+  // So drop the page cache and read again.
+  if (heads[0] != heads[1] || heads[0].transaction == 0) {
+    file_->Advise(env::Advice::kDontNeed);
+    WR_RETURN_IF_ERROR(read_slots());
   }
   const std::size_t newest =
       heads[1].transaction > heads[0].transaction ? 1 : 0;

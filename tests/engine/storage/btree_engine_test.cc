@@ -479,6 +479,27 @@ TEST(BtreeEngine, OneUnreadableHeadLosesNothing) {
   }
 }
 
+TEST(BtreeEngine, OneFailedReadDoesNotHideTheNewestHead) {
+  for (const int nth : {1, 2}) {
+    FakeDisk disk;
+    const Model model = Fill(&disk);
+    disk.Crash([] { return false; });  // loses the copy of the head
+    const std::string bytes = disk.Contents(kFile);
+    ASSERT_NE(bytes.substr(0, 4096), bytes.substr(4096, 4096));
+    int reads = 0;
+    disk.set_hook([&](FakeDisk::Op op, const std::string& path) {
+      const bool fails =
+          op == FakeDisk::Op::kRead && path == kFile && ++reads == nth;
+      return fails ? absl::DataLossError("bad read") : absl::OkStatus();
+    });
+    EngineOptions options = Tiny();
+    options.journal = false;  // a journal would hide the old head
+    EngineBoot boot(&disk, options);
+    ASSERT_TRUE(boot.opened()) << boot.status();
+    EXPECT_TRUE(boot.Contents() == model);
+  }
+}
+
 TEST(BtreeEngine, AFullDiskStopsACheckpointUntilSpaceIsFreed) {
   FakeDisk disk;
   Model model = Fill(&disk);
