@@ -78,23 +78,31 @@ absl::Status LsmEngine::LoadTables() {
     return absl::DataLossError(
         "the manifest is missing, but tables or a journal exist");
   }
+  WR_RETURN_IF_ERROR(FindUnknownTables(names));
+  // A torn end may be damage that hides an edit. So change no file until the
+  // next edit: a good copy of the manifest can then still repair the engine.
+  // The edits before a torn end were synced.
+  if (manifest.has_value() && manifest->torn_bytes > 0) return absl::OkStatus();
   // The manifest that was read may be in the page cache only. Make it durable
   // before removing the files that it does not list.
   if (!manifest.has_value() || !manifest->sealed) {
     WR_RETURN_IF_ERROR(
         manifest_.Rewrite({.base = base_, .added = state_->tables->All()}));
   }
-  return RemoveUnknownTables(names);
+  for (const std::uint64_t number : std::exchange(doubtful_, {})) {
+    WR_RETURN_IF_ERROR(env_->files->Remove(space_->PathOf(number)));
+  }
+  return absl::OkStatus();
 }
 
-// Removes the tables that the manifest does not list. A crash left them behind.
-absl::Status LsmEngine::RemoveUnknownTables(
+// Adds the tables that the manifest does not list to `doubtful_`. A crash left
+// them behind.
+absl::Status LsmEngine::FindUnknownTables(
     const std::vector<std::string>& names) {
   absl::flat_hash_set<std::uint64_t> known;
   for (const PlacedTable& table : state_->tables->All()) {
     known.insert(table.meta.number);
   }
-  std::vector<std::string> strangers;
   std::size_t found = 0;
   for (const std::string& name : names) {
     const auto number = ParseTableFileName(name);
@@ -104,14 +112,11 @@ absl::Status LsmEngine::RemoveUnknownTables(
       ++found;
       continue;
     }
-    strangers.push_back(name);
+    doubtful_.push_back(*number);
   }
   if (found < known.size()) {
     return absl::DataLossError(absl::StrCat(
         known.size() - found, " of ", known.size(), " tables are missing"));
-  }
-  for (const std::string& name : strangers) {
-    WR_RETURN_IF_ERROR(env_->files->Remove(options_.directory + "/" + name));
   }
   return absl::OkStatus();
 }

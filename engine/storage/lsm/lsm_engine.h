@@ -83,7 +83,7 @@ class LsmEngine : public StorageEngine {
 
   // ---- boot ----
   absl::Status LoadTables();
-  absl::Status RemoveUnknownTables(const std::vector<std::string>& names);
+  absl::Status FindUnknownTables(const std::vector<std::string>& names);
   absl::Status Replay(RecoveryReport* report);
 
   // ---- writes ----
@@ -149,6 +149,7 @@ class LsmEngine : public StorageEngine {
   std::optional<std::uint64_t> needs_more_than_;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
+  // So do the tables that a manifest with a torn end does not list.
   std::vector<std::uint64_t> doubtful_;
   // Set when a flush fails on a full disk. A write retries the flush only when
   // this many memtables are waiting.

@@ -209,6 +209,7 @@ absl::StatusOr<std::optional<ManifestContents>> Manifest::Read() {
     contents = read();
   }
   WR_RETURN_IF_ERROR(contents.status());
+  edits_ = contents->edits.size();
   return std::optional<ManifestContents>(*std::move(contents));
 }
 
@@ -223,7 +224,11 @@ absl::Status Manifest::Verify(std::uint64_t* bytes) {
   WR_RETURN_IF_ERROR(ReadWhole(file->get(), &manifest));
   *bytes += manifest.size();
   if (manifest == intact_) return absl::OkStatus();
-  WR_RETURN_IF_ERROR(ParseManifest(manifest).status());
+  WR_ASSIGN_OR_RETURN(const ManifestContents found, ParseManifest(manifest));
+  if (found.edits.size() < edits_) {
+    return ManifestDamage(manifest.size() - found.torn_bytes,
+                          "a synced edit is missing");
+  }
   intact_ = std::move(manifest);
   return absl::OkStatus();
 }
@@ -245,6 +250,8 @@ absl::Status Manifest::Append(const Edit& edit) {
                : absl::UnavailableError(status.message());
   }
   end_ += record.size();
+  ++edits_;
+  intact_.clear();
   space_->bytes_written += record.size();
   ++space_->syncs;
   Seal();
@@ -278,6 +285,7 @@ absl::Status Manifest::Replace(const std::string& bytes) {
       space_->files->Open(temporary, {.create = true, .truncate = true}));
   WR_RETURN_IF_ERROR(file->WriteAt(0, bytes));
   WR_RETURN_IF_ERROR(file->Sync());
+  edits_ = 1;
   absl::Status named = space_->files->Rename(temporary, name);
   if (named.ok()) named = space_->files->SyncDirectory(space_->directory);
   // After an error here, either the old or the new file may survive a crash.

@@ -95,6 +95,7 @@ class Manifest {
   std::unique_ptr<env::File> file_;  // null: before Rewrite or after an error
   std::uint64_t id_ = 0;
   std::uint64_t end_ = 0;
+  std::size_t edits_ = 0;  // the file has at least this many synced edits
   std::uint64_t state_bytes_ = 0;  // file size after the last Rewrite
   std::string intact_;             // the bytes that Verify checked last
 };

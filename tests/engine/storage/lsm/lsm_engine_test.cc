@@ -318,6 +318,31 @@ TEST(LsmEngine, MissingFilesAreDataLoss) {
   }
 }
 
+TEST(LsmEngine, ABootWithATornManifestChangesNoFileUntilTheNextEdit) {
+  const std::string path = "/n1/data/manifest";
+  const EngineOptions options = LsmOptions(/*journal=*/false);
+  const auto flush = [](EngineBoot* boot) {
+    ASSERT_TRUE(boot->Put("a", "1", 1).ok());
+    boot->Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+    WorkOff(boot);
+  };
+  FakeDisk disk;
+  {
+    EngineBoot boot(&disk, options);
+    flush(&boot);
+  }
+  std::string torn = disk.Contents(path);
+  torn.replace(torn.size() - 12, 12, 12, '\0');
+  disk.SetContents(path, torn);
+  EngineBoot boot(&disk, options);
+  ASSERT_TRUE(boot.opened()) << boot.status();
+  WorkOff(&boot);
+  EXPECT_EQ(disk.Contents(path), torn);
+  EXPECT_EQ(TablesOn(disk), 1u);
+  flush(&boot);
+  EXPECT_EQ(TablesOn(disk), 1u) << "only the new table is left";
+}
+
 TEST(LsmEngine, AJournalLargerThanMemoryIsReplayedInParts) {
   FakeDisk disk;
   EngineOptions options = LsmOptions();

@@ -80,6 +80,17 @@ TEST_F(ManifestTest, OnlyAnEndWithoutASealIsTorn) {
   EXPECT_GT(torn->torn_bytes, 0u);
 }
 
+TEST_F(ManifestTest, VerifyFindsThatASyncedEditWasLost) {
+  std::uint64_t read = 0;
+  ASSERT_TRUE(manifest_.Verify(&read).ok());
+  const std::string before = bytes();
+  ASSERT_TRUE(manifest_.Append(EditOf(4)).ok());
+  for (const std::string& rest : {std::string(), std::string(40, '\0')}) {
+    disk_.SetContents("/db/manifest", before + rest);
+    EXPECT_TRUE(absl::IsDataLoss(manifest_.Verify(&read)));
+  }
+}
+
 TEST_F(ManifestTest, AFailedEditIsFollowedByANewFile) {
   disk_.set_capacity(1);
   EXPECT_TRUE(absl::IsResourceExhausted(manifest_.Append(EditOf(4))));
