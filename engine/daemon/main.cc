@@ -242,7 +242,14 @@ void StartAgain(char** words, const Process& process) {
   if (before != nullptr && !absl::SimpleAtoi(before, &restarts)) return;
   if (process.uptime() > kForgiveAfter) restarts = 0;
   if (process.again() == Process::Again::kDamage) ++restarts;
-  if (restarts > kMostRestarts) return;
+  if (restarts > kMostRestarts) {
+    std::fputs(
+        "wringerd: restarts did not repair the data. Check the disk, then "
+        "replace the folder by an empty one (`wringerd format --lost`): the "
+        "node copies the data from the others\n",
+        stderr);
+    return;
+  }
   ::setenv(kRestarts, absl::StrCat(restarts).c_str(), /*replace=*/1);
   ::execv("/proc/self/exe", words);
 }

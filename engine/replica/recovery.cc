@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/names.h"
 
 namespace wringer::replica {
 namespace {
@@ -78,10 +79,39 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   return absl::OkStatus();
 }
 
+// Before its first checkpoint, an engine cannot tell a lost journal from its
+// first start. So the replica checks that the journal has a file with contents.
+absl::Status CheckJournalExists(env::FileSystem* files,
+                                const storage::EngineOptions& options) {
+  if (!options.journal ||
+      !storage::SyncsItsFiles(options.engine, options.sqlite)) {
+    return absl::OkStatus();
+  }
+  const std::string folder = absl::StrCat(
+      options.directory, options.engine == "sqlite" ? "" : "/journal");
+  const auto names = files->List(folder);
+  if (names.ok()) {
+    for (const std::string& name : *names) {
+      WR_ASSIGN_OR_RETURN(const env::FileStat file,
+                          files->Stat(absl::StrCat(folder, "/", name)));
+      if (file.size > 0) return absl::OkStatus();
+    }
+  } else if (!absl::IsNotFound(names.status())) {
+    return names.status();
+  }
+  return absl::DataLossError(
+      absl::StrCat("the files in ", folder, " are missing"));
+}
+
 }  // namespace
 
 absl::StatusOr<replication::Start> RecoverState(Parts& parts,
                                                 log_store::Recovery recovery) {
+  // A model stores its hard state only after the engine was opened.
+  if (!parts.has_log() && !recovery.log.blank && !recovery.meta.bytes.empty()) {
+    WR_RETURN_IF_ERROR(
+        CheckJournalExists(parts.env->files, parts.options.engine));
+  }
   WR_ASSIGN_OR_RETURN(const storage::RecoveryReport report,
                       parts.engine->Open());
   if (!report.quarantined.empty()) {

@@ -1,5 +1,6 @@
 #include "engine/storage/journal.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -92,10 +93,6 @@ absl::Status Journal::Open(const Base& base, Replay replay,
                       wal_->Open(&replayer, expected));
   report->truncated_bytes = found.torn_bytes;
   report->quarantined = replayer.TakeRanges();
-  if (expected.has_value() && found.segments.empty()) {
-    return absl::DataLossError(
-        "the journal is missing, but its checkpoint exists");
-  }
   if (!replayer.lost().empty()) return absl::DataLossError(replayer.lost());
   // With SyncPolicy::kNone the journal makes nothing durable, even at boot.
   if (options_.sync != wal::SyncPolicy::kNone) synced_ = last_;
@@ -107,7 +104,11 @@ absl::Status Journal::Append(const WriteBatch& batch, SequenceNumber seq,
   WR_CHECK(seq > last_);
   WR_RETURN_IF_ERROR(latched());
   if (wal_ != nullptr) {
-    wal_->Resume();
+    if (!wal_->status().ok()) {
+      wal_->Resume();
+      // On a full disk the WAL has discarded the drops, which may free space.
+      DropBefore(covered_);
+    }
     WR_RETURN_IF_ERROR(Error());
     std::string record;
     EncodeJournalRecord(
@@ -160,6 +161,7 @@ void Journal::StartGeneration(SequenceNumber seq) {
 }
 
 void Journal::DropBefore(Lsn covered) {
+  covered_ = std::max(covered_, covered);
   if (wal_ != nullptr) wal_->SubmitDropBefore(covered);
 }
 
@@ -176,6 +178,7 @@ void Journal::OnWalError(const absl::Status& status) {
   const bool harmless =
       absl::IsResourceExhausted(status) && end_ <= wal_->written();
   if (!harmless) Latch(status);
+  NoteSynced();  // the WAL syncs when it removes an incomplete group
   moved_.WakeAll();
 }
 

@@ -74,7 +74,8 @@ class Journal final : private wal::WalListener {
   // The position after the last appended batch. A checkpoint that includes this
   // batch covers all records before this position.
   Lsn end() const { return end_; }
-  // Removes segments that end at or before `covered`. Does not yield.
+  // Removes segments that end at or before `covered`. If the disk was full, the
+  // next Append removes them. Does not yield.
   void DropBefore(Lsn covered);
 
   // The last batch that survives a power loss through the journal alone.
@@ -104,6 +105,7 @@ class Journal final : private wal::WalListener {
   std::uint64_t generation_ = 0;
   SequenceNumber last_;
   Lsn end_;
+  Lsn covered_;  // the highest argument of DropBefore
   // Batches whose records may not be synced yet, oldest first.
   struct Unsynced {
     Lsn end;

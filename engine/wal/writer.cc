@@ -59,6 +59,11 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
       Recovered found,
       RecoverWal(env_->files, directory_, expected,
                  keeps_promises ? Tail::kRewrite : Tail::kLeave, sink));
+  // Write nothing: with a new segment, the next start would miss the loss.
+  if (expected.has_value() && found.segments.empty() && found.damage.empty()) {
+    return absl::DataLossError(
+        absl::StrCat("the WAL in ", directory_, " is missing"));
+  }
   id_ = found.wal.has_value() ? *found.wal : DrawId(*env_, directory_);
   found.wal = id_;
   WR_RETURN_IF_ERROR(RepairWal(env_->files, directory_, found));

@@ -98,8 +98,17 @@ TEST(LogStoreRecovery, CellWithoutWalAndWalWithoutCellAreDataLoss) {
   for (const std::string& path : disk.Files()) {
     (path == "/n1/log/meta" ? no_cell : no_wal)->Erase(path);
   }
-  EXPECT_TRUE(absl::IsDataLoss(LogBoot(no_wal.get()).status()));
+  auto empty_wal = disk.Clone();
+  empty_wal->SetContents(disk.Files().back(), "");
+  for (int boot = 0; boot < 2; ++boot) {
+    EXPECT_TRUE(absl::IsDataLoss(LogBoot(no_wal.get()).status()));
+    EXPECT_TRUE(absl::IsDataLoss(LogBoot(empty_wal.get()).status()));
+  }
   EXPECT_TRUE(absl::IsDataLoss(LogBoot(no_cell.get()).status()));
+  // The second boot finds a new cell, so the replica knows that it lost data.
+  LogBoot again(no_cell.get());
+  ASSERT_TRUE(again.status().ok()) << again.status();
+  EXPECT_TRUE(again.recovery().log.blank);
 }
 
 TEST(LogStoreRecovery, TornTailIsCutAndCounted) {

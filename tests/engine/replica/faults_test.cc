@@ -7,6 +7,7 @@
 
 #include "engine/base/random.h"
 #include "engine/client/batches.h"
+#include "engine/env/remove_tree.h"
 #include "tests/engine/replica/test_cluster.h"
 
 namespace wringer::replica {
@@ -215,6 +216,34 @@ TEST(Faults, ALeaderWhoseEngineHasStoppedHalts) {
   }
   ASSERT_FALSE(cluster.recorder().halts.empty());
   EXPECT_EQ(cluster.recorder().halts.front().node, leader);
+}
+
+TEST(Faults, EveryBootRefusesAJournalThatWasLostBeforeTheFirstCheckpoint) {
+  for (const std::string engine : {"memory", "lsm", "btree", "sqlite"}) {
+    TestCluster cluster(
+        {.model = "quorum", .adjust = [&](ReplicaOptions* node) {
+           node->replication.quorum.n = node->replication.quorum.r =
+               node->replication.quorum.w = 1;
+           node->engine.engine = engine;
+           node->engine.journal = true;
+         }});
+    const NodeId id{1};
+    cluster.BootAll();
+    auto files = sim::MakeFileSystem(&cluster.disk(id), &cluster.runtime(id));
+    cluster.runtime(id).Spawn("remove", [&] {
+      const char* folder = engine == "sqlite" ? "/engine" : "/engine/journal";
+      EXPECT_TRUE(env::RemoveTree(files.get(), folder).ok());
+    });
+    cluster.Run(kSecond);
+    files.reset();
+    for (std::size_t boots = 1; boots <= 2; ++boots) {
+      cluster.Kill(id);
+      cluster.Boot(id);
+      cluster.Run(kSecond);
+      ASSERT_EQ(cluster.recorder().halts.size(), boots) << engine;
+      EXPECT_TRUE(absl::IsDataLoss(cluster.recorder().halts.back().why));
+    }
+  }
 }
 
 // Flips bits in the storage of node 3, and restarts it until it serves. The

@@ -19,6 +19,12 @@ class StorageConformance : public ::testing::TestWithParam<std::string> {
   void LosePower() {
     disk_.Crash([] { return false; });
   }
+  std::vector<std::string> Segments() const {
+    std::vector<std::string> paths = disk_.Files();
+    std::erase_if(paths,
+                  [](const auto& path) { return !path.ends_with(".seg"); });
+    return paths;
+  }
   testing::FakeDisk disk_;
 };
 
@@ -272,6 +278,57 @@ TEST_P(StorageConformance, FullDiskRefusesWithoutApplyingAndRecoversInPlace) {
   EngineBoot again(&disk_, Options());
   ASSERT_TRUE(again.opened()) << again.status();
   EXPECT_EQ(again.Contents(), model);
+}
+
+TEST_P(StorageConformance, ACheckpointOnAFullDiskFreesTheJournal) {
+  if (GetParam() == "sqlite") return;  // it does not use storage::Journal
+  EngineOptions options = Options();
+  options.wal.segment = 8192 + 600;
+  EngineBoot boot(&disk_, options);
+  const std::string value(500, 'v');
+  for (std::uint64_t seq = 1; seq <= 3; ++seq) {
+    ASSERT_TRUE(boot.Put("a", value, seq).ok());
+  }
+  ASSERT_EQ(Segments().size(), 3u);
+  disk_.set_capacity(1);
+  ASSERT_TRUE(absl::IsResourceExhausted(boot.Put("b", value, 4)));
+  disk_.set_capacity(1 << 24);
+  boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+  disk_.set_capacity(1);
+  EXPECT_TRUE(absl::IsResourceExhausted(boot.Put("b", value, 4)));
+  EXPECT_EQ(Segments().size(), 1u);
+}
+
+TEST_P(StorageConformance, AFullDiskDoesNotHideWhatIsDurable) {
+  EngineOptions options = Options();
+  options.wal.sync = wal::SyncPolicy::kInterval;
+  options.wal.delay = kSecond;
+  EngineBoot boot(&disk_, options);
+  ASSERT_TRUE(boot.Put("a", "1", 1).ok());
+  disk_.set_capacity(1);
+  ASSERT_FALSE(boot.Put("b", std::string(5000, 'x'), 2).ok());
+  boot.node().Wait(2 * kSecond);
+  EXPECT_EQ(boot.engine().durable_sequence(), Seq(1));
+}
+
+TEST_P(StorageConformance, EveryBootRefusesAMissingJournal) {
+  if (GetParam() == "sqlite") return;  // it does not use storage::Journal
+  {
+    EngineBoot boot(&disk_, Options());
+    ASSERT_TRUE(boot.Put("a", "1", 1).ok());
+    boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+    ASSERT_TRUE(boot.Put("b", "2", 2).ok());
+  }
+  const auto emptied = disk_.Clone();
+  for (const std::string& path : Segments()) {
+    disk_.Erase(path);
+    emptied->SetContents(path, "");
+  }
+  for (int boot = 0; boot < 2; ++boot) {
+    for (testing::FakeDisk* disk : {&disk_, emptied.get()}) {
+      EXPECT_TRUE(absl::IsDataLoss(EngineBoot(disk, Options()).status()));
+    }
+  }
 }
 
 TEST_P(StorageConformance, FailedSyncLatchesUntilReopened) {

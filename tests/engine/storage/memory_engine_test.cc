@@ -165,7 +165,9 @@ TEST(MemoryEngine, LostJournalBesideItsCheckpointIsDataLoss) {
     boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
   }
   disk.Erase(OnlyFile(disk, "wal-"));
-  EXPECT_TRUE(absl::IsDataLoss(EngineBoot(&disk, kOptions).status()));
+  for (int boot = 0; boot < 2; ++boot) {
+    EXPECT_TRUE(absl::IsDataLoss(EngineBoot(&disk, kOptions).status()));
+  }
 }
 
 TEST(MemoryEngine, FullDiskDuringACheckpointLeavesTheFormerOne) {
