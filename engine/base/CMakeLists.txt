@@ -26,6 +26,7 @@ wringer_library(
     presence.h
     quantities.h
     shared_bytes.h
+    shell_quoted.h
     slice.h
     status_macros.h
     strong_int.h

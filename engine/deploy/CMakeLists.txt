@@ -19,8 +19,8 @@ wringer_library(
     deployment.cc
     down.cc
     import.cc
-    marks.cc
     node_state.cc
+    notes.cc
     order.cc
     processes.cc
     program.cc

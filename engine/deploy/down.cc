@@ -1,6 +1,6 @@
 // wringer deploy down: stops nodes. Their data stays.
 #include "absl/strings/str_cat.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "engine/deploy/tasks.h"
 
 namespace wringer::deploy {

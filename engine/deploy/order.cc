@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 
 namespace wringer::deploy {
 

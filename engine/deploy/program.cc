@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "absl/strings/str_replace.h"
 #include "engine/base/slice.h"
 #include "engine/posix/small_files.h"
 
@@ -91,10 +90,6 @@ void Become(const Subprocess& program, int out) {
   argv.push_back(nullptr);
   ::execvp(argv[0], argv.data());
   ::_exit(127);
-}
-
-std::string ShellWord(const std::string& word) {
-  return "'" + absl::StrReplaceAll(word, {{"'", "'\\''"}}) + "'";
 }
 
 }  // namespace wringer::deploy

@@ -30,9 +30,6 @@ Ended RunProgram(const Subprocess& program);
 // is negative. Call it in the child after fork().
 [[noreturn]] void Become(const Subprocess& program, int out);
 
-// Quotes `word` for a shell.
-std::string ShellWord(const std::string& word);
-
 }  // namespace wringer::deploy
 
 #endif  // WR_ENGINE_DEPLOY_PROGRAM_H_

@@ -23,7 +23,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/daemon/export_summary.h"
 #include "engine/deploy/import.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "engine/deploy/order.h"
 #include "engine/deploy/processes.h"
 #include "engine/deploy/tasks.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/shell_quoted.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
 
@@ -40,7 +41,7 @@ std::vector<std::string> Ssh(const std::string& host,
                              const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) {
-    absl::StrAppend(&line, line.empty() ? "" : " ", ShellWord(word));
+    absl::StrAppend(&line, line.empty() ? "" : " ", ShellQuoted(word));
   }
   std::vector<std::string> ssh = {"ssh"};
   for (const std::string& option : std::vector<std::string>{

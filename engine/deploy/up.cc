@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/status_macros.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "engine/deploy/order.h"
 
 namespace wringer::deploy {

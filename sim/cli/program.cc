@@ -6,7 +6,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_replace.h"
 #include "reports/report/figures.h"
 #include "sim/cli/build_info.h"
 
@@ -68,15 +67,6 @@ std::string CountText(std::uint64_t n) { return reports::CountText(n); }
 
 std::string Plural(std::uint64_t n, Slice noun) {
   return absl::StrCat(CountText(n), " ", noun, n == 1 ? "" : "s");
-}
-
-std::string ShellQuoted(const std::string& word) {
-  const bool plain =
-      !word.empty() && word.find_first_not_of(
-                           "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUV"
-                           "WXYZ0123456789_-+=./:,@%") == std::string::npos;
-  if (plain) return word;
-  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 std::string SetFlags(const std::vector<std::string>& settings) {

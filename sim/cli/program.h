@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/shell_quoted.h"
 #include "engine/base/slice.h"
 
 namespace wringer::cli {
@@ -40,8 +41,6 @@ std::string CountText(std::uint64_t n);
 // "1,204 runs", "1 run".
 std::string Plural(std::uint64_t n, Slice noun);
 
-// Quotes `word` if a shell would otherwise split or expand it.
-std::string ShellQuoted(const std::string& word);
 // " --set a=b --set 'c=d e'", for a command line that the user may paste.
 std::string SetFlags(const std::vector<std::string>& settings);
 // Appends the same flags to `words`, as separate arguments without quotes.

@@ -4,7 +4,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "reports/report/figures.h"

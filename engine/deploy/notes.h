@@ -1,7 +1,7 @@
 // What the managing machine remembers about a deployment between two commands,
 // apart from the roster.
-#ifndef WR_ENGINE_DEPLOY_MARKS_H_
-#define WR_ENGINE_DEPLOY_MARKS_H_
+#ifndef WR_ENGINE_DEPLOY_NOTES_H_
+#define WR_ENGINE_DEPLOY_NOTES_H_
 
 #include <optional>
 #include <string>
@@ -33,4 +33,4 @@ bool ComplainAboutUnfinished(const Order& order);
 
 }  // namespace wringer::deploy
 
-#endif  // WR_ENGINE_DEPLOY_MARKS_H_
+#endif  // WR_ENGINE_DEPLOY_NOTES_H_

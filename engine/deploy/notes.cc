@@ -1,4 +1,4 @@
-#include "engine/deploy/marks.h"
+#include "engine/deploy/notes.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
-#include "engine/deploy/program.h"
+#include "engine/base/shell_quoted.h"
 #include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
@@ -63,7 +63,7 @@ absl::Status NoteUnfinished(const Order& order,
   std::filesystem::create_directories(
       std::filesystem::path(order.spec.folder).parent_path(), error);
   std::string words;
-  for (const std::string& backup : backups) words += " " + ShellWord(backup);
+  for (const std::string& backup : backups) words += " " + ShellQuoted(backup);
   return posix::ReplaceFile(UnfinishedPath(order), words);
 }
 
