@@ -3,13 +3,12 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/check_design.h"
 #include "engine/settings/codecs.h"
 #include "engine/settings/parse_toml.h"
+#include "engine/settings/passwords.h"
 
 namespace wringer::daemon {
 namespace {
@@ -142,23 +141,6 @@ void CollectDifferences(const NodeFile& one, const NodeFile& other,
   }
 }
 
-// A node writes mistakes to its log, which must not contain passwords. If the
-// file is `malformed`, the message and the help may quote the line too.
-void HidePassword(bool malformed, settings::Diagnostic* mistake) {
-  const std::string text =
-      absl::AsciiStrToLower(mistake->source_line + mistake->help);
-  if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {
-    return;
-  }
-  mistake->source_line = "(not shown)";
-  mistake->column = mistake->length = 1;
-  if (!malformed) return;
-  mistake->message = "mistake in a line that may contain a password";
-  mistake->help =
-      "write password = \"...\" and users = \"...\" at most once, and before "
-      "the first table";
-}
-
 // Validates the settings, and rejects options that only the simulator supports.
 void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   const settings::ReplicationSpec& replication = file.replication;
@@ -254,7 +236,7 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
   if (!malformed) Check(*file, &diagnostics);
   if (!log.has_errors()) return absl::OkStatus();
   std::vector<settings::Diagnostic> mistakes = DiagnosticsOf(log, text, name);
-  for (settings::Diagnostic& one : mistakes) HidePassword(malformed, &one);
+  settings::HidePasswords(malformed, "before the first table", &mistakes);
   return absl::InvalidArgumentError(Render(mistakes));
 }
 

@@ -12,6 +12,7 @@ wringer_library(
     dump.cc
     names.cc
     parse_toml.cc
+    passwords.cc
     schema.cc
     syntax_help.cc
     toml_text.cc

@@ -32,11 +32,19 @@ std::string FirstTargetOf(const std::string& path) {
 
 }  // namespace
 
+sim::ParseResult WithoutPasswords(sim::ParseResult result) {
+  if (!result.scenario) return result;
+  // Remove the whole table, so that a copy cannot be deployed without its
+  // passwords.
+  std::optional<sim::DeploymentSpec>& table = result.scenario->deployment;
+  if (table && !(table->password.empty() && table->users.empty()))
+    table.reset();
+  return result;
+}
+
 sim::ParseResult Load(const std::string& path,
                       const std::vector<std::string>& settings) {
-  sim::ParseOptions options;
-  options.settings = settings;
-  return sim::LoadScenario(path, options);
+  return WithoutPasswords(sim::LoadScenario(path, {.settings = settings}));
 }
 
 std::optional<sim::Scenario> LoadOrComplain(
@@ -84,6 +92,12 @@ absl::Status WriteFile(const std::string& path, Slice text) {
   const std::string target = FirstTargetOf(path);
   const bool replace = target != path;
   std::ofstream file(target, std::ios::binary | std::ios::trunc);
+  // Keep the permissions of the old file, because it may contain passwords.
+  std::error_code error;
+  const auto old = std::filesystem::status(path, error);
+  if (replace && !error) {
+    std::filesystem::permissions(target, old.permissions(), error);
+  }
   file.write(text.data(), static_cast<std::streamsize>(text.size()));
   file.close();
   const bool written =

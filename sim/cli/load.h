@@ -14,12 +14,17 @@
 
 namespace wringer::cli {
 
-// Reads a scenario. If it has errors, prints them and returns nullopt.
+// Removes [deployment] if it has passwords, because commands copy the scenario
+// into their results. The table does not change a simulated run.
+sim::ParseResult WithoutPasswords(sim::ParseResult result);
+
+// Reads a scenario, WithoutPasswords. If it has errors, prints them and returns
+// nullopt.
 std::optional<sim::Scenario> LoadOrComplain(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);
 
-// Reads a scenario without printing its errors.
+// Like LoadOrComplain, but does not print the errors.
 sim::ParseResult Load(const std::string& path,
                       const std::vector<std::string>& settings);
 

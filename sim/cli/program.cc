@@ -72,7 +72,11 @@ std::string Plural(std::uint64_t n, Slice noun) {
 std::string SetFlags(const std::vector<std::string>& settings) {
   std::string flags;
   for (const std::string& setting : settings) {
-    absl::StrAppend(&flags, " --set ", ShellQuoted(setting));
+    const std::string key = setting.substr(0, setting.find('='));
+    const bool secret =
+        key == "deployment.password" || key == "deployment.users";
+    absl::StrAppend(&flags, " --set ",
+                    secret ? key + "=<HIDDEN>" : ShellQuoted(setting));
   }
   return flags;
 }

@@ -42,6 +42,8 @@ std::string CountText(std::uint64_t n);
 std::string Plural(std::uint64_t n, Slice noun);
 
 // " --set a=b --set 'c=d e'", for a command line that the user may paste.
+// Passwords are shown as <HIDDEN>, so a shell fails until the user fills them
+// in.
 std::string SetFlags(const std::vector<std::string>& settings);
 // Appends the same flags to `words`, as separate arguments without quotes.
 void AppendSetFlags(const std::vector<std::string>& settings,

@@ -17,7 +17,7 @@ namespace {
 sim::ParseResult LoadBase(const std::string& path,
                           const sim::ParseOptions& options) {
   if (!path.empty() && path != kSwarmPath) {
-    return sim::LoadScenario(path, options);
+    return WithoutPasswords(sim::LoadScenario(path, options));
   }
   return sim::ParseScenario("format = 1\nname = \"swarm\"\n", kSwarmPath,
                             options);

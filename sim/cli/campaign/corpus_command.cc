@@ -154,13 +154,13 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
              "regression");
     return kFinding;
   }
-  // A file that is a regression already is copied unchanged.
-  std::string text;
-  if (scenario.regression) {
-    const auto own = ReadFile(file);
-    if (!own.ok()) return Complain(own.status().message());
-    text = *own;
-  } else {
+  // A file that is a regression already is copied unchanged, unless it has
+  // passwords. Then it differs from `scenario`, which has none.
+  const auto own = ReadFile(file);
+  if (!own.ok()) return Complain(own.status().message());
+  std::string text = *own;
+  if (!scenario.regression ||
+      sim::ParseScenario(text, file).scenario != scenario) {
     text = RegressionText(scenario, seed, violation, options.fixed_in);
   }
   const sim::ParseResult parsed = sim::ParseScenario(text, file);

@@ -21,6 +21,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/design/design.h"
+#include "sim/scenario/file/scenario_folder.h"
 
 namespace wringer::cli {
 namespace {
@@ -229,8 +230,9 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
     return Complain(absl::StrCat("deploy ", verb->name, " has no --json"),
                     "`deploy status --json` has the result as data");
   }
-  const auto scenario =
-      LoadOrComplain(common, options.scenario, options.settings);
+  const auto [scenario, diagnostics] =
+      sim::LoadScenario(options.scenario, {.settings = options.settings});
+  PrintDiagnostics(common, diagnostics);
   if (!scenario) return kUsage;
   if (!scenario->deployment) {
     return Complain(

@@ -167,8 +167,9 @@ std::string Joined(const std::vector<Line>& lines) {
 absl::StatusOr<std::string> FormatScenario(Slice text) {
   DocValue before;
   if (auto error = ParseToml(text, 0, &before)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "line ", error->span.line, ": ", error->message, "; ", error->help));
+    // The text of the error may quote a password.
+    return absl::InvalidArgumentError(
+        absl::StrCat("line ", error->span.line, " is not valid TOML"));
   }
   std::vector<Line> lines = Classify(text);
   AlignBlocks(&lines);

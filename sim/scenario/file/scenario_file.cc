@@ -3,9 +3,11 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
+#include "engine/settings/passwords.h"
 #include "sim/design/design.h"
 #include "sim/scenario/file/settings.h"
 #include "sim/scenario/regions.h"
@@ -103,6 +105,22 @@ void CheckAll(const Scenario& scenario, const DocValue& document,
   }
 }
 
+// Only [deployment] has passwords. Without it, all lines are shown.
+std::vector<Diagnostic> DiagnosticsToShow(const DiagnosticLog& log,
+                                          bool malformed, Slice text,
+                                          Slice file,
+                                          const ParseOptions& options) {
+  std::vector<Diagnostic> all =
+      DiagnosticsOf(log, text, file, options.settings);
+  const auto deploys = [](Slice words) {
+    return absl::StrContains(words, "deploy");
+  };
+  if (deploys(text) || absl::c_any_of(options.settings, deploys)) {
+    settings::HidePasswords(malformed, "in [deployment]", &all);
+  }
+  return all;
+}
+
 }  // namespace
 
 ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
@@ -111,7 +129,8 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   DocValue document;
   if (auto error = ParseToml(text, 0, &document)) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
-    result.diagnostics = DiagnosticsOf(log, text, file, options.settings);
+    result.diagnostics =
+        DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
@@ -128,10 +147,11 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
     }
   }
   CheckMatrix(document, &log);
+  const bool malformed = log.has_errors();
   if (options.across) {
     CheckAll(scenario, document, &log);
   }
-  result.diagnostics = DiagnosticsOf(log, text, file, options.settings);
+  result.diagnostics = DiagnosticsToShow(log, malformed, text, file, options);
   if (!log.has_errors()) {
     result.scenario = std::move(scenario);
   }

@@ -1,4 +1,4 @@
-"""wringer doctor, corpus and bisect.
+"""wringer doctor, corpus and bisect, and passwords in scenarios.
 
 Usage: tools_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -171,6 +171,45 @@ class Corpus(InScratch):
         broken = self.write("bug.toml", BROKEN)
         self.corpus("add", broken, "--seed", "9")
         self.assertEqual(self.corpus("verify").returncode, 4)
+
+
+class Passwords(InScratch):
+    REAL = ('[cluster]\nconfig_service = "none"\n[replication]\nmodel = "raft"\n'
+            '[deployment]\nfolder = "/nosuch"\n')
+    SECRETS = 'password = "SESAME"\nusers = "ann:read:SESAME"\n'
+
+    def test_copies_of_a_scenario_have_none(self):
+        real = self.write("real.toml", TINY + self.REAL + self.SECRETS + ONCE)
+        for swarm in ([], ["--swarm", "--seed", "1"]):
+            done = wringer("scenario", "dump", real, *swarm)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertNotIn("SESAME", done.stdout)
+        done = self.sweep(real, "--seeds", "1..2", *house.MUTANT)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        done = wringer("corpus", "add", real, "--dir", self.results)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        found = subprocess.run(["grep", "-rl", "SESAME", self.results],
+                               capture_output=True, text=True, check=False)
+        self.assertEqual(found.stdout, "")
+
+    def test_messages_have_none(self):
+        for line in ('users = "ann:read:SESAME', "password = SESAME"):
+            real = self.write("real.toml", TINY + self.REAL + line + "\n")
+            for verb in ("check", "fmt"):
+                done = wringer("scenario", verb, real)
+                self.assertEqual(done.returncode, 2)
+                self.assertNotIn("SESAME", done.stderr)
+        done = wringer("deploy", "backup", self.write("real.toml", TINY + self.REAL),
+                       "--binary", "/bin/true", "--set", "deployment.password=SESAME")
+        self.assertIn("--set deployment.password=<HIDDEN> ", done.stderr)
+
+    def test_fmt_keeps_them_private(self):
+        real = self.write("real.toml", TINY + self.REAL + self.SECRETS)
+        os.chmod(real, 0o600)
+        self.assertIn("formatted", wringer("scenario", "fmt", real).stdout)
+        self.assertEqual(os.stat(real).st_mode & 0o777, 0o600)
+        with open(real, encoding="utf-8") as file:
+            self.assertEqual(file.read().count("SESAME"), 2)
 
 
 class History(InScratch):

@@ -1,0 +1,29 @@
+#include "engine/settings/passwords.h"
+
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::settings {
+
+void HidePasswords(bool malformed, Slice place,
+                   std::vector<Diagnostic>* mistakes) {
+  for (Diagnostic& mistake : *mistakes) {
+    const std::string text =
+        absl::AsciiStrToLower(mistake.source_line + mistake.help);
+    if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {
+      continue;
+    }
+    mistake.source_line = "(not shown)";
+    mistake.column = mistake.length = 1;
+    if (!malformed) continue;
+    mistake.message = "mistake in a line that may contain a password";
+    mistake.help = absl::StrCat(
+        "write password = \"...\" and users = \"...\" at most once, and ",
+        place);
+  }
+}
+
+}  // namespace wringer::settings
