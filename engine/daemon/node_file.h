@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "engine/gateway/gateway.h"
 #include "engine/settings/design.h"
 
 namespace wringer::daemon {
@@ -65,6 +67,10 @@ std::string NodeFileText(const NodeFile& file);
 // Parses `text` into `*file`. Returns kInvalidArgument if there are mistakes;
 // the message lists each with its place in the file `name` and a remedy.
 absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file);
+// Reads "ann:read:secret bob:write(orders:,stock:):secret": bob may use only
+// keys with these prefixes. Returns kInvalidArgument, with the remedy, if it is
+// malformed.
+absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text);
 // The names of the settings whose values differ, except those of engines and
 // models that neither file selects.
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b);

@@ -6,7 +6,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/gateway/request.h"
@@ -46,48 +45,6 @@ absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
 }
 
 }  // namespace
-
-namespace {
-
-// Parses the part after the user name, such as "write(orders:,stock:):secret".
-bool ReadRights(Slice text, gateway::User* user) {
-  user->writes = absl::ConsumePrefix(&text, "write");
-  if (!user->writes && !absl::ConsumePrefix(&text, "read")) return false;
-  if (absl::ConsumePrefix(&text, "(")) {
-    const std::size_t end = text.find(')');
-    if (end == Slice::npos) return false;
-    user->prefixes =
-        absl::StrSplit(text.substr(0, end), ',', absl::SkipEmpty());
-    if (user->prefixes.empty()) return false;
-    text.remove_prefix(end + 1);
-  }
-  if (!absl::ConsumePrefix(&text, ":")) return false;
-  user->password = std::string(text);
-  return !text.empty();
-}
-
-}  // namespace
-
-absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text) {
-  std::vector<gateway::User> users;
-  for (const Slice word : absl::StrSplit(text, ' ', absl::SkipWhitespace())) {
-    const std::pair<Slice, Slice> parts =
-        absl::StrSplit(word, absl::MaxSplits(':', 1));
-    gateway::User user{.name = std::string(parts.first), .password = {}};
-    const bool valid = !user.name.empty() && user.name != "default" &&
-                       ReadRights(parts.second, &user);
-    if (!valid) {
-      // The message must not show passwords.
-      return absl::InvalidArgumentError(absl::StrCat(
-          "users: word ", users.size() + 1,
-          " is no valid user: write name:read:password or "
-          "name:write:password, with the prefixes of the allowed keys if there "
-          "are others: name:write(orders:,stock:):password"));
-    }
-    users.push_back(std::move(user));
-  }
-  return users;
-}
 
 absl::StatusOr<Members> ReadMembers(Slice option, const std::string& text) {
   Members members;

@@ -8,7 +8,6 @@
 #include "absl/status/statusor.h"
 #include "engine/daemon/data_folder.h"
 #include "engine/daemon/node_file.h"
-#include "engine/gateway/gateway.h"
 #include "engine/replica/contract/options.h"
 
 namespace wringer::daemon {
@@ -16,10 +15,6 @@ namespace wringer::daemon {
 // All nodes of the cluster, with their addresses for node-to-node traffic. A
 // cluster of one node needs no address.
 using Members = std::map<NodeId, std::string>;
-// Reads "ann:read:secret bob:write(orders:,stock:):secret": bob may use only
-// keys with these prefixes. Returns kInvalidArgument, with the remedy, if it is
-// malformed.
-absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text);
 
 // Reads "n1=127.0.0.1:7379 n2=...", the value of `option`. Returns
 // kInvalidArgument, with the remedy, if it is malformed.

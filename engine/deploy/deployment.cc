@@ -106,6 +106,16 @@ std::string PeerAddressOf(const DeployedNode& node) {
   return members.substr(own, members.find(' ', own) - own);
 }
 
+std::optional<Refusal> CheckSettings(const DeployedNode& node) {
+  daemon::NodeFile read;
+  absl::Status status = daemon::ReadNodeFile(daemon::NodeFileText(node.options),
+                                             "node.toml", &read);
+  status.Update(daemon::ReadUsers(node.options.users).status());
+  if (status.ok()) return std::nullopt;
+  return Refusal{"the nodes would not start with these settings",
+                 std::string(status.message())};
+}
+
 std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
   std::vector<std::string> taken;
   for (const DeployedNode& node : nodes) {

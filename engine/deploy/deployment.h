@@ -35,6 +35,8 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const Roster& roster);
 // The address at which the other nodes reach `node`.
 std::string PeerAddressOf(const DeployedNode& node);
+// Returns why a node would refuse to start with its node.toml, or nullopt.
+std::optional<Refusal> CheckSettings(const DeployedNode& node);
 // Returns why the addresses of the nodes cannot be used, or nullopt if they
 // can.
 std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes);

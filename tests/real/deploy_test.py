@@ -218,6 +218,18 @@ class DeployTest(RealTest):
             self.assertEqual(text.count("redirect, password, users"), 3, text)
             self.assertNotIn("hidden", text)
 
+    def test_malformed_users_stop_no_node(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        users = ("--set", "deployment.users=ann:hidden", "--set", "deployment.password=p")
+        for verb in ("plan", "up", "restart", "add"):
+            code, text = cluster.deploy(verb, *users, check=False)
+            self.assertEqual(code, 2, text)
+            self.assertIn("no valid user", text)
+            self.assertNotIn("hidden", text)
+        cluster.deploy("status", *users)
+        cluster.deploy("down", *users)
+
     def test_up_asks_for_no_restart_after_it_has_told_new_addresses(self):
         cluster = self.cluster
         cluster.deploy("up")

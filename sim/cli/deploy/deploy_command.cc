@@ -214,6 +214,21 @@ bool NeedsWholeData(const Verb& verb) {
          verb.run != deploy::Rescue && verb.run != deploy::Restore;
 }
 
+// Complains and returns false if the command cannot begin.
+bool CanBegin(const Verb& verb, const deploy::Order& order) {
+  if (NeedsWholeData(verb) && ComplainAboutUnfinished(order)) return false;
+  // These commands start no node, so they work with wrong settings too.
+  if (verb.name == "status" || verb.name == "down" || verb.name == "backup")
+    return true;
+  for (const deploy::DeployedNode& node : order.deployment.nodes) {
+    if (const auto refusal = deploy::CheckSettings(node)) {
+      order.Complain(refusal->what, refusal->remedy);
+      return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 int Deploy(const CommonOptions& common, const DeployOptions& options) {
@@ -252,7 +267,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Order order = OrderOf(*scenario, options, *roster);
   order.plans = verb->name == "plan";
-  if (NeedsWholeData(*verb) && ComplainAboutUnfinished(order)) return kUsage;
+  if (!CanBegin(*verb, order)) return kUsage;
   if (order.deployment.binary.empty()) {
     return Complain("there is no wringerd beside this program",
                     "build it (ninja wringerd), or name it with --binary");
