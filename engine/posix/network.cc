@@ -166,4 +166,12 @@ void Network::Say(Slice word, Slice detail) {
   }
 }
 
+void Network::Warn(NodeId peer, Slice why) {
+  const Nanos now = loop_->Monotonic();
+  Nanos& next = next_warning_[peer];
+  if (now < next) return Say("peer.refused", why);
+  next = now + 60 * kSecond;
+  trace_->Log(env::Component::kNetwork, "peer.refused", why);
+}
+
 }  // namespace wringer::posix

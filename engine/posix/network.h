@@ -123,6 +123,9 @@ class Network {
   void OnAccept(int fd);
   void Drop(IncomingLink* link);
   void Say(Slice word, Slice detail);
+  // Logs a refused connection at every log level, at most once a minute for
+  // each `peer`. All incoming connections count as one peer, kNoNode.
+  void Warn(NodeId peer, Slice why);
 
   const NetworkOptions options_;
   Loop* const loop_;
@@ -134,6 +137,7 @@ class Network {
   std::vector<std::string> buffers_;
   std::map<NodeId, std::unique_ptr<PeerLink>> links_;
   std::vector<std::unique_ptr<IncomingLink>> incoming_;
+  std::map<NodeId, Nanos> next_warning_;
   std::unique_ptr<Listener> listener_;
 };
 

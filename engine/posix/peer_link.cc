@@ -161,6 +161,10 @@ void PeerLink::Break(const absl::Status& why) {
   queued_ = 0;
   queue_.clear();
   if (state_ == State::kWaiting) return;
+  if (absl::IsPermissionDenied(why)) {
+    network_->Warn(peer_, absl::StrCat("connection to ", NodeName(peer_), ": ",
+                                       why.message()));
+  }
   if (connected() || pause_ == 0) {
     network_->Say("peer.down",
                   absl::StrCat(NodeName(peer_), ": ",
@@ -240,7 +244,7 @@ bool IncomingLink::Prove() {
 
 void IncomingLink::Refuse(Slice why) {
   ++network_->stats_.refused;
-  network_->Say("peer.refused", why);
+  network_->Warn(kNoNode, why);
   socket_.Close();
 }
 
@@ -268,6 +272,12 @@ bool IncomingLink::TakeMessage(std::size_t* at) {
   return true;
 }
 
-void IncomingLink::OnClosed(const absl::Status&) { network_->Drop(this); }
+void IncomingLink::OnClosed(const absl::Status& why) {
+  if (absl::IsPermissionDenied(why)) {
+    network_->Warn(kNoNode,
+                   absl::StrCat("incoming connection: ", why.message()));
+  }
+  network_->Drop(this);
+}
 
 }  // namespace wringer::posix

@@ -110,7 +110,12 @@ absl::Status TlsStream::Step(int result) {
       error == SSL_ERROR_WANT_WRITE || error == SSL_ERROR_ZERO_RETURN) {
     return absl::OkStatus();
   }
-  return absl::PermissionDeniedError(absl::StrCat("TLS: ", WhyNot()));
+  std::string why = absl::StrCat("TLS: ", WhyNot());
+  if (const long verified = ::SSL_get_verify_result(ssl_);
+      verified != X509_V_OK) {
+    absl::StrAppend(&why, ": ", ::X509_verify_cert_error_string(verified));
+  }
+  return absl::PermissionDeniedError(why);
 }
 
 absl::Status TlsStream::Take(Slice arrived,

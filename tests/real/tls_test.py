@@ -6,6 +6,7 @@ certificate.
 Everything is on 127.0.0.1 and in a temporary folder.
 """
 import pathlib
+import re
 import socket
 import ssl
 import subprocess
@@ -39,12 +40,12 @@ class TlsTest(unittest.TestCase):
         self.openssl("req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}",
                      "-keyout", f"{name}.key", "-out", f"{name}.pem")
 
-    def start(self, number, authority="ca"):
+    def start(self, number, authority="ca", days=2, secret=""):
         """A node with a certificate that `authority` has signed."""
         name = f"n{number}"
         self.openssl("req", *KEY, "-subj", f"/CN={name}",
                      "-keyout", f"{name}.key", "-out", f"{name}.csr")
-        self.openssl("x509", "-req", "-in", f"{name}.csr", "-days", "2",
+        self.openssl("x509", "-req", "-in", f"{name}.csr", "-days", str(days),
                      "-CA", f"{authority}.pem", "-CAkey", f"{authority}.key",
                      "-CAcreateserial", "-out", f"{name}.pem")
         members = " ".join(f"n{n}=127.0.0.1:{self.base + 10 + n}"
@@ -61,9 +62,11 @@ class TlsTest(unittest.TestCase):
         subprocess.run([WRINGERD, "format", "--data", self.place / f"{name}-data",
                         "--node", str(number), "--config", config, *like],
                        check=True, capture_output=True)
-        node = subprocess.Popen(
-            [WRINGERD, "run", "--data", self.place / f"{name}-data"],
-            stderr=subprocess.DEVNULL)
+        if secret:
+            (self.place / f"{name}-data/secret").write_text(secret, encoding="utf-8")
+        with open(self.place / f"{name}.log", "wb") as log:
+            node = subprocess.Popen(
+                [WRINGERD, "run", "--data", self.place / f"{name}-data"], stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
 
@@ -139,6 +142,18 @@ class TlsTest(unittest.TestCase):
         self.assertNotEqual(self.cli(1, "SET", "k", "v"), "OK")
         self.start(3)
         self.assertEqual(self.ask(1, "SET", "k", "v"), "OK")
+
+    def test_an_expired_certificate_and_a_wrong_secret_are_logged_once(self):
+        self.start(1)
+        self.start(2, days=-1)
+        self.start(3, secret="a" * 64)
+        log = self.place / "n1.log"
+        for line in ("peer.refused connection to n2: TLS: .*has expired",
+                     "peer.refused connection to n3: .*secret",
+                     "peer.refused incoming connection: TLS: "):
+            wait_for(line, lambda wanted=line: re.search(wanted, log.read_text("utf-8")))
+        time.sleep(2)  # the nodes connect again meanwhile
+        self.assertEqual(log.read_text("utf-8").count("peer.refused"), 3)
 
 
 if __name__ == "__main__":
