@@ -78,8 +78,8 @@ absl::Status Process::Start() {
     for (const auto& group : node_->replicas()) {
       progress_[group->group()].at = started_;
     }
-    world_->loop().Spawn("watch", [this] { Watch(); });
   }
+  world_->loop().Spawn("watch", [this] { Watch(); });
   WR_ASSIGN_OR_RETURN(std::vector<gateway::User> users,
                       ReadUsers(options_.users));
   StartGateway();
@@ -439,6 +439,7 @@ void Process::Watch() {
   for (;;) {
     world_->loop().Sleep(kSecond);
     WatchSpace();
+    if (!replica_->capabilities().has_log) continue;
     for (const auto& replica : node_->replicas()) {
       Progress& progress = progress_[replica->group()];
       const LogPosition applied = replica->applied();

@@ -65,7 +65,7 @@ void Process::AddReplica(MetricsText& text) const {
       if (replica->status() != nullptr) value(*replica, LabelOf(*replica));
     }
   };
-  text.Gauge("serving", "1 if clients can read and write here")
+  text.Gauge("serving", "1 if /health is ok; disk_full may still refuse writes")
       .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
   text.Gauge("recovering", "1 while this node copies lost data from the others")
       .Add(kGroup, Recovers() ? 1 : 0);
@@ -152,6 +152,8 @@ std::string Process::Metrics() const {
   const posix::DiskStats& disk = world_->disk_pool().stats;
   text.Gauge("disk_free_bytes", "Space that is left on the disk")
       .Add(env_.files->FreeBytes());
+  text.Gauge("disk_full", "1 if this disk has too little space for writes")
+      .Add(disk_full_ ? 1 : 0);
   text.Gauge("disk_jobs", "Calls that wait for the disk")
       .Add(world_->disk_pool().waiting());
   text.Counter("disk_syncs_total", "Syncs of files").Add(disk.syncs.total());

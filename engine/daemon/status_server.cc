@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 
 namespace wringer::daemon {
@@ -39,16 +40,18 @@ class StatusServer::Visit final : private posix::SocketUser {
     const bool whole = absl::StrContains(request_, "\r\n\r\n");
     if (!whole && request_.size() <= kRequestBytes) return;
     answered_ = true;
-    Page page{.status = 400, .text = "only GET is supported\n"};
-    if (whole && absl::StartsWith(request_, "GET ")) {
-      const Slice rest = Slice(request_).substr(4);
+    Page page{.status = 400, .text = "only GET and HEAD are supported\n"};
+    Slice rest = request_;
+    const bool head = absl::ConsumePrefix(&rest, "HEAD ");
+    if (whole && (head || absl::ConsumePrefix(&rest, "GET "))) {
       page = server_->page_(rest.substr(0, rest.find_first_of(" ?\r")));
     }
-    absl::StrAppend(
-        socket_.output(), "HTTP/1.0 ", page.status, " ", Reason(page.status),
-        "\r\nContent-Type: text/plain; version=0.0.4\r\n"
-        "Content-Length: ",
-        page.text.size(), "\r\nConnection: close\r\n\r\n", page.text);
+    absl::StrAppend(socket_.output(), "HTTP/1.0 ", page.status, " ",
+                    Reason(page.status),
+                    "\r\nContent-Type: text/plain; version=0.0.4\r\n"
+                    "Content-Length: ",
+                    page.text.size(), "\r\nConnection: close\r\n\r\n",
+                    head ? "" : page.text);
     socket_.CloseWhenSent();
   }
   void OnClosed(const absl::Status&) override {

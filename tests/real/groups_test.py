@@ -14,6 +14,7 @@ import tempfile
 import threading
 import time
 import unittest
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
@@ -133,6 +134,10 @@ class GroupsTest(unittest.TestCase):
         half = shutil.disk_usage(self.folder).free >> 21
         self.restart_with(r"\Z", f'[storage.memory]\ncheckpoint_every = "{half}MiB"\n')
         self.assertIn("MISCONF", self.node.cli("SET", "b", "1"))
+        wait_for("the log line", lambda: "disk.full" in self.node.said())
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.metrics}/metrics",
+                                    timeout=50) as answer:
+            self.assertIn(b"wringer_disk_full 1", answer.read())
         self.assertEqual(self.node.cli("DEL", "a", "z"), "2")
         self.assertEqual(self.node.cli("QUERY", "drop index i"), "")
 

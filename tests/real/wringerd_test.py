@@ -274,9 +274,13 @@ class WringerdTest(unittest.TestCase):
         base = f"http://127.0.0.1:{self.node.metrics}"
         with urllib.request.urlopen(base + "/health", timeout=50) as answer:
             self.assertEqual(answer.read(), b"ok\n")
+        head = urllib.request.Request(base + "/health", method="HEAD")
+        with urllib.request.urlopen(head, timeout=50) as answer:
+            self.assertEqual(answer.status, 200)
         with urllib.request.urlopen(base + "/metrics", timeout=50) as answer:
             metrics = answer.read().decode()
         self.assertIn("wringer_requests_unknown_total 0", metrics)
+        self.assertIn("wringer_disk_full 0", metrics)
         self.assertRegex(metrics, r'wringer_commands_total{command="mset"} \d')
         self.assertRegex(metrics, 'request_duration_seconds_bucket'
                                   r'{class="write",le="\+Inf"} [1-9]')
