@@ -45,7 +45,13 @@ void ListChecks(const Verdict& verdict, RunRecord* record) {
 }
 
 void Conclude(const Verdict& verdict, RunRecord* record) {
-  if (verdict.passed()) return;
+  if (verdict.passed()) {
+    // Keep the warning that the violation of [regression] was excused.
+    for (const reports::VerdictLine& line : verdict.lines) {
+      if (line.name == "regression") record->summary = line.text;
+    }
+    return;
+  }
   if (verdict.undecided()) {
     record->verdict = RunVerdict::kInconclusive;
     record->summary = WhyUndecided(verdict);

@@ -229,6 +229,10 @@ struct Verified {
 };
 
 std::string VerifiedLine(const Verified& one, const reports::Style& style) {
+  if (one.held() && !one.run->summary.empty()) {
+    return absl::StrCat("  ", style.Paint(Color::kWarn, "!"), " ", one.path,
+                        "   ", one.run->summary, "\n");
+  }
   if (one.held()) {
     return absl::StrCat("  ",
                         style.Paint(Color::kGood, style.Sign("\u2713", "+")),

@@ -48,6 +48,17 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   for (const sim::ScenarioEntry& entry : *entries) {
     auto scenario = LoadOrComplain(common, entry.path, {});
     if (!scenario) return false;
+    // With the tag "regression", the expected violation is not the bug, but
+    // another one that the design allows.
+    if (scenario->expect.violation &&
+        !absl::c_linear_search(scenario->tags, "regression")) {
+      Complain(
+          absl::StrCat(entry.path, " expects ", *scenario->expect.violation,
+                       ", so it passes while the bug is there"),
+          absl::StrCat("move it out of the folder, then run `", ProgramName(),
+                       " corpus add FILE`"));
+      return false;
+    }
     PlannedScenario planned = Planned(entry.path, std::move(*scenario));
     planned.pinned = planned.scenario.seed.value_or(kDefaultSeed);
     corpus->regressions.push_back(std::move(planned));

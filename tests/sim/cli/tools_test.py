@@ -118,6 +118,25 @@ class Corpus(InScratch):
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn("1 came back", done.stdout)
 
+    def test_a_file_that_expects_its_bug_is_no_regression(self):
+        os.mkdir(self.path("kept"))
+        self.write("kept/bug.toml", BROKEN + '[expect]\nviolation = "safety/promise"\n')
+        done = self.corpus("verify")
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertIn("corpus add FILE", done.stderr)
+
+    def test_no_stored_regression_expects_its_bug(self):
+        done = wringer("corpus", "list")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_an_excused_violation_is_a_warning(self):
+        os.mkdir(self.path("kept"))
+        with open(house.SOURCE + "/scenarios/regressions/entries-sent-back.toml",
+                  encoding="utf-8") as file:
+            self.write("kept/excused.toml", file.read() + ONCE)
+        self.assertIn("lost-ack appears, but only where it is allowed",
+                      self.corpus("verify").stdout)
+
     def test_a_bug_that_is_not_fixed_is_not_kept(self):
         broken = self.write("open.toml", BROKEN + ONCE)
         done = self.corpus("add", broken)
