@@ -87,6 +87,11 @@ int Skip(const std::string& why) {
   return kCannotJudge;
 }
 
+std::string ExpectedViolation(const BisectOptions& options) {
+  const sim::ParseResult file = Load(options.scenario, options.settings);
+  return file.ok() ? file.scenario->expect.violation.value_or("") : "";
+}
+
 // Turns the result of `wringer run` into kHeld, kFinding or kCannotJudge. Skips
 // a revision that shows a violation other than the wanted one, because that is
 // a different bug.
@@ -97,9 +102,7 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
   if (ended.code != kHeld && ended.code != kFinding && !died) {
     return Skip(absl::StrCat("ended with ", ended.code, ": no verdict"));
   }
-  const sim::ParseResult file = Load(options.scenario, options.settings);
-  const std::string expected =
-      file.ok() ? file.scenario->expect.violation.value_or("") : "";
+  const std::string expected = ExpectedViolation(options);
   std::vector<std::string> ids = ViolationsIn(ended.out);
   const bool shown = absl::c_linear_search(ids, expected);
   if (!expected.empty() &&
@@ -276,6 +279,16 @@ class Search {
     if (interrupted != 0) return Interrupted();
     if (bad && options_.violation.empty()) options_.violation = shown;
     if (code == (bad ? kFinding : kHeld)) return kHeld;
+    const std::string expected = ExpectedViolation(options_);
+    if (code == kHeld && !expected.empty() &&
+        (options_.violation.empty() || options_.violation == expected)) {
+      return Complain(
+          absl::StrCat(revision, " does not show ", expected,
+                       ", which the file expects"),
+          absl::StrCat(
+              "to find the commit that made it disappear, add --violation ",
+              sim::kNotSeen));
+    }
     Complain(absl::StrCat(revision, code == kCannotJudge
                                         ? " cannot judge the scenario"
                                     : bad ? " does not fail"
@@ -305,6 +318,11 @@ class Search {
           line.find_first_not_of("0123456789abcdef") == Slice::npos) {
         left.emplace_back(line);
       }
+    }
+    if (first.empty() && left.empty()) {
+      return Complain("git has stopped the search; see its message above",
+                      "if the merge base is bad, give a --good that is an "
+                      "ancestor of the bad revision");
     }
     if (common_.json) {
       std::string out;

@@ -317,6 +317,14 @@ class Bisect(History):
         self.assertEqual(done.returncode, 2)
         self.assertIn("no revision", done.stderr)
 
+    def test_a_fix_on_a_side_branch_is_no_good_end(self):
+        self.git("checkout", "-q", "-b", "side", self.commits[6])
+        self.repo_file("tool", self.tool([]))
+        self.git("commit", "-qam", "fix")
+        done = self.bisect("--good", "side", "--bad", self.commits[8])
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertIn("ancestor of the bad revision", done.stderr)
+
     def test_a_revision_that_does_not_build_cannot_judge(self):
         done = self.bisect("--good", self.commits[2])
         self.assertEqual(done.returncode, 125, done.stdout)
@@ -390,6 +398,13 @@ class BisectAStory(History):
     def test_another_violation_can_be_looked_for(self):
         self.assert_names(6, self.bisect("--good", self.commits[0],
                                          "--violation", "safety/lost-ack"))
+
+    def test_the_commit_that_hides_the_violation_can_be_looked_for(self):
+        self.repo_file("tool", "#!/bin/sh\nexit 1\n")
+        self.git("commit", "-qam", "hides it")
+        done = self.bisect("--good", self.commits[0])
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertIn("add --violation expectation/not-seen", done.stderr)
 
     def test_a_crash_is_never_good(self):
         self.repo_file("tool", "#!/bin/sh\nkill -ABRT $$\n")
