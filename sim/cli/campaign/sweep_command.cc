@@ -398,6 +398,12 @@ class Sweep {
         outcome->baseline_asked ? baseline_ : FormerSweep(outcome->folder);
     outcome->baseline = baseline.place;
     outcome->kinds = sim::CompareKinds(outcome->tally->kinds, baseline.kinds);
+    // A kind is not gone if the runs that would show it were not made.
+    const bool complete = !outcome->interrupted && missing_.empty() &&
+                          outcome->lost.empty() && outcome->NeverRan() == 0;
+    std::erase_if(outcome->kinds, [&](const sim::ComparedKind& listed) {
+      return listed.status == sim::KindStatus::kGone && !complete;
+    });
     WR_RETURN_IF_ERROR(KeepFindings(options_, *results_, outcome));
     // The corpus seeds are part of the plan. Do not change them while shards
     // are missing, because those shards still need the same plan.

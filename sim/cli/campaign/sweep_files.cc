@@ -62,6 +62,19 @@ std::string SubjectOf(const std::string& folder) {
   return subject;
 }
 
+// False if the sweep in `folder` was interrupted, or has lost runs or shards.
+bool IsComplete(const std::string& folder) {
+  const auto json =
+      reports::ParseJson(ReadFile(folder + "/summary.json").value_or(""));
+  if (!json.ok()) return false;
+  const reports::Json* code = json->Find("exit_code");
+  const reports::Json* lost = json->Find("lost");
+  const reports::Json* missing = json->Find("missing_shards");
+  return code != nullptr && code->magnitude != kInterrupted &&
+         lost != nullptr && lost->magnitude == 0 && missing != nullptr &&
+         missing->items.empty();
+}
+
 const sim::PlannedScenario* Find(const SweepOutcome& outcome,
                                  const std::string& path) {
   for (const sim::PlannedScenario& s : outcome.plan->scenarios()) {
@@ -110,7 +123,7 @@ SweepBaseline FormerSweep(const std::string& folder) {
   for (const std::string& other :
        sim::ListResults(fs::path(folder).parent_path().string())) {
     if (fs::equivalent(other, folder, error)) continue;
-    if (SubjectOf(other) != subject) continue;
+    if (SubjectOf(other) != subject || !IsComplete(other)) continue;
     auto former = ReadBaseline(other);
     if (former.ok()) return *std::move(former);
   }

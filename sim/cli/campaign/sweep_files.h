@@ -24,8 +24,8 @@ struct SweepBaseline {
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
 // Finds an earlier sweep with which the sweep in `folder` can be compared.
 // Searches the other results folders in the same parent folder, newest first.
-// Returns the findings of the first sweep that had the same scenario paths and
-// options. If there is none, `place` is empty.
+// Returns the findings of the first complete sweep that had the same scenario
+// paths and options. If there is none, `place` is empty.
 SweepBaseline FormerSweep(const std::string& folder);
 
 // Saves what a user needs to repeat the failures of a sweep. Many runs can fail

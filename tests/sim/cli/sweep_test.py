@@ -305,6 +305,21 @@ class Kinds(InScratch):
         self.assertEqual(statuses(), ["gone"])
         self.assertEqual(statuses(), [])
 
+    def test_an_interrupted_sweep_proves_no_fix_and_is_no_baseline(self):
+        sick = TINY.replace("[run]", 'mutants = ["wal_ack_before_sync"]\n[run]')
+        words = [self.write("s.toml", sick), "--seeds", "1..3", "-j", "1"]
+        self.sweep(*words)
+        self.write("s.toml", TINY.replace('"200ms"', '"600s"'))
+        with subprocess.Popen([house.WRINGER, "sweep", *words, "--out", self.results],
+                              stdout=subprocess.PIPE, text=True) as sweep:
+            sweep.stdout.readline()
+            sweep.send_signal(signal.SIGINT)
+            self.assertIn("0 gone", sweep.stdout.read())
+        self.assertEqual(sweep.returncode, 130)
+        self.write("s.toml", sick)
+        kinds = self.sweep_json(*words)[1]["kinds"]
+        self.assertEqual([kind["status"] for kind in kinds], ["ongoing"])
+
     def test_other_runs_are_not_compared_with(self):
         self.assertEqual(
             self.sweep(self.tiny, *MUTANT, "--seeds", "1..3").returncode, 1)
