@@ -10,8 +10,11 @@
 
 Needs only line tables, because it calls the plain functions of
 sim/cli/reproduce/stop_point.h. Going back uses forked processes, so it works
-where reverse execution does not. A checkpoint is kept at every stop.
+where reverse execution does not. A checkpoint is kept at the first stop, and
+after `wr next` and `wr goto`.
 """
+import re
+
 import gdb
 
 # The order in which Boost.Context saves the registers of a fiber that waits
@@ -82,6 +85,7 @@ class World:
         if event > here:
             self.stop_at(event)
             gdb.execute("continue", to_string=True)
+            self.keep()
         print(self.where())
 
 
@@ -139,13 +143,13 @@ def fiber_backtrace(context):
             gdb.execute(f"set ${name} = {value}", to_string=True)
 
 
-def fibers(only):
-    count = number(WORLD.ask("unsigned long", "WringerListFibers"))
+def fibers(node):
+    count = number(WORLD.ask("unsigned long", "WringerListFibers", node))
     for i in range(count):
         gdb.execute(f"call {WORLD.ask('void', 'WringerPrintFiber', i)}",
                     to_string=True)
         context = number(WORLD.ask("unsigned long", "WringerFiberContext", i))
-        if context != 0 and only in ("", str(i)):
+        if context != 0:
             fiber_backtrace(context)
 
 
@@ -166,8 +170,8 @@ class Wr(gdb.Command):
         elif verb == "nodes":
             gdb.execute(f"call {WORLD.ask('void', 'WringerPrintNodes')}",
                         to_string=True)
-        elif verb == "fibers":
-            fibers(rest)
+        elif verb == "fibers" and re.fullmatch(r"(n[1-9]\d*)?", rest):
+            fibers(int(rest[1:] or "0"))
         elif verb == "next":
             WORLD.go(WORLD.event() + int(rest or "1"))
         elif verb == "goto" and rest:
@@ -178,7 +182,7 @@ class Wr(gdb.Command):
             for event, place in sorted(WORLD.places.items()):
                 print(f"  #{event}  checkpoint {place}")
         else:
-            raise gdb.GdbError("wr where | nodes | fibers [I] | next [N] | "
+            raise gdb.GdbError("wr where | nodes | fibers [nN] | next [N] | "
                                "goto EVENT | keep | places")
 
 

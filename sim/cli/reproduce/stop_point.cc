@@ -52,12 +52,12 @@ void StopPoint::PrintNodes() const {
   for (const NodeId node : nodes_) Out(NodeLine(node, look_(node)));
 }
 
-void StopPoint::ListFibers() {
+void StopPoint::ListFibers(NodeId only) {
   fibers_.clear();
   fiber_nodes_.clear();
   for (const NodeId node : nodes_) {
     const sim::NodeRuntime* runtime = world_->node(node);
-    if (runtime == nullptr) continue;
+    if (runtime == nullptr || (only != kNoNode && node != only)) continue;
     for (sim::FiberInfo& fiber : runtime->fibers()) {
       fibers_.push_back(std::move(fiber));
       fiber_nodes_.push_back(node);
@@ -94,8 +94,8 @@ using wringer::cli::Of;  // NOLINT: the functions below have no namespace
 
 [[gnu::used]] void WringerPrintNodes(void* stop) { Of(stop)->PrintNodes(); }
 
-[[gnu::used]] std::uint64_t WringerListFibers(void* stop) {
-  Of(stop)->ListFibers();
+[[gnu::used]] std::uint64_t WringerListFibers(void* stop, std::uint32_t node) {
+  Of(stop)->ListFibers(wringer::NodeId(node));
   return Of(stop)->fibers().size();
 }
 

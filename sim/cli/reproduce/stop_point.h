@@ -40,7 +40,7 @@ class StopPoint final : public sim::RunWitness {
   }
   const sim::EventRecord& now() const { return now_; }
   void PrintNodes() const;
-  void ListFibers();
+  void ListFibers(NodeId only);
   const std::vector<sim::FiberInfo>& fibers() const { return fibers_; }
   void PrintFiber(std::size_t i) const;
 
@@ -69,9 +69,9 @@ void WringerStopNext(void* stop, std::uint64_t event);
 std::uint64_t WringerEventNow(void* stop);
 std::int64_t WringerTimeNow(void* stop);
 void WringerPrintNodes(void* stop);
-// Updates the list of fibers and returns its length. The functions below use
-// this list.
-std::uint64_t WringerListFibers(void* stop);
+// Lists the fibers of `node` (0: of all nodes) and returns their number. The
+// functions below use this list.
+std::uint64_t WringerListFibers(void* stop, std::uint32_t node);
 void WringerPrintFiber(void* stop, std::uint64_t i);
 // The address where the fiber's registers are saved; null if it is running.
 const void* WringerFiberContext(void* stop, std::uint64_t i);

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -229,6 +230,19 @@ class Passwords(InScratch):
         self.assertEqual(os.stat(real).st_mode & 0o777, 0o600)
         with open(real, encoding="utf-8") as file:
             self.assertEqual(file.read().count("SESAME"), 2)
+
+
+@unittest.skipUnless(shutil.which("gdb") and os.uname().machine == "x86_64", "needs gdb")
+class Debugger(InScratch):
+    def test_fibers_of_one_node_and_kept_places(self):
+        done = subprocess.run(
+            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
+            input="wr fibers n2\nwr next 10\nwr places\n", capture_output=True,
+            text=True, timeout=600, check=False)
+        if "stopped: event" not in done.stdout:
+            self.skipTest("gdb cannot run the program here")
+        self.assertEqual(set(re.findall(r"#\d+  (n\d)  ", done.stdout)), {"n2"})
+        self.assertIn("#110  checkpoint", done.stdout)
 
 
 class History(InScratch):
