@@ -22,7 +22,7 @@ export function useSeeds(runs: Runs, design: Design) {
       }, () => {});
     }
     return () => { current = false; };
-  }, [asked, which, design.seed]);
+  }, [asked, which, design]);  // each new design cancels the waiting runs, even an equal one
   useEffect(() => setHarms(new Map()), [which]);
   const bad = [...harms.values()].filter(Boolean).length;
   return { harms, bad, all: harms.size, wanted: asked === which, start: () => ask(which) };
