@@ -26,7 +26,6 @@ wringer_library(
     presence.h
     quantities.h
     shared_bytes.h
-    shell_quoted.h
     slice.h
     status_macros.h
     strong_int.h

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
-#include "engine/base/shell_quoted.h"
 #include "engine/posix/small_files.h"
+#include "engine/settings/shell_quoted.h"
 
 namespace wringer::deploy {
 namespace {

@@ -9,9 +9,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/shell_quoted.h"
 #include "engine/deploy/program.h"
 #include "engine/deploy/tasks.h"
+#include "engine/settings/shell_quoted.h"
 
 namespace wringer::deploy {
 namespace {

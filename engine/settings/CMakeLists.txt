@@ -20,6 +20,7 @@ wringer_library(
   HEADERS
     enum_names.h
     diagnostics_by_path.h
+    shell_quoted.h
   DEPS
     engine_base
     absl::strings)

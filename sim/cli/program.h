@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/shell_quoted.h"
 #include "engine/base/slice.h"
+#include "engine/settings/shell_quoted.h"
 
 namespace wringer::cli {
 

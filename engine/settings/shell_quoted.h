@@ -1,6 +1,6 @@
 // Quotes words for command lines that a shell reads.
-#ifndef WR_ENGINE_BASE_SHELL_QUOTED_H_
-#define WR_ENGINE_BASE_SHELL_QUOTED_H_
+#ifndef WR_ENGINE_SETTINGS_SHELL_QUOTED_H_
+#define WR_ENGINE_SETTINGS_SHELL_QUOTED_H_
 
 #include <string>
 
@@ -22,4 +22,4 @@ inline std::string ShellQuoted(const std::string& word) {
 
 }  // namespace wringer
 
-#endif  // WR_ENGINE_BASE_SHELL_QUOTED_H_
+#endif  // WR_ENGINE_SETTINGS_SHELL_QUOTED_H_
