@@ -11,8 +11,9 @@ namespace wringer::settings {
 void HidePasswords(bool malformed, Slice place,
                    std::vector<Diagnostic>* mistakes) {
   for (Diagnostic& mistake : *mistakes) {
-    const std::string text =
-        absl::AsciiStrToLower(mistake.source_line + mistake.help);
+    // The help names the right key if the line has a misspelled one.
+    const std::string text = absl::AsciiStrToLower(
+        mistake.source_line + (malformed ? mistake.help : ""));
     if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {
       continue;
     }
