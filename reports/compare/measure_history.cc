@@ -70,18 +70,22 @@ void FillStaleness(const History& history, std::int64_t from_ns,
   (*values)[std::size_t(Measure::kStaleAge)] = reads == 0 ? kNoValue : oldest;
 }
 
-// The median latencies of the clients of each region.
+// The median latencies of the clients of each region. If no write of a region
+// succeeded, the slowest region counts as waiting for the whole time.
 void FillRegions(const History& history, std::int64_t from_ns,
                  std::int64_t to_ns, std::size_t regions,
                  MeasuredValues* values) {
   constexpr std::size_t kMost = 3;
   Histogram latency[2][kMost];  // writes, reads
+  bool wrote[kMost] = {};
   for (const Operation& op : history.ops()) {
-    const bool counts = op.call_ns >= from_ns && op.call_ns < to_ns &&
-                        op.outcome == Outcome::kOk && op.client > 0;
+    const bool counts =
+        op.call_ns >= from_ns && op.call_ns < to_ns && op.client > 0;
     if (!counts || regions == 0 || regions > kMost) continue;
-    latency[IsRead(op)][(op.client - 1) % regions].Add(op.return_ns -
-                                                       op.call_ns);
+    const std::size_t region = (op.client - 1) % regions;
+    wrote[region] |= !IsRead(op);
+    if (op.outcome != Outcome::kOk) continue;
+    latency[IsRead(op)][region].Add(op.return_ns - op.call_ns);
   }
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMost; ++i) {
@@ -92,6 +96,9 @@ void FillRegions(const History& history, std::int64_t from_ns,
       return median;
     };
     slowest = std::max(slowest, fill(Measure::kWriteRegion1, latency[0][i]));
+    if (wrote[i] && latency[0][i].count() == 0) {
+      slowest = std::max(slowest, to_ns - from_ns);
+    }
     fill(Measure::kReadRegion1, latency[1][i]);
   }
   (*values)[std::size_t(Measure::kSlowestRegion)] = slowest;

@@ -46,7 +46,7 @@ constexpr Expectation kSemiDegrading = {"semi-sync, degrades to async",
 constexpr Expectation kSemiBlocking = {"semi-sync, blocking",
                             {{kSessions, kSessions,     kSessions,     kSessions,     kSessions,     kSessions,     kLose}}};
 constexpr Expectation kSemiLeaderReads = {"semi-sync blocking, leader reads",
-                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kNothing,     kNothing,      kLose}}};
+                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kLin|kSessions, kNothing,    kLose}}};
 constexpr Expectation kSemiLease = {"semi-sync blocking, lease reads",
                             {{kNothing,  kNothing,      kNothing,      kNothing,      kLin|kSessions, kNothing,     kLose}}, PrimaryLeasesHold};
 constexpr Expectation kSyncFenced = {"primary-backup sync, fenced",
@@ -58,7 +58,7 @@ constexpr Expectation kSyncBeforeAck = {"sync, visible before ack",
 constexpr Expectation kSyncUnfencedBeforeAck = {"sync, unfenced, visible before ack",
                             {{kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kSessions,  kLin|kSessions, kLin|kSessions}}};
 constexpr Expectation kSyncLeaderReads = {"primary-backup sync, leader reads",
-                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kNothing,     kNothing,      kNothing}}};
+                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kLin|kSessions, kNothing,    kNothing}}};
 constexpr Expectation kSyncLease = {"primary-backup sync, lease reads",
                             {{kNothing,  kNothing,      kNothing,      kNothing,      kLin|kSessions, kNothing,     kNothing}}, PrimaryLeasesHold};
 constexpr Expectation kUnsyncedCopies = {"primary-backup, unsynced copies",
@@ -417,16 +417,19 @@ class PrimaryBackup final : public Design {
     return s.cluster.nodes;
   }
 
+  // Unless writes block, the primary may continue without backups, whatever the
+  // write level.
+  bool LowersCopies(const Scenario& s) const override {
+    return OptionsOf(s).ack != AckRule::kAsync &&
+           OptionsOf(s).degrade != DegradeRule::kBlock;
+  }
+
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     const WriteLevelSpec& level = s.workload.levels.write;
-    // With kShrink, write levels count only in-sync replicas, and the primary
-    // may be the only one.
-    if (pb.degrade == DegradeRule::kShrink) return 1;
+    if (LowersCopies(s)) return 1;
     if (WritesWaitForAll(s)) return s.cluster.nodes;
     if (level.kind == WriteLevelSpec::Kind::kCount) return level.copies;
-    // Unless writes block, the primary may continue without backups.
-    if (pb.degrade != DegradeRule::kBlock) return 1;
     if (pb.ack == AckRule::kAsync) return 1;
     return pb.ack == AckRule::kSync ? s.cluster.nodes : pb.k + 1;
   }
@@ -579,6 +582,7 @@ Mistake PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
     return {"strong reads ask every backup that is in sync",
             "workload.levels.read = \"leader\" asks the primary alone"};
   }
+  if (pb.ack == AckRule::kSync && LowersCopies(s)) return {};
   const bool needs_all =
       pb.ack == AckRule::kSync ||
       (pb.ack == AckRule::kSemiSync && pb.k + 1 == s.cluster.nodes);

@@ -122,6 +122,8 @@ Risk RiskOf(const Scenario& scenario) {
     risk.loses |= Risk::kNoOverlap;
     risk.stale |= Risk::kNoOverlap | BitOf(FaultClass::kNone);
   }
+  risk.one_stops = scenario.cluster.nodes > 1 &&
+                   !design.WhyOneStops(scenario, /*reads=*/false).ok();
   return risk;
 }
 
@@ -154,6 +156,7 @@ std::string RiskText(const Risk& risk) {
   } else if ((stale & ~loses) != 0) {
     parts.push_back(absl::StrCat("may return old values ", WhenText(stale)));
   }
+  if (risk.one_stops) parts.push_back("stops writing while one node is down");
   return absl::StrJoin(parts, ", and ");
 }
 

@@ -26,6 +26,8 @@ struct Risk {
   static constexpr std::uint32_t kLostWrite = 1u << 17;
   // Set in `stale` if the isolation level allows write skew in this workload.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;
+  // The design has several nodes, but cannot write while one of them is down.
+  bool one_stops = false;
 };
 
 Risk RiskOf(const Scenario& scenario);

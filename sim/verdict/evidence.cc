@@ -190,7 +190,7 @@ LoadCounts CountLoad(const RunResult& result) {
   }
   for (const reports::Transaction& txn : result.history.transactions()) {
     if (txn.call_ns < 0 || txn.call_ns >= result.load_ended) continue;
-    LoadCount& kind = txn.Writes() ? counts.writes : counts.reads;
+    LoadCount& kind = txn.ReadsOnly() ? counts.reads : counts.writes;
     ++kind.asked;
     if (txn.outcome == reports::Outcome::kOk) ++kind.ok;
   }

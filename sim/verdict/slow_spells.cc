@@ -49,7 +49,8 @@ void AddOutages(const Streams& streams, std::vector<Found>* found) {
     for (const Interval& outage : stream.service.outages()) {
       const auto same = [&](const Found& other) {
         return other.stream->group == stream.group &&
-               Overlaps(other.time, outage);
+               Overlaps(other.time, outage) &&
+               2 * other.time.length() > outage.length();
       };
       if (std::any_of(found->begin(), found->end(), same)) continue;
       found->push_back({outage,

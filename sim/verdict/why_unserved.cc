@@ -191,12 +191,12 @@ Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
 }
 
 // The faults that delayed the members for more than half of an interval: "the
-// disk of n2 was slow". If some of them hit the leader, lists only these.
+// disk of n2 was slow". Those that hit the leader come first.
 std::string FaultsText(const RunResult& result,
                        const std::vector<NodeId>& members,
                        const std::string& leader, const Interval& time) {
-  std::set<std::string> all;
   std::set<std::string> of_leader;
+  std::set<std::string> of_others;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     Covered covered(time);
@@ -211,10 +211,11 @@ std::string FaultsText(const RunResult& result,
     const std::string text =
         absl::Substitute(*words.past != '\0' ? words.past : words.now,
                          absl::StrJoin(hit, ", "), entry.target);
-    all.insert(text);
-    if (absl::c_linear_search(hit, leader)) of_leader.insert(text);
+    (absl::c_linear_search(hit, leader) ? of_leader : of_others).insert(text);
   }
-  return absl::StrJoin(of_leader.empty() ? all : of_leader, "; ");
+  std::vector<std::string> all(of_leader.begin(), of_leader.end());
+  all.insert(all.end(), of_others.begin(), of_others.end());
+  return absl::StrJoin(all, "; ");
 }
 
 // A client that has sent a request to a node that goes down waits for its whole

@@ -279,6 +279,15 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
   if (result.fate != client::Fate::kOk) {
     txn.error = history_->InternName(ErrorText(result.reason));
   }
+  // An update that failed while it read still counts as a failed write.
+  const bool updates = op.txn.amount != 0 || op.txn.writes != 0 ||
+                       op.txn.kind == ScriptKind::kLock;
+  if (result.fate == client::Fate::kFailed && updates && txn.ReadsOnly()) {
+    if (txn.accesses.empty()) {
+      txn.accesses.push_back({.key = history_->InternKey(op.txn.keys.front())});
+    }
+    txn.accesses.front().writes = true;
+  }
   const reports::Outcome outcome = OutcomeOf(result.fate);
   history_->CompleteTxn(index, outcome, Now());
   counts_.ok += outcome == reports::Outcome::kOk;

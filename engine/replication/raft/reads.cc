@@ -51,6 +51,9 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       // 8). Until then use a round, which waits for the first commit of the
       // term.
       if (!CommittedInTerm()) break;
+      // After a transfer of leadership, another node may lead without any
+      // fault.
+      if (handed_over_in_ == term_) break;
       ready.reads.push_back({ticket, commit_, level, false});
       return;
     case ReadLevelKind::kLease:

@@ -75,6 +75,10 @@ std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
 // runs of `cell` do not show this cost, or "" if they show it.
 std::string WhyNoYear(const sim::Scenario& scenario,
                       const reports::ComparedCell& cell) {
+  if (sim::DesignOf(scenario).LowersCopies(scenario)) {
+    return "the formula needs a fixed number of copies, but this design goes "
+           "on with fewer";
+  }
   const bool stops_a_node =
       absl::c_any_of(scenario.faults.timeline, [](const sim::FaultSpec& fault) {
         return fault.kind == sim::FaultKind::kCrash ||
@@ -492,7 +496,7 @@ class Compare {
     run.defect = std::move(defect);
     run.seed = seed;
     run.values.fill(reports::kNoValue);
-    run.guarantees.fill(reports::GuaranteeState::kUndecided);
+    run.guarantees.fill(reports::GuaranteeState::kUntested);
   }
 
   // Drops seeds that not all designs have run. Returns false if no seed is

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -16,6 +17,7 @@
 #include "sim/scenario/regions.h"
 #include "sim/scenario/synced_store.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/judge.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/service_level.h"
 #include "sim/verdict/serving.h"
@@ -146,6 +148,20 @@ std::string DefectOf(const sim::Scenario& scenario,
                         " stopped for good: its storage engine never syncs");
   }
   return "";
+}
+
+// Returns the promise of its design that a run broke, or "".
+std::string BrokenPromise(const sim::Scenario& scenario,
+                          const sim::RunResult& result,
+                          const ComparedRun& run) {
+  if (!absl::c_linear_search(run.guarantees, GuaranteeState::kViolated))
+    return "";
+  sim::Scenario judged = scenario;
+  judged.expect = {};
+  const sim::Verdict verdict = Judge(judged, result);
+  const sim::Violation* const failing = verdict.failing();
+  if (failing == nullptr || !absl::StartsWith(failing->id, "safety/")) return "";
+  return absl::StrCat(failing->id, ": ", failing->summary);
 }
 
 // A stream is the reads or the writes of one group. Describes a stream that got
@@ -296,6 +312,7 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   run.digest = result->digest;
   run.defect = DefectOf(scenario, *result);
   JudgeGuarantees(scenario, *result, &run);
+  if (run.defect.empty()) run.defect = BrokenPromise(scenario, *result, run);
   const sim::Streams streams(*result);
   run.dead = DeadOf(scenario, *result, streams);
   run.unmet = UnmetOf(scenario, *result, streams);
