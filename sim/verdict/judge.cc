@@ -454,11 +454,21 @@ class Judgement {
 
   void JudgeFaults() {
     const auto& entries = result_.ledger.entries();
-    const bool fired = std::any_of(entries.begin(), entries.end(),
-                                   [](const auto& e) { return e.fired; });
-    const bool effective = std::any_of(
-        entries.begin(), entries.end(),
-        [](const auto& e) { return e.verdict() == FaultVerdict::kEffective; });
+    if (scenario_.faults.random &&
+        entries.size() == scenario_.faults.timeline.size()) {
+      verdict_.lines.push_back({LineSign::kWarning, "faults",
+                                "[faults.random] drew no fault for this seed",
+                                ""});
+    }
+    std::size_t planned = 0;
+    bool fired = false;
+    bool effective = false;
+    for (const LedgerEntry& entry : entries) {
+      if (entry.fault.kind == FaultKind::kHeal) continue;  // it tests nothing
+      ++planned;
+      fired |= entry.fired;
+      effective |= entry.verdict() == FaultVerdict::kEffective;
+    }
     // Some random faults find no target. A scenario that expects a violation
     // does not need an effective fault.
     const bool may_miss = scenario_.faults.random || scenario_.expect.violation;
@@ -466,8 +476,9 @@ class Judgement {
     verdict_.untested = true;
     verdict_.lines.push_back(
         {LineSign::kWarning, "faults",
-         absl::StrCat("none of ", entries.size(), " planned faults ",
-                      fired ? "had an effect" : "fired"),
+         planned == 0 ? "the timeline has only heal faults"
+                      : absl::StrCat("none of ", planned, " planned faults ",
+                                     fired ? "had an effect" : "fired"),
          "INCONCLUSIVE"});
   }
 

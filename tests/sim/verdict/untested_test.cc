@@ -149,6 +149,19 @@ TEST_F(UntestedTest, FaultsWithoutAnEffectTestNothing) {
   EXPECT_TRUE(Judged().passed());
 }
 
+TEST_F(UntestedTest, AHealIsNoEffectiveFault) {
+  AddFault(0);
+  AddFault(1).fault.kind = FaultKind::kHeal;
+  EXPECT_TRUE(Judged().undecided());
+}
+
+TEST_F(UntestedTest, RandomFaultsThatDrawNothingGetAWarning) {
+  scenario_.faults.random.emplace();
+  EXPECT_TRUE(Judged().passed());
+  EXPECT_EQ(LineOf(Judged(), "faults"),
+            "[faults.random] drew no fault for this seed");
+}
+
 TEST_F(UntestedTest, APlantedBugMustBeReached) {
   result_.mutants = {{Mutant::kRaftCommitsOldTerm, 1}};
   EXPECT_TRUE(Judged().passed());
