@@ -29,12 +29,13 @@ struct FaultEffect {
   // interrupted by a crash: nothing on the disk shows that they had been
   // synced.
   std::uint64_t silent_losses = 0;
-  // How long slowed disk requests kept running after the fault ended.
+  // How long slowed disk requests kept running, or delayed messages blocked
+  // their links, after the fault ended.
   Nanos lasted_longer = 0;
   // Number of possible disk states. Set only for a power loss that selects the
   // disk state by number (PowerLossChoice::state).
   std::uint64_t crash_states = 0;
-  std::string masked;  // why nothing could be hit; empty otherwise
+  std::string masked;  // why some or all targets could not be hit
 };
 
 enum class FaultVerdict : std::uint8_t {

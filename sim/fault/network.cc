@@ -57,6 +57,7 @@ class LinkInjector : public Injector {
                       " us on average)");
     }
     Add(&result, effect.throttled, "throttled");
+    result.lasted_longer = effect.blocks_for;
     return result;
   }
 

@@ -44,6 +44,10 @@ void SimNetwork::RemoveFault(LinkFaultId id) {
     const std::uint64_t old_rate = RateOf(link).first;
     std::erase(link.faults, number);
     Retime(link, old_rate);
+    if (LinkFaultEffect& effect = faults_[number].effect; effect.delayed > 0) {
+      effect.blocks_for =
+          std::max(effect.blocks_for, link.last_arrival - world_->now());
+    }
     if (faults_[number].fault.kind == LinkFault::Kind::kCut) --link.cuts;
     if (faults_[number].fault.kind == LinkFault::Kind::kHold) {
       --link.holds;

@@ -71,6 +71,8 @@ struct LinkFaultEffect {
   std::uint64_t delayed = 0;    // messages given added latency
   Nanos delay_total = 0;        // sum of the added latency
   std::uint64_t throttled = 0;  // messages that waited for bandwidth
+  // fifo: how long delayed messages block their links after the fault ended.
+  Nanos blocks_for = 0;
 
   bool any() const {
     return stopped + reset + held + lost + duplicated + reordered + corrupted +

@@ -103,6 +103,7 @@ class Runner {
   void StartCore();
   std::vector<NodeId> HealedNodes() const;
   Nanos LastFailures() const;
+  Nanos LinksFreeAt() const;
   // True if every shard accepts a write.
   bool CoreWrites() { return GroupsWithoutWrites(/*all=*/false).empty(); }
   // The groups with a shard that accepts no write; only the first if not `all`.
@@ -386,6 +387,17 @@ Nanos Runner::LastFailures() const {
   return until;
 }
 
+// A delayed message blocks a fifo link until it arrives, even if its fault has
+// ended. Returns the time of the last such arrival.
+Nanos Runner::LinksFreeAt() const {
+  Nanos at = 0;
+  for (const LedgerEntry& entry : driver_->Audit().entries()) {
+    if (entry.fault.kind != FaultKind::kLink) continue;
+    at = std::max(at, entry.ended_at + entry.effect.lasted_longer);
+  }
+  return result_.load_began + at;
+}
+
 // Starts all nodes except those that failed permanently. Nodes that halted
 // after a disk error are started too: the disk works again, and an operator
 // would restart them. A node whose data is damaged halts again.
@@ -408,7 +420,7 @@ void Runner::Settle() {
     return cluster_->ClientsIdle() && cluster_->ShardsRest() &&
            !core_->HasLocks() && core_->CoreConverged();
   };
-  RunUntil(NotBeyondUntil(LastFailures()), settled);
+  RunUntil(NotBeyondUntil(std::max(LastFailures(), LinksFreeAt())), settled);
   StartCore();
   // A cluster that makes progress is not stuck: a slow disk needs a long time
   // to sync thousands of log entries one by one.
@@ -424,6 +436,8 @@ void Runner::Settle() {
     agreed = RunUntil(NotBeyondUntil(deadline), settled);
   }
   const Nanos agreed_at = world_.scenario_now();
+  // The checks that follow need every link.
+  if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));
   if (agreed && !result_.lost.empty()) {
     agreed = CoreWrites();
     if (!agreed) result_.stuck_on = "no write is answered";
