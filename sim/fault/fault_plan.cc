@@ -18,13 +18,28 @@ std::string IdOf(const std::string& id, std::uint32_t strike) {
   return strike == 1 ? id : absl::StrCat(id, ".", strike);
 }
 
-// How many times a fault of the timeline fires.
-std::uint32_t StrikesOf(const FaultSpec& fault, Nanos run_length) {
-  if (!fault.every) return 1;
-  const Nanos most =
-      std::max<Nanos>(0, run_length - 1 - fault.trigger.at) / *fault.every + 1;
-  return static_cast<std::uint32_t>(
-      std::min<Nanos>(most, fault.times.value_or(kStrikesMost)));
+using Strikes = std::map<std::string, std::uint32_t>;  // by id
+
+// How many times each repeating fault fires. A fault that waits for a repeating
+// fault repeats with it.
+Strikes StrikesOf(const std::vector<FaultSpec>& timeline, Nanos run_length) {
+  Strikes strikes;
+  for (const FaultSpec& fault : timeline) {
+    if (!fault.every) continue;
+    const Nanos most =
+        std::max<Nanos>(0, run_length - 1 - fault.trigger.at) / *fault.every +
+        1;
+    strikes[fault.id] = static_cast<std::uint32_t>(
+        std::min<Nanos>(most, fault.times.value_or(kStrikesMost)));
+  }
+  for (bool grew = !strikes.empty(); std::exchange(grew, false);) {
+    for (const FaultSpec& fault : timeline) {
+      const auto cause = strikes.find(fault.trigger.fault);
+      if (cause == strikes.end()) continue;
+      grew |= strikes.emplace(fault.id, cause->second).second;
+    }
+  }
+  return strikes;
 }
 
 // Expands each repeating fault into one fault per repetition. A heal fault that
@@ -32,14 +47,19 @@ std::uint32_t StrikesOf(const FaultSpec& fault, Nanos run_length) {
 std::vector<FaultSpec> WithStrikes(const std::vector<FaultSpec>& timeline,
                                    Nanos run_length) {
   std::vector<FaultSpec> plan;
-  std::map<std::string, std::uint32_t> strikes;
+  const Strikes strikes = StrikesOf(timeline, run_length);
+  const auto count_of = [&strikes](const std::string& id) {
+    const auto found = strikes.find(id);
+    return found == strikes.end() ? 1u : found->second;
+  };
   for (const FaultSpec& fault : timeline) {
-    const std::uint32_t count = StrikesOf(fault, run_length);
-    if (count > 1) strikes[fault.id] = count;
-    for (std::uint32_t i = 1; i <= count; ++i) {
+    for (std::uint32_t i = 1; i <= count_of(fault.id); ++i) {
       FaultSpec& one = plan.emplace_back(fault);
       one.id = IdOf(fault.id, i);
       if (fault.every) one.trigger.at += (i - 1) * *fault.every;
+      if (strikes.contains(fault.trigger.fault)) {
+        one.trigger.fault = IdOf(fault.trigger.fault, i);
+      }
       one.every.reset();
       one.times.reset();
     }
@@ -47,9 +67,7 @@ std::vector<FaultSpec> WithStrikes(const std::vector<FaultSpec>& timeline,
   for (FaultSpec& heal : plan) {
     const std::vector<std::string> named = heal.faults;
     for (const std::string& id : named) {
-      const auto found = strikes.find(id);
-      if (found == strikes.end()) continue;
-      for (std::uint32_t i = 2; i <= found->second; ++i) {
+      for (std::uint32_t i = 2; i <= count_of(id); ++i) {
         heal.faults.push_back(IdOf(id, i));
       }
     }

@@ -14,9 +14,6 @@
 
 namespace wringer::sim {
 
-// A repeating fault without `times` fires at most this many times.
-inline constexpr std::uint32_t kStrikesMost = 10'000;
-
 // Returns the faults of the timeline, each repetition as a separate fault, then
 // the faults of the nemesis. Pure: equal arguments give equal plans.
 std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,

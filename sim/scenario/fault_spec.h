@@ -114,6 +114,9 @@ enum class ConfigAction : std::uint8_t {
   kPromote,  // an operator promotes `node` without fencing
 };
 
+// A repeating fault fires at most this many times.
+inline constexpr std::uint32_t kStrikesMost = 10'000;
+
 struct FaultSpec {
   std::string id;
   FaultTrigger trigger;

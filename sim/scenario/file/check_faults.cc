@@ -329,8 +329,8 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // A repeating fault must have a fixed time, and must end before it repeats.
-void CheckStrikes(const FaultSpec& fault, const std::string& path,
-                  DiagnosticsByPath* diagnostics) {
+void CheckStrikes(const Scenario& s, const FaultSpec& fault,
+                  const std::string& path, DiagnosticsByPath* diagnostics) {
   if (!fault.every) {
     if (!fault.times) return;
     diagnostics->Error(
@@ -342,6 +342,13 @@ void CheckStrikes(const FaultSpec& fault, const std::string& path,
     diagnostics->Error(path + ".every",
                        "only a fault with a fixed time can strike again",
                        "write `at` in place of `when`");
+  }
+  const Nanos rest = s.run.length - 1 - fault.trigger.at;
+  if (!fault.times && *fault.every > 0 && rest / *fault.every >= kStrikesMost) {
+    diagnostics->Error(path + ".every",
+                       absl::StrCat("the fault would strike more than ",
+                                    kStrikesMost, " times"),
+                       "raise `every`, or set `times`");
   }
   const bool lasts = !InfoOf(fault.kind).instant;
   if (lasts && (!fault.duration || fault.duration->high >= *fault.every)) {
@@ -374,7 +381,7 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     const FaultSpec& fault = timeline[i];
     const std::string path = absl::StrCat("faults.timeline.", i);
     CheckTrigger(s, fault, ids, path, diagnostics);
-    CheckStrikes(fault, path, diagnostics);
+    CheckStrikes(s, fault, path, diagnostics);
     CheckVictims(s, fault, path, diagnostics);
     CheckSides(fault, path, diagnostics);
     CheckLostWrite(s, fault, path, diagnostics);

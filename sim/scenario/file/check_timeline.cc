@@ -145,7 +145,7 @@ void WarnOfOutage(const Scenario& s, std::size_t i, NodeId node,
           ? absl::StrCat("\"", cause,
                          "\" has no `for`, so the node stays down until "
                          "settling; give it one")
-          : absl::StrCat("it is back at ", DurationText(outage.end),
+          : absl::StrCat("that fault ends at ", DurationText(outage.end),
                          "; move this fault there"));
 }
 

@@ -52,5 +52,22 @@ TEST(FaultPlan, AHealEndsAllStrikes) {
             (std::vector<std::string>{"blip", "blip.2", "blip.3"}));
 }
 
+TEST(FaultPlan, AFaultThatWaitsForARepeatingOneFollowsEachStrike) {
+  const auto follows = [](const char* id, const char* cause) {
+    FaultSpec fault;
+    fault.id = id;
+    fault.trigger.kind = FaultTrigger::Kind::kFault;
+    fault.trigger.fault = cause;
+    return fault;
+  };
+  std::string pairs;
+  for (const FaultSpec& fault :
+       PlanOf({follows("c", "b"), follows("b", "blip"), Blip()})) {
+    if (fault.trigger.fault.empty()) continue;
+    pairs += fault.id + "<" + fault.trigger.fault + " ";
+  }
+  EXPECT_EQ(pairs, "c<b c.2<b.2 c.3<b.3 b<blip b.2<blip.2 b.3<blip.3 ");
+}
+
 }  // namespace
 }  // namespace wringer::sim
