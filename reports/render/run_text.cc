@@ -116,7 +116,8 @@ std::string EffectText(const ReportFault& row, const Style& style) {
     case ReportFault::kEffective:
       break;
   }
-  return row.effect;
+  if (row.masked.empty()) return row.effect;
+  return absl::StrCat(row.effect, "; partly masked: ", row.masked);
 }
 
 std::string LedgerText(const std::vector<ReportFault>& ledger,

@@ -126,7 +126,7 @@ struct ReportFault {
   std::int64_t from_ns = 0;  // if it fired
   std::int64_t to_ns = 0;
   std::string effect;  // counted by the simulator: "214 messages stopped"
-  std::string masked;  // the reason for kMasked
+  std::string masked;  // why the fault, or a part of it, hit nothing
 
   // Only for the HTML page:
   std::string title{};  // "n2 loses power"

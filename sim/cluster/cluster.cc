@@ -622,11 +622,19 @@ void Cluster::OnServing(GroupId group, NodeId node) {
 }
 
 void Cluster::OnRole(GroupId group, const replica::RoleChanged& role) {
-  if (group != kFirstDataGroup) return;
-  Note(role.node, KindOf(role.role), role.term.value());
+  if (IsConfigNode(role.node)) return;
+  if (group == kFirstDataGroup) {
+    Note(role.node, KindOf(role.role), role.term.value());
+  }
+  if (driver_ == nullptr) return;
+  if (role.role != replication::Role::kFollower) {
+    followers_.erase({role.node, group});
+  } else if (followers_.insert({role.node, group}).second) {
+    driver_->OnRole(Role::kFollowers, role.node);
+  }
   const bool leads = role.role == replication::Role::kLeader &&
                      role.term == WatchOf(group).leader_term();
-  if (leads && driver_ != nullptr) driver_->OnLeader(role.node);
+  if (leads) driver_->OnRole(Role::kLeader, role.node);
 }
 
 void Cluster::OnOwnership(const replica::OwnershipChanged& change) {

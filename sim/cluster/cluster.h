@@ -10,6 +10,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -182,6 +183,7 @@ class Cluster final : public FaultTarget,
   NodeId FormerLeader() const override {
     return watches_.front()->former_leader();
   }
+  bool HasRoles() const override { return capabilities_.has_leader; }
   NodeId ConfigLeader() const override {
     return config_watch_ == nullptr ? kNoNode : config_watch_->leader();
   }
@@ -198,6 +200,7 @@ class Cluster final : public FaultTarget,
   const SimNetwork& network() const { return network_; }
   NodeRuntime* Runtime(NodeId node) override;
   NodeDisk* Disk(NodeId node) override;
+  bool NoteRestored(const std::vector<NodeId>& nodes) override;
   OrderResult ChangeConfig(ConfigAction action, NodeId node,
                            const std::vector<NodeId>& in_sync) override;
   OrderResult ChangeMembership(MembershipAction action,
@@ -310,6 +313,7 @@ class Cluster final : public FaultTarget,
 
   std::vector<std::string> halts_;
   std::set<NodeId> fallen_;  // nodes that were down at least once
+  std::set<std::pair<NodeId, GroupId>> followers_;  // of the nodes that are up
   Supervisor supervisor_;
 };
 

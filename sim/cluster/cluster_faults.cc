@@ -102,7 +102,11 @@ DeathReport Cluster::Kill(NodeId node, Death death,
                              .incarnation = incarnation,
                              .power_lost = death != Death::kProcess,
                              .disk_wiped = death == Death::kWipe};
-    TellGroups(node, [&notice](GroupWatch* watch) { watch->OnDeath(notice); });
+    TellGroups(node, [&](GroupWatch* watch) {
+      if (watch->HasServed(node)) process->NoteBorn(watch->group());
+      followers_.erase({node, watch->group()});
+      watch->OnDeath(notice);
+    });
   }
   if (!was_up) {
     report.fibers = 0;
@@ -188,6 +192,23 @@ void Cluster::TellSilentLoss(NodeId node) const {
 NodeDisk* Cluster::Disk(NodeId node) {
   SimNode* process = FindProcess(node);
   return process == nullptr ? nullptr : &process->node_disk();
+}
+
+bool Cluster::NoteRestored(const std::vector<NodeId>& nodes) {
+  bool any = false;
+  const auto note = [&](GroupId group, const std::vector<NodeId>& members) {
+    if (members.empty() || !absl::c_includes(nodes, members)) return;
+    any = true;
+    WatchOf(group).OnRestored(members);
+  };
+  for (client::GroupNodes group : places_) {
+    std::erase_if(group.nodes,
+                  [&](NodeId id) { return !KeepsReplica(id, group.group); });
+    absl::c_sort(group.nodes);
+    note(group.group, group.nodes);
+  }
+  note(kClusterGroup, config_nodes_);
+  return any;
 }
 
 OrderResult Cluster::ChangeConfig(ConfigAction action, NodeId node,

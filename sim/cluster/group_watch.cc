@@ -28,12 +28,24 @@ void GroupWatch::OnDeath(DeathNotice death) {
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
 }
 
+void GroupWatch::OnRestored(const std::vector<NodeId>& members) {
+  leader_term_ = Term();
+  for (Oracle* oracle : observers_) {
+    for (const NodeId node : members) {
+      oracle->OnDiskDamaged(node);
+      oracle->OnSilentLoss(node);
+    }
+    oracle->OnGroupRestored();
+  }
+}
+
 void GroupWatch::OnServing(const replica::ReplicaView& view) {
   for (Oracle* oracle : observers_) oracle->OnServing(view);
   listener_->OnServing(options_.group, view.id);
 }
 
 void GroupWatch::OnPromise(const replica::PromisingMessageSent& promise) {
+  served_[promise.node] = 1;
   TellInterested(Oracle::kPromise,
                  [&](Oracle* oracle) { oracle->OnPromise(promise); });
 }
@@ -44,11 +56,13 @@ void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
 }
 
 void GroupWatch::OnApplied(const replica::EntryApplied& applied) {
+  served_[applied.node] = 1;
   TellInterested(Oracle::kApplied,
                  [&](Oracle* oracle) { oracle->OnApplied(applied); });
 }
 
 void GroupWatch::OnStoreChanged(const replica::StoreChanged& change) {
+  served_[change.node] = 1;
   for (Oracle* oracle : observers_) oracle->OnStoreChanged(change);
 }
 

@@ -11,6 +11,7 @@
 
 #include "engine/base/group.h"
 #include "engine/replica/contract/introspection.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -54,7 +55,14 @@ class GroupWatch final : public replica::ReplicaObserver {
   // The leader before leader(); kNoNode if there was none.
   NodeId former_leader() const { return former_leader_; }
 
+  // Whether the node has ever promised, executed or stored something. wringerd
+  // marks its data folder as `born` at the same three reports.
+  bool HasServed(NodeId node) { return served_[node] != 0; }
+
   void OnDeath(DeathNotice death);
+  // `members` are all replicas of the group, and have got old copies of their
+  // disks.
+  void OnRestored(const std::vector<NodeId>& members);
 
   bool watches_store() const override { return options_.watches_store; }
   void OnServing(const replica::ReplicaView& view) override;
@@ -92,6 +100,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::vector<Oracle*> viewers_;
   std::set<NodeId> reset_;   // nodes that discarded log and data since boot
   std::set<NodeId> failed_;  // nodes with a disk failure since their boot
+  ByNode<std::uint8_t> served_;
   NodeId leader_;
   NodeId former_leader_;
   Term leader_term_;

@@ -104,6 +104,8 @@ class SimNode {
     left_.insert(group);
     born_.insert(group);
   }
+  // From now on, an empty disk means that the replica has lost its data.
+  void NoteBorn(GroupId group) { born_.insert(group); }
   const node::NodeCounters& counters() const { return node_->counters(); }
 
   NodeRuntime& runtime() { return runtime_; }
@@ -146,9 +148,9 @@ class SimNode {
   NodeRuntime runtime_;
   std::unique_ptr<SimDisk> disk_;
   NodeDisk node_disk_;
-  // Groups whose replica has stored something on disk. A replica that dies
-  // before it has stored anything restarts as a new replica, because its empty
-  // disk does not mean that data was lost.
+  // Groups whose replica has stored or promised something. A replica that dies
+  // before that restarts as a new replica, because its empty disk does not mean
+  // that data was lost.
   std::set<GroupId> born_;
   std::set<GroupId> left_;
 

@@ -68,15 +68,12 @@ bool IsDrawn(Role role) {
   return role == Role::kAny || role == Role::kMinority;
 }
 
-// "old-leader" is the leader that the last fault on "leader" hit. So if this
-// returns true, faults on "leader" must keep that role as their target.
+// "old-leader" depends on how the earlier faults name their targets. So if this
+// returns true, all faults must keep their targets.
 bool NeedsOldLeader(const FaultSpec& fault) {
   const auto is_old_leader = [](Role role) { return role == Role::kOldLeader; };
-  const FaultTrigger& trigger = fault.trigger;
   return HasRole(fault, is_old_leader) ||
-         (trigger.kind == FaultTrigger::Kind::kRole &&
-          is_old_leader(trigger.role)) ||
-         trigger.node == Target::Of(Role::kOldLeader);
+         fault.trigger.node == Target::Of(Role::kOldLeader);
 }
 
 // Whether the scenario file may name the actual victims of the fault. It may
@@ -106,12 +103,8 @@ std::vector<FaultSpec> FaultsOf(const Scenario& scenario,
     faults.push_back(CanBePinned(scenario, planned, *entry) ? entry->fault
                                                             : planned);
   }
-  if (std::none_of(faults.begin(), faults.end(), NeedsOldLeader)) return faults;
-  for (std::size_t i = 0; i < plan.size(); ++i) {
-    const auto is_leader = [](Role role) { return role == Role::kLeader; };
-    if (HasRole(plan[i], is_leader)) faults[i] = plan[i];
-  }
-  return faults;
+  const bool keep = std::any_of(faults.begin(), faults.end(), NeedsOldLeader);
+  return keep ? plan : faults;
 }
 
 }  // namespace

@@ -11,23 +11,19 @@
 namespace wringer::sim {
 namespace {
 
-bool Names(const std::vector<Target>& targets, Role role) {
-  return std::any_of(targets.begin(), targets.end(), [role](const Target& t) {
-    return t.kind == Target::Kind::kRole && t.role == role;
-  });
-}
-
-bool AimsAtLeader(const FaultSpec& fault) {
-  if (Names(fault.nodes, Role::kLeader)) return true;
-  for (const auto& side : fault.partition.sides) {
-    if (Names(side, Role::kLeader)) return true;
-  }
-  return Names(fault.partition.isolate, Role::kLeader) ||
-         Names(fault.partition.from, Role::kLeader) ||
-         Names(fault.partition.to, Role::kLeader) ||
-         Names(fault.link.between, Role::kLeader) ||
-         Names(fault.link.from, Role::kLeader) ||
-         Names(fault.link.to, Role::kLeader);
+// Whether the fault names the leader, by its role or by its id.
+bool AimsAt(NodeId leader, const FaultSpec& fault) {
+  const auto names = [leader](const std::vector<Target>& targets) {
+    return std::any_of(targets.begin(), targets.end(), [leader](const auto& t) {
+      return t == Target::Of(Role::kLeader) || t == Target::Node(leader);
+    });
+  };
+  const PartitionParams& cut = fault.partition;
+  return names(fault.nodes) ||
+         std::any_of(cut.sides.begin(), cut.sides.end(), names) ||
+         names(cut.isolate) || names(cut.from) || names(cut.to) ||
+         names(fault.link.between) || names(fault.link.from) ||
+         names(fault.link.to);
 }
 
 }  // namespace
@@ -150,22 +146,12 @@ void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
   }
 }
 
-void FaultDriver::OnLeader(NodeId node) {
-  OnEvent(FaultEvent::kLeaderChanged, node);
+void FaultDriver::OnRole(Role role, NodeId node) {
+  if (role == Role::kLeader) OnEvent(FaultEvent::kLeaderChanged, node);
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
-    if (trigger.kind != FaultTrigger::Kind::kRole) continue;
-    if (trigger.role == Role::kLeader) {
+    if (trigger.kind == FaultTrigger::Kind::kRole && trigger.role == role) {
       Occurred(i, node);
-      continue;
-    }
-    // A new leader also changes which nodes have the other roles.
-    FaultSpec probe;
-    probe.nodes = {Target::Of(trigger.role)};
-    const ResolvedFault holders =
-        Resolve(probe, *cluster_, OldLeader(), faults_[i].key);
-    for (const NodeId holder : holders.nodes) {
-      if (faults_[i].state == State::kArmed) Occurred(i, holder);
     }
   }
 }
@@ -240,9 +226,8 @@ void FaultDriver::Fire(std::size_t index) {
   WR_CHECK(fault.state == State::kScheduled);
   fault.event = EventId();
   fault.resolved = Resolve(fault.spec, *cluster_, OldLeader(), fault.key);
-  if (AimsAtLeader(fault.spec) && cluster_->Leader() != kNoNode) {
-    leader_hit_ = cluster_->Leader();
-  }
+  const NodeId leader = cluster_->Leader();
+  if (leader != kNoNode && AimsAt(leader, fault.spec)) leader_hit_ = leader;
   entry.fault = fault.resolved.pinned;
   entry.nodes = fault.resolved.nodes;
   entry.target = fault.resolved.target;
@@ -258,10 +243,6 @@ void FaultDriver::Fire(std::size_t index) {
         inert ? NewInertInjector()
               : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
     fault.injector->Begin();
-    if (entry.nodes.empty() && entry.fault.kind != FaultKind::kLink &&
-        !IsShardFault(entry.fault.kind)) {
-      entry.effect.masked = "no node has that role";
-    }
   }
   TriggerDependents(FaultTrigger::Kind::kFault, fault);
   if (entry.instantaneous) {
@@ -317,9 +298,12 @@ const Ledger& FaultDriver::Audit() {
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     if (faults_[i].injector == nullptr) continue;
     LedgerEntry& entry = ledger_.entries()[i];
-    const std::string why_masked = entry.effect.masked;
     entry.effect = faults_[i].injector->effect();
-    if (entry.effect.masked.empty()) entry.effect.masked = why_masked;
+    if (entry.effect.masked.empty() && entry.nodes.empty() &&
+        entry.fault.kind != FaultKind::kLink &&
+        !IsShardFault(entry.fault.kind)) {
+      entry.effect.masked = "no node has that role";
+    }
   }
   return ledger_;
 }

@@ -64,8 +64,8 @@ class FaultDriver {
     return waits_for_[std::size_t(event)];
   }
   void OnEvent(FaultEvent event, NodeId node);
-  // `node` became leader.
-  void OnLeader(NodeId node);
+  // `node` became the leader, or a follower, of one of its groups.
+  void OnRole(Role role, NodeId node);
 
   // Updates the effects in the ledger; call it before reading them.
   const Ledger& Audit();
@@ -111,7 +111,7 @@ class FaultDriver {
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool healed_ = false;
-  // The node that was leader when a fault last targeted the leader role.
+  // The node that was leader when a fault last named the leader.
   NodeId leader_hit_;
 };
 

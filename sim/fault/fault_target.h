@@ -80,6 +80,9 @@ class FaultTarget {
   // The leader before Leader(); kNoNode if there was none.
   virtual NodeId FormerLeader() const = 0;
 
+  // False if the replication model has no leader and no followers.
+  virtual bool HasRoles() const { return true; }
+
   // The member that leads a raft config service; kNoNode if there is none.
   virtual NodeId ConfigLeader() const { return kNoNode; }
 
@@ -107,6 +110,11 @@ class FaultTarget {
 
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;
+  // Call it when `nodes` (ascending) have got old copies of their disks.
+  // Returns true if they include all replicas of a group.
+  virtual bool NoteRestored(const std::vector<NodeId>& /*nodes*/) {
+    return false;
+  }
 
   // ---- configuration ----
   virtual OrderResult ChangeConfig(ConfigAction action, NodeId node,

@@ -10,7 +10,7 @@
 
 namespace wringer::sim {
 
-// Has the faults of process.cc (deaths only), cpu.cc and clock.cc, and
+// Has the faults of process.cc, cpu.cc and clock.cc, and
 // foreign-disk. NodeDisk has the conditions of the disk.
 class NodeFaults {
  public:
@@ -31,6 +31,8 @@ class NodeFaults {
 
   // The drift of the node's clocks before the first clock-drift, in ppb.
   std::int64_t own_drift = 0;
+  // When the oldest of the faults that keep the node down last ended.
+  Nanos oldest_death_ended = 0;
 
  private:
   std::vector<const FaultSpec*> faults_;

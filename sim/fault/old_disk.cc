@@ -53,6 +53,7 @@ class OldDiskInjector : public Injector {
     ended_ = true;
     FaultTarget& cluster = *context_.cluster;
     const Nanos age = cluster.world().now() - began_;
+    std::vector<NodeId> nodes;
     for (const auto& [node, copy] : copies_) {
       if (!cluster.Up(node)) {
         Mask(node, " was down when the copy was restored");
@@ -78,11 +79,14 @@ class OldDiskInjector : public Injector {
       disk->NoteRolledBack(changed, noticed);
       disk->TellLosses();
       cluster.Restart(node);
+      nodes.push_back(node);
       if (changed == 0) Mask(node, "'s disk had not changed");
       effect_.count += changed;
       if (!noticed) effect_.silent_losses += changed;
     }
     if (effect_.count == 0) return;
+    // If a whole group went back, no replica can tell what is missing.
+    if (cluster.NoteRestored(nodes)) effect_.silent_losses = effect_.count;
     effect_.text = absl::StrCat(effect_.count,
                                 effect_.count == 1 ? " file is" : " files are",
                                 " again as ", age / kMillisecond, " ms before");

@@ -40,12 +40,20 @@ class DeathInjector : public Injector {
     FaultTarget& cluster = *context_.cluster;
     const FaultSpec& fault = context_.fault->pinned;
     for (const NodeId node : context_.fault->nodes) {
-      if (const char* const why = WhyNotHit(node)) {
-        Mask(node, why);
+      NodeFaults& faults = context_.FaultsOn(node);
+      if (wipes() && faults.Has(FaultKind::kForeignDisk)) {
+        Mask(node, " had the disk of another node");
+        continue;
+      }
+      const bool reaches = Reaches(node);
+      faults.Add(&fault);
+      down_.push_back(node);
+      if (!reaches) {
+        Mask(node, " was already down");
+        already_down_.push_back(node);
         continue;
       }
       ended_process_ |= cluster.Up(node);
-      context_.FaultsOn(node).Add(&fault);
       const DeathReport report = cluster.Kill(
           node, DeathOf(fault.kind),
           {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
@@ -60,16 +68,17 @@ class DeathInjector : public Injector {
       total_.crash_states += report.crash_states;
       total_.files_erased += report.files_erased;
       if (wipes() && report.files == 0) Mask(node, " had no files");
-      killed_.push_back(node);
     }
   }
 
   void End() override {
-    for (const NodeId node : killed_) {
+    prolonged_ = Prolonged();
+    for (const NodeId node : down_) {
       NodeFaults& faults = context_.FaultsOn(node);
+      if (IsOldestDeath(faults)) faults.oldest_death_ended = now();
       faults.Remove(&context_.fault->pinned);
       // Another fault may still keep the node down.
-      if (StateOf(faults) != NodeState::kRunning) continue;
+      if (StateOf(faults) >= NodeState::kCrashed) continue;
       if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
     }
   }
@@ -78,11 +87,13 @@ class DeathInjector : public Injector {
     FaultEffect effect;
     // Killing a node always counts as an effect. A wipe counts only if it
     // erased at least one file.
-    effect.count = wipes() ? total_.files_erased : killed_.size();
+    const std::uint64_t killed = down_.size() - already_down_.size();
+    const std::uint64_t prolonged = prolonged_ + Prolonged();
+    effect.count = (wipes() ? total_.files_erased : killed) + prolonged;
     effect.lost_on_disk = total_.units_lost + total_.sectors_torn;
     effect.crash_states = total_.crash_states;
     effect.masked = masked_;
-    if (killed_.empty()) return effect;
+    if (killed + prolonged == 0) return effect;
     AppendPart(&effect.text, total_.files_erased, "file erased",
                "files erased");
     AppendPart(&effect.text, total_.log_entries_lost, "unsynced log entry lost",
@@ -107,26 +118,38 @@ class DeathInjector : public Injector {
 
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
-  // Null if the fault hits the node. A node that is down may still have a page
-  // cache or a disk to lose.
-  const char* WhyNotHit(NodeId node) const {
-    const NodeFaults& faults = context_.FaultsOn(node);
-    if (wipes() && faults.Has(FaultKind::kForeignDisk)) {
-      return " had the disk of another node";
+  Nanos now() const { return context_.cluster->world().now(); }
+  // A node that is down may still have a page cache or a disk to lose.
+  bool Reaches(NodeId node) const {
+    if (context_.cluster->Up(node)) return true;
+    const NodeState state =
+        std::max(StateOf(context_.FaultsOn(node)), NodeState::kCrashed);
+    return context_.cluster->Disk(node) != nullptr &&
+           InfoOf(context_.fault->pinned.kind).reaches >= state;
+  }
+  bool IsOldestDeath(const NodeFaults& faults) const {
+    for (const FaultSpec* fault : faults.all()) {
+      if (InfoOf(fault->kind).causes < NodeState::kCrashed) continue;
+      return fault == &context_.fault->pinned;
     }
-    if (context_.cluster->Up(node)) return nullptr;
-    const NodeState state = std::max(StateOf(faults), NodeState::kCrashed);
-    const bool reached = context_.cluster->Disk(node) != nullptr &&
-                         InfoOf(context_.fault->pinned.kind).reaches >= state;
-    return reached ? nullptr : " was already down";
+    return false;
+  }
+  // How many nodes were already down, and are still down because of this fault.
+  std::uint64_t Prolonged() const {
+    return std::uint64_t(std::ranges::count_if(already_down_, [&](NodeId node) {
+      const NodeFaults& faults = context_.FaultsOn(node);
+      return IsOldestDeath(faults) && faults.oldest_death_ended < now();
+    }));
   }
   void Mask(NodeId node, Slice why) {
     absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
   }
 
   InjectorContext context_;
-  std::vector<NodeId> killed_;
-  bool ended_process_ = false;  // false: all of them were already down
+  std::vector<NodeId> down_;          // nodes that this fault keeps down
+  std::vector<NodeId> already_down_;  // those of them that had nothing to lose
+  std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
+  bool ended_process_ = false;        // false: all of them were already down
   DeathReport total_;
   std::string masked_;
 };
@@ -138,19 +161,23 @@ class PauseInjector : public Injector {
   void Begin() override {
     began_ = context_.cluster->world().now();
     for (const NodeId node : context_.fault->nodes) {
-      if (!context_.cluster->Up(node) || context_.cluster->Paused(node)) {
+      if (!context_.cluster->Up(node)) {
         Mask(node, " was not running");
         continue;
       }
-      context_.cluster->Pause(node);
+      if (!context_.cluster->Paused(node)) context_.cluster->Pause(node);
+      context_.FaultsOn(node).Add(&context_.fault->pinned);
       paused_.push_back(node);
     }
   }
 
   void End() override {
     for (const NodeId node : paused_) {
-      if (context_.cluster->Paused(node))
+      NodeFaults& faults = context_.FaultsOn(node);
+      faults.Remove(&context_.fault->pinned);
+      if (context_.cluster->Paused(node) && !faults.Has(FaultKind::kPause)) {
         waited_ += context_.cluster->Resume(node);
+      }
     }
     if (!paused_.empty()) ended_ = context_.cluster->world().now();
     paused_.clear();
@@ -159,6 +186,7 @@ class PauseInjector : public Injector {
   // A death ends the pause of its node.
   void OnNodeDown(NodeId node) override {
     if (std::erase(paused_, node) == 0) return;
+    context_.FaultsOn(node).Remove(&context_.fault->pinned);
     ended_ = context_.cluster->world().now();
     if (ended_ == began_) Mask(node, " died at once");
   }

@@ -37,7 +37,8 @@ class Resolver {
   Resolver(const FaultTarget& cluster, NodeId old_leader, std::uint64_t key)
       : cluster_(cluster),
         old_leader_(old_leader),
-        random_(RandomKey(key, Purpose("fault.target"))) {}
+        random_(RandomKey(key, Purpose("fault.target"))),
+        undrawn_(cluster.Replicas()) {}
 
   // Replaces each target of `*list` by nodes. ResolveOthers handles `others`.
   void ResolveList(std::vector<Target>* list) {
@@ -98,14 +99,19 @@ class Resolver {
       case Role::kOldLeader:
         return old_leader_ == kNoNode ? Nodes{} : Nodes{old_leader_};
       case Role::kFollowers: {
+        if (!cluster_.HasRoles()) return {};
         Nodes followers = replicas;
         std::erase(followers, leader);
         return followers;
       }
       case Role::kMinority:
         return Choose(replicas, (replicas.size() - 1) / 2, &random_);
-      case Role::kAny:
-        return Choose(replicas, 1, &random_);
+      case Role::kAny: {
+        if (undrawn_.empty()) return {};
+        const Nodes one = Choose(undrawn_, 1, &random_);
+        std::erase(undrawn_, one.front());
+        return one;
+      }
       case Role::kAll:
         return replicas;
       case Role::kClients:
@@ -127,6 +133,7 @@ class Resolver {
   const FaultTarget& cluster_;
   NodeId old_leader_;
   RandomStream random_;
+  Nodes undrawn_;  // each "any" of a fault is another node
   Nodes named_;
   std::vector<std::vector<Target>*> waiting_;
 };
@@ -207,12 +214,16 @@ void PartitionLinks(const PartitionParams& partition,
   }
 }
 
+bool HasEnds(const LinkParams& link) {
+  return !link.from.empty() || !link.to.empty();
+}
+
 void WorsenedLinks(const LinkParams& link, const Nodes& left,
                    const Nodes& right, const FaultTarget& cluster,
                    std::vector<LinkEnds>* links) {
   if (!link.between.empty()) {
     AddBothWays(left, right, links);
-  } else if (!link.from.empty() || !link.to.empty()) {
+  } else if (HasEnds(link)) {
     AddOneWay(AsNodes(link.from), AsNodes(link.to), links);
   } else {
     AddOneWay(cluster.Replicas(), cluster.Replicas(), links);
@@ -276,7 +287,7 @@ std::string DescribeLink(const LinkParams& link,
   if (!link.between.empty()) {
     return absl::StrCat(Join(left), " <-> ", Join(right));
   }
-  if (link.from.empty() && link.to.empty()) return "every replica's links";
+  if (!HasEnds(link)) return "every replica's links";
   return absl::StrCat(Join(link.from), " -> ", Join(link.to));
 }
 
@@ -312,6 +323,10 @@ ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
   if (pinned.kind == FaultKind::kPartition) {
     PartitionLinks(pinned.partition, cluster, &result.links);
     result.target = DescribePartition(pinned.partition);
+  } else if (HasEnds(fault.link) && !HasEnds(pinned.link)) {
+    // Keep the roles, because a link fault without ends means every link.
+    pinned.link = fault.link;
+    result.target = "no node";
   } else if (pinned.kind == FaultKind::kLink) {
     WorsenedLinks(pinned.link, AsNodes(left), AsNodes(right), cluster,
                   &result.links);

@@ -123,6 +123,10 @@ class Oracle : public replica::ReplicaObserver {
   // While it was down, the node lost synced data, and its disk shows no sign of
   // the loss. Follows a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
+  // All replicas of the group got old copies of their disks at once. No replica
+  // knows the later terms and entries, so the group may use their numbers
+  // again.
+  virtual void OnGroupRestored() {}
   // The scrub of the replica has read bytes that a fault had damaged.
   virtual void OnDamageScrubbed(NodeId) {}
   // From now on, file operations of the node fail.

@@ -84,6 +84,8 @@ class Moment {
     } else if (at < 65 && LeaderChanges(s_)) {
       trigger.kind = FaultTrigger::Kind::kEvent;
       trigger.event = FaultEvent::kLeaderChanged;
+      // Otherwise the first elections of the other groups use up the count.
+      if (s_.cluster.groups > 1) trigger.node = Target::Of(Role::kLeader);
       trigger.count = few;
     } else if (at < 75) {
       trigger.kind = FaultTrigger::Kind::kMark;

@@ -31,6 +31,7 @@ class LogOracle final : public Oracle {
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const DeathNotice& death) override;
+  void OnGroupRestored() override { seen_.clear(); }
 
  private:
   struct Seen {

@@ -135,10 +135,10 @@ TEST(FaultDriver, BecomingLeaderFiresARoleTrigger) {
   fault.trigger.node = Target::Node(N(4));
   FaultDriver driver(&cluster, {fault}, {});
   driver.Start();
-  driver.OnLeader(N(2));
+  driver.OnRole(Role::kLeader, N(2));
   cluster.RunTo(10);
   cluster.leader = N(4);
-  driver.OnLeader(N(4));
+  driver.OnRole(Role::kLeader, N(4));
   cluster.RunTo(20);
   EXPECT_EQ(cluster.log, Log{"kill n4 0"});
 }
@@ -297,6 +297,41 @@ TEST(FaultDriver, ARemovedFaultDoesNotChangeOtherTargets) {
     return driver.Audit().Find("y")->target;
   };
   EXPECT_EQ(victim(true), victim(false));
+}
+
+TEST(FaultDriver, ANodeRunsAgainWhenTheLastOfTwoEqualFaultsEnds) {
+  for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kPowerLoss,
+                               FaultKind::kWipe, FaultKind::kPause}) {
+    FakeTarget cluster;
+    const std::vector<Target> n2{Target::Node(N(2))};
+    FaultDriver driver(&cluster,
+                       {Timed("a", kind, 10, n2, Nanos{20}),
+                        Timed("b", kind, 20, n2, Nanos{30})},
+                       {});
+    const auto runs = [&] { return cluster.Up(N(2)) && !cluster.Paused(N(2)); };
+    driver.Start();
+    cluster.RunTo(49);
+    EXPECT_FALSE(runs());
+    EXPECT_EQ(driver.Audit().Find("b")->verdict(), FaultVerdict::kEffective);
+    cluster.RunTo(50);
+    EXPECT_TRUE(runs());
+    EXPECT_EQ(driver.Audit().Find("b")->verdict(), FaultVerdict::kEffective);
+  }
+}
+
+TEST(FaultDriver, OldLeaderFollowsAFaultThatNamesTheLeaderById) {
+  FakeTarget cluster;
+  FaultDriver driver(
+      &cluster,
+      {Timed("a", FaultKind::kPause, 10, {Target::Of(Role::kLeader)}),
+       Timed("b", FaultKind::kPause, 20, {Target::Node(N(4))}),
+       Timed("c", FaultKind::kCrash, 30, {Target::Of(Role::kOldLeader)})},
+      {});
+  driver.Start();
+  cluster.RunTo(15);
+  cluster.leader = N(4);
+  cluster.RunTo(30);
+  EXPECT_EQ(cluster.log, Log{"kill n4 0"});
 }
 
 }  // namespace

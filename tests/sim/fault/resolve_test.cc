@@ -118,5 +118,25 @@ TEST(Resolve, APinnedFaultResolvesToItself) {
   EXPECT_EQ(once.pinned, twice.pinned);
 }
 
+TEST(Resolve, ALinkBetweenRolesThatNoNodeHasIsNoLink) {
+  FakeTarget cluster;
+  cluster.leader = kNoNode;
+  FaultSpec fault = Timed("l", FaultKind::kLink, 0);
+  fault.link.from = {Target::Of(Role::kLeader)};
+  fault.link.to = {Target::Of(Role::kOldLeader)};
+  const ResolvedFault r = Resolve(fault, cluster, kNoNode, 1);
+  EXPECT_TRUE(r.links.empty());
+  EXPECT_TRUE(Resolve(r.pinned, cluster, kNoNode, 1).links.empty());
+}
+
+TEST(Resolve, EachAnyIsAnotherNode) {
+  FakeTarget cluster;
+  for (std::size_t count = 1; count <= 6; ++count) {
+    const std::vector<Target> any(count, Target::Of(Role::kAny));
+    EXPECT_EQ(ResolveNodes(&cluster, any).nodes.size(),
+              std::min<std::size_t>(count, 5));
+  }
+}
+
 }  // namespace
 }  // namespace wringer::sim

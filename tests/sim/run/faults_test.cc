@@ -220,14 +220,89 @@ TEST(ClusterFaults, ANodeGetsItsOwnDiskBackWhateverHitsTheForeignOne) {
   }
 }
 
-TEST(ClusterFaults, APowerLossAfterACrashLosesThePageCache) {
-  Scenario scenario = With(Sample(FaultKind::kCrash));
-  scenario.faults.timeline.push_back(
-      OnN2("g", FaultKind::kPowerLoss, kFaultAt + kMillisecond));
-  scenario.wal.sync = SyncPolicy::kNone;
-  const RunResult result = MustRun(scenario);
-  ExpectHealthy(result);
-  EXPECT_GT(result.ledger.Find("g")->effect.lost_on_disk, 0u);
+TEST(ClusterFaults, APowerLossOrOsCrashAfterACrashLosesThePageCache) {
+  for (const FaultKind kind : {FaultKind::kPowerLoss, FaultKind::kOsCrash}) {
+    Scenario scenario = With(Sample(FaultKind::kCrash));
+    scenario.faults.timeline.push_back(
+        OnN2("g", kind, kFaultAt + kMillisecond));
+    scenario.wal.sync = SyncPolicy::kNone;
+    const RunResult result = MustRun(scenario);
+    ExpectHealthy(result);
+    EXPECT_GT(result.ledger.Find("g")->effect.lost_on_disk, 0u);
+  }
+}
+
+Scenario With(FaultSpec fault, ReplicationModel model) {
+  Scenario scenario = With(std::move(fault));
+  scenario.replication.model = model;
+  scenario.cluster.config_service = ConfigServiceKind::kNone;
+  return scenario;
+}
+
+TEST(ClusterFaults, SettlingWaitsForDelayedMessages) {
+  FaultSpec fault = Sample(FaultKind::kLink);
+  fault.link.delay = {20 * kSecond, 20 * kSecond, 0};
+  fault.link.from = {Target::Of(Role::kAll)};
+  fault.link.to = {Target::Node(NodeId(2))};
+  ExpectHealthy(MustRun(With(fault, ReplicationModel::kRaft)));
+}
+
+// The crash causes a term that the restored group then uses again.
+TEST(ClusterFaults, OnlyARestoreOfAllReplicasIsASilentLoss) {
+  for (const Role role : {Role::kAll, Role::kFollowers}) {
+    Scenario scenario = With(At("f", FaultKind::kOldDisk, 590 * kMillisecond,
+                                {Target::Of(role)}, kSecond),
+                             ReplicationModel::kRaft);
+    scenario.faults.timeline.push_back(
+        At("g", FaultKind::kCrash, 600 * kMillisecond,
+           {Target::Of(Role::kLeader)}, 100 * kMillisecond));
+    const RunResult result = MustRun(scenario);
+    ExpectHealthy(result);
+    EXPECT_EQ(result.ledger.Find("f")->effect.silent_losses > 0,
+              role == Role::kAll);
+  }
+}
+
+TEST(ClusterFaults, ANodeWipedRightAfterItsFirstWriteRebuildsItsData) {
+  FaultSpec fault =
+      At("f", FaultKind::kWipe, 0, {Target::Of(Role::kAny)}, kMillisecond);
+  fault.trigger.kind = FaultTrigger::Kind::kEvent;
+  fault.trigger.event = FaultEvent::kWriteAcked;
+  Scenario scenario = With(fault, ReplicationModel::kQuorum);
+  scenario.workload.preload = true;
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    RunOptions options;
+    options.seed = seed;
+    ExpectHealthy(MustRun(scenario, options));
+  }
+}
+
+TEST(ClusterFaults, AModelWithoutLeadersHasNoFollowers) {
+  const RunResult result = MustRun(
+      With(At("f", FaultKind::kCrash, kFaultAt, {Target::Of(Role::kFollowers)}),
+           ReplicationModel::kQuorum));
+  EXPECT_EQ(result.ledger.entries()[0].effect.masked, "no node has that role");
+}
+
+TEST(ClusterFaults, AFollowerThatRestartsTakesItsRoleAgain) {
+  FaultSpec fault =
+      At("g", FaultKind::kPause, 0, {Target::Node(NodeId(3))}, kMillisecond);
+  fault.trigger.kind = FaultTrigger::Kind::kRole;
+  fault.trigger.role = Role::kFollowers;
+  fault.trigger.node = Target::Node(NodeId(2));
+  fault.trigger.count = 2;
+  const RunResult result = RunHealthy({Sample(FaultKind::kCrash), fault});
+  EXPECT_GE(result.ledger.Find("g")->fired_at, kFaultAt + kFaultFor);
+}
+
+TEST(ClusterFaults, TheLeaderOfEveryGroupIsATrigger) {
+  FaultSpec fault = OnN2("f", FaultKind::kClockStep, 0);
+  fault.trigger.kind = FaultTrigger::Kind::kEvent;
+  fault.trigger.event = FaultEvent::kLeaderChanged;
+  fault.trigger.count = 4;  // three groups and the directory
+  Scenario scenario = With(fault, ReplicationModel::kRaft);
+  scenario.cluster.groups = 3;
+  EXPECT_TRUE(MustRun(scenario).ledger.entries()[0].fired);
 }
 
 TEST(ClusterFaults, ACrashEndsAPause) {
