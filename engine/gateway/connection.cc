@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
@@ -235,7 +236,7 @@ bool Connection::Begin() {
     StartChange(*command);
   } else if (command->id == CommandId::kFlushall ||
              command->id == CommandId::kFlushdb) {
-    Await(StartFlush(gateway_, AsCaller()), Work::kScan);
+    StartFlushAll();
   } else if (command->access == Access::kKeyspace) {
     StartList();
   } else if (command->access == Access::kConnection) {
@@ -323,6 +324,15 @@ void Connection::StartQuery(Slice text) {
   std::string reply;
   Task* const task = gateway::StartQuery(gateway_, AsCaller(), text, &reply);
   task == nullptr ? Reply(std::move(reply)) : Await(task, Work::kScan);
+}
+
+void Connection::StartFlushAll() {
+  const std::string mode =
+      parser_.size() == 1 ? "SYNC" : absl::AsciiStrToUpper(parser_[1]);
+  if (parser_.size() > 2 || (mode != "SYNC" && mode != "ASYNC")) {
+    return ReplyError("ERR syntax error");
+  }
+  Await(StartFlush(gateway_, AsCaller()), Work::kScan);
 }
 
 // Starts a command that first reads values and then changes them.

@@ -118,6 +118,7 @@ class Connection final : private TaskOwner {
   bool StartAlone(const resp::CommandInfo& command);
   void AddToRun(const resp::CommandInfo& command);
   void StartList();
+  void StartFlushAll();
   void StartQuery(Slice text);
   void StartChange(const resp::CommandInfo& command);
   // Sends `reply` after the replies of all earlier commands.

@@ -34,9 +34,11 @@ class KeyTask : public ClusterTask {
  protected:
   using ClusterTask::ClusterTask;
 
+  // Does not use the read level of the connection, because a write must not
+  // depend on old data.
   void Read(const txn::MultiRead& read) {
     writes_ = false;
-    Submit(client::ReadOperation({}, read, caller_.read_level));
+    Submit(client::ReadOperation({}, read, gateway_->options.read_level));
   }
   void Write(const Batch& batch) {
     writes_ = true;
@@ -135,11 +137,7 @@ class Renames final : public KeyTask {
       }
     }
     if (bytes > RequestLimits().command_bytes) return Refuse(kTooLarge);
-    if (returned_ > txn::kMostReturnedBytes) {
-      return Refuse(
-          "ERR not executed: a transaction that writes returns at "
-          "most 1 MiB of values");
-    }
+    if (returned_ > txn::kMostReturnedBytes) return Refuse(kReturnsTooMuch);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
   }

@@ -273,9 +273,7 @@ Slice Refusal(const Request& request, OpResult::Status status) {
       if (!request.ops.front().fields.empty()) {
         return "ERR a hash has at most 1000 fields, and 1 MiB in all";
       }
-      return "ERR not executed: a transaction that writes returns at most 1 "
-             "MiB "
-             "of values";
+      return kReturnsTooMuch;
   }
   return {};
 }
@@ -296,8 +294,12 @@ std::size_t CountFields(Slice record) {
 void ScanRecord(const std::vector<std::string>& words, Slice record,
                 resp::Writer& out) {
   std::string pattern = "*";
-  for (std::size_t i = 1; i + 1 < words.size(); i += 2) {
-    if (absl::AsciiStrToUpper(words[i]) == "MATCH") pattern = words[i + 1];
+  for (std::size_t i = 1; i < words.size(); i += 2) {
+    const std::string option = absl::AsciiStrToUpper(words[i]);
+    if (i + 1 == words.size() || (option != "MATCH" && option != "COUNT")) {
+      return out.Error("ERR syntax error");
+    }
+    if (option == "MATCH") pattern = words[i + 1];
   }
   if (IsTooLong(pattern)) return out.Error(kPatternTooLong);
   std::vector<Slice> found;
@@ -368,13 +370,12 @@ Slice PartOf(Slice value, const std::vector<std::string>& range) {
 void WriteObject(const Request& request, const OpResult& result,
                  resp::Writer& out) {
   const std::string& what = request.fields[0];
+  if (!result.found) return out.Null();
   if (what == "USAGE") {
     constexpr std::size_t kBeside = 16;  // tag and position in the log
-    if (!result.found) return out.Null();
     return out.Integer(std::int64_t(request.ops[0].key.size() +
                                     result.value.size() + kBeside));
   }
-  if (!result.found) return out.Error("ERR no such key");
   if (what == "REFCOUNT") return out.Integer(1);
   constexpr std::size_t kEmbedded = 44;  // the longest embstr
   out.Bulk(result.is_record                   ? "listpack"
@@ -459,6 +460,9 @@ std::string ReadRequest(const CommandInfo& command, const Parser& arguments,
 }
 
 void WriteValue(const OpResult& result, resp::Writer& out) {
+  if (result.status == OpResult::Status::kTooLong) {
+    return out.Error(kReturnsTooMuch);
+  }
   const bool is_string = result.found && !result.is_record;
   is_string ? out.Bulk(result.value) : out.Null();
 }

@@ -26,6 +26,9 @@ namespace wringer::gateway {
 // value of one request.
 inline constexpr std::size_t kMostBatchBytes = 4 << 20;
 
+inline constexpr char kReturnsTooMuch[] =
+    "ERR not executed: a transaction that writes returns at most 1 MiB of "
+    "values";
 inline constexpr char kWrongType[] =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 

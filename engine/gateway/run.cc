@@ -37,8 +37,10 @@ void Run::Add(int protocol, Request request) {
   renames |= IsRename(request.command->id);
   // A write that returns a value may use up a batch's whole limit for returned
   // bytes. So a run has at most one such write, and the value always fits.
-  complete |= request.needs_absence() ||
-              (request.writes() && request.ops.front().returns);
+  const bool returns =
+      request.writes() && (request.ops.front().returns ||
+                           request.ops.front().kind == Op::Kind::kGet);
+  complete |= request.needs_absence() || returns;
   // A batch that writes more than txn::kMostWrittenBytes is refused as a whole.
   // A short command such as APPEND may write a value of the maximum size, so
   // end the run before such commands can reach that limit.

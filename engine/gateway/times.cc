@@ -137,8 +137,8 @@ std::int64_t EndOf(CommandId command, std::int64_t now,
       return left;
     case CommandId::kTtl:
       return (left + kSecondMs / 2) / kSecondMs;
-    case CommandId::kExpiretime:
-      return (result.number + kSecondMs / 2) / kSecondMs;
+    case CommandId::kExpiretime:  // rounds without an overflow
+      return (result.number / (kSecondMs / 2) + 1) / 2;
     default:
       return result.number;
   }

@@ -119,6 +119,7 @@ class Execution {
     }
   }
   std::size_t written() const { return written_; }
+  bool overfull() const { return overfull_; }
 
   void Write(absl::FunctionRef<void(Slice, const Version&)> write) const {
     for (const auto& [key, held] : keys_) {
@@ -183,12 +184,19 @@ class Execution {
 
   void Get(const Held& held, OpResult* result) {
     if (!result->found) return;
-    if (returned_ + held.now.value->size() > kMostReturnedBytes) {
+    Return(*held.now.value, result);
+  }
+
+  // Returns false if the answer of the batch has no room for `value`.
+  bool Return(const std::string& value, OpResult* result) {
+    if (returned_ + value.size() > kMostReturnedBytes) {
       result->status = OpResult::Status::kTooLong;
-      return;
+      overfull_ = true;
+      return false;
     }
-    returned_ += held.now.value->size();
-    result->value = *held.now.value;
+    returned_ += value.size();
+    result->value = value;
+    return true;
   }
 
   static void Set(Held* held, const Op& op, std::optional<std::string> value,
@@ -343,11 +351,7 @@ class Execution {
         SumOfDecimals(result->found ? Slice(*held->now.value) : "0", op.value);
     if (!sum) {
       result->status = OpResult::Status::kNotANumber;
-    } else if (returned_ + sum->size() > kMostReturnedBytes) {
-      result->status = OpResult::Status::kTooLong;
-    } else {
-      returned_ += sum->size();
-      result->value = *sum;
+    } else if (Return(*sum, result)) {
       Change(held, op, *sum);
     }
   }
@@ -357,6 +361,7 @@ class Execution {
   StringMap<Held> keys_;
   Held stored_;  // only for the planted bug
   std::size_t returned_ = 0;
+  bool overfull_ = false;    // a value did not fit into the answer
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept
 };
@@ -387,7 +392,8 @@ absl::StatusOr<BatchResult> Execute(
     WR_ASSIGN_OR_RETURN(OpResult done, execution.Do(op));
     result.results.push_back(std::move(done));
     execution.Account(op.key);
-    if (execution.written() > kMostWrittenBytes && batch.format >= 3) {
+    if ((execution.written() > kMostWrittenBytes && batch.format >= 3) ||
+        (execution.overfull() && batch.format >= 4)) {
       return BatchResult{.failed = {}, .results = {}, .too_large = true};
     }
   }

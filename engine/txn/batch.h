@@ -113,8 +113,8 @@ struct Op {
   std::int64_t number = 0;  // kAdd, kAddField, kPutPart
   When when = When::kAlways;
   // Also returns the old value, as kGet does. If the old value is too long for
-  // the answer, the operation is not executed, because that value would be
-  // lost.
+  // the answer, the batch is not executed, because that value would be lost.
+  // Before format 4, only this operation is not executed.
   bool returns = false;
   // Only for a kPut without conditions. The result does not describe the old
   // value, so a replica need not read it.
@@ -165,7 +165,8 @@ struct OpResult {
 struct BatchResult {
   std::optional<std::size_t> failed;  // the first expectation that did not hold
   std::vector<OpResult> results;      // one per operation; none if `failed`
-  // Not encoded. True if nothing was executed, because of kMostWrittenBytes.
+  // Not encoded. True if nothing was executed, because of kMostWrittenBytes or
+  // kMostReturnedBytes.
   bool too_large = false;
   bool operator==(const BatchResult&) const = default;
 };

@@ -178,7 +178,10 @@ class Cluster final : public FaultTarget,
   }
   const std::vector<NodeId>& Clients() const override { return client_ids_; }
   std::vector<NodeId> Zone(Slice name) const override;
-  NodeId Leader() const override { return watches_.front()->leader(); }
+  // The links of the scenario are resolved before any group exists.
+  NodeId Leader() const override {
+    return watches_.empty() ? kNoNode : watches_.front()->leader();
+  }
   std::vector<NodeId> Leaders() const override;
   NodeId FormerLeader() const override {
     return watches_.front()->former_leader();

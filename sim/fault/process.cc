@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "sim/fault/injector.h"
@@ -136,7 +137,7 @@ class DeathInjector : public Injector {
   }
   // How many nodes were already down, and are still down because of this fault.
   std::uint64_t Prolonged() const {
-    return std::uint64_t(std::ranges::count_if(already_down_, [&](NodeId node) {
+    return std::uint64_t(absl::c_count_if(already_down_, [&](NodeId node) {
       const NodeFaults& faults = context_.FaultsOn(node);
       return IsOldestDeath(faults) && faults.oldest_death_ended < now();
     }));

@@ -115,6 +115,18 @@ class GroupsTest(unittest.TestCase):
             self.assertIn("too large", str(client.ask("EXEC")))
         self.assertEqual(client.ask("MGET", "a0", "b", "z"), [None] * 3)
 
+    def test_a_transaction_that_cannot_return_its_values_deletes_nothing(self):
+        client = self.connect()
+        for key in ("a", "b", "z"):
+            client.ask("SET", key, "x" * 600_000)
+        for last in ("b", "z"):  # in one group, and in two
+            for words in ("MULTI", "MGET a b", f"DEL a {last}"):
+                client.ask(*words.split())
+            self.assertIn("too large", str(client.ask("EXEC")))
+        self.assertEqual(client.ask("EXISTS", "a", "b", "z"), 3)
+        client.socket.sendall(b"GETEX a EX 99\r\nGETEX b EX 99\r\n")
+        self.assertEqual([len(client.take()) for _ in "ab"], [600_000] * 2)
+
     def test_a_pipeline_may_write_more_than_a_transaction(self):
         client = self.connect()
         client.socket.sendall("".join(f"SETRANGE a{i} 1048575 x\r\n"

@@ -159,8 +159,9 @@ std::string BrokenPromise(const sim::Scenario& scenario,
   sim::Scenario judged = scenario;
   judged.expect = {};
   const sim::Verdict verdict = Judge(judged, result);
-  const sim::Violation* const failing = verdict.failing();
-  if (failing == nullptr || !absl::StartsWith(failing->id, "safety/")) return "";
+  const auto* const failing = verdict.failing();
+  if (failing == nullptr || !absl::StartsWith(failing->id, "safety/"))
+    return "";
   return absl::StrCat(failing->id, ": ", failing->summary);
 }
 

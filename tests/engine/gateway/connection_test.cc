@@ -110,6 +110,14 @@ TEST(Flush, SaysIfItHasDeletedOnlySomeKeys) {
   }
 }
 
+TEST(Flush, AWrongArgumentDeletesNothing) {
+  FakeClient client;
+  client.Ask({"SET", "a", "1"});
+  EXPECT_EQ(client.Ask({"FLUSHDB", "3"}), "-ERR syntax error\r\n");
+  EXPECT_EQ(client.Ask({"EXISTS", "a"}), ":1\r\n");
+  EXPECT_EQ(client.Ask({"FLUSHALL", "async"}), "+OK\r\n");
+}
+
 TEST(SlowLog, KeepsWhatTookLong) {
   FakeClient client;
   client.connection.Feed(Encode({"SET", "k", std::string(200, 'x')}));
@@ -339,6 +347,8 @@ TEST(Request, PartsOfValuesAndHowTheyAreStored) {
   EXPECT_TRUE(absl::StrContains(client.Ask({"OBJECT", "FREQ", "k"}),
                                 "it offers ENCODING"));
   client.Ask({"HSET", "h", "name", "x", "other", "y"});
+  EXPECT_EQ(client.Ask({"HSCAN", "h", "0", "NOVALUES"}),
+            "-ERR syntax error\r\n");
   EXPECT_EQ(client.Ask({"HSCAN", "h", "0", "MATCH", "n*"}),
             "*2\r\n$1\r\n0\r\n*2\r\n$4\r\nname\r\n$1\r\nx\r\n");
   EXPECT_EQ(client.Ask({"HSTRLEN", "h", "name"}), ":1\r\n");
@@ -445,6 +455,8 @@ TEST(Levels, EachConnectionChoosesItsOwn) {
   EXPECT_EQ(client.cluster.read_level.bound, 50 * kMillisecond);
   client.Ask({"INCR", "k"});
   EXPECT_EQ(client.cluster.write_level.copies, 2u);
+  client.Ask({"RENAME", "missing", "other"});  // a write reads new data
+  EXPECT_EQ(client.cluster.read_level.kind, ReadLevelKind::kStrong);
   // A command that is refused changes nothing.
   EXPECT_EQ(client.Ask({"LEVELS", "READ", "session", "WRITE", "quorum"}),
             "-ERR level 'quorum' is not offered; the levels are: k(2) all\r\n");

@@ -136,7 +136,8 @@ TEST(Batch, AnOperationThatDoesNotFitFailsAlone) {
                Make(Op::Kind::kAdd, 4, "most", "", 1),
                Make(Op::Kind::kAppend, 5, "long", "y"),
                Make(Op::Kind::kGet, 6, "long"), Make(Op::Kind::kGet, 7, "text"),
-               Make(Op::Kind::kPut, 8, "new", "v")}});
+               Make(Op::Kind::kPut, 8, "new", "v")},
+       .format = 3});  // later formats refuse a batch that returns too much
   const std::vector<Status> wanted = {Status::kNotANumber, Status::kNotANumber,
                                       Status::kOverflow,   Status::kTooLong,
                                       Status::kDone,       Status::kTooLong,
@@ -155,8 +156,11 @@ TEST(Batch, AValueThatCannotBeReturnedIsNotLost) {
   std::vector<Op> ops = {Make(Op::Kind::kDelete, 3, "a"),
                          Make(Op::Kind::kDelete, 4, "b")};
   for (Op& op : ops) op.returns = true;
+  EXPECT_TRUE(Executor{&store}({.expects = {}, .ops = ops}).too_large);
+  EXPECT_TRUE(store["a"].value.has_value());
+  // Format 3 executes the other operations.
   const BatchResult result =
-      Executor{&store}({.expects = {}, .ops = std::move(ops)});
+      Executor{&store}({.expects = {}, .ops = std::move(ops), .format = 3});
   EXPECT_EQ(result.results[0].status, Status::kDone);
   EXPECT_FALSE(store["a"].value.has_value());
   EXPECT_EQ(result.results[1].status, Status::kTooLong);
