@@ -10,7 +10,7 @@
 //       (engine/txn/pin.h). A transaction may have more than 16 groups. A large
 //       result of a session has its own record (engine/session/session_table.h)
 //   4   a batch that would return more than kMostReturnedBytes is refused as a
-//       whole. A group that refuses its part of a transaction says so
+//       whole
 //
 // While a cluster is upgraded, some nodes run the old program and others the
 // new one, and all of them must execute every entry of the log alike. So the

@@ -252,15 +252,11 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
       break;
   }
   Collect(run);
-  if (run.result.batch.failed) return Answer(run, Fate::kOk);
-  for (const auto& [group, part] : run.coordinator->results()) {
-    if (!part.failed) continue;
-    run.result.reason = Outcome::kUnsupported;  // the part was too large
-    return Answer(run, Fate::kFailed);
-  }
-  // A leader has ended the transaction, because it believed that this client
-  // was dead.
-  BeginAnew(id, run, Outcome::kUnavailable);
+  // If no expectation failed, a leader has ended the transaction, because it
+  // believed that this client was dead.
+  if (!run.result.batch.failed)
+    return BeginAnew(id, run, Outcome::kUnavailable);
+  Answer(run, Fate::kOk);
 }
 
 // Puts the answers of the groups into the order of the batch.

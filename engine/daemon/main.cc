@@ -73,6 +73,11 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
   return absl::InvalidArgumentError(absl::StrCat(path, ": cannot be read"));
 }
 
+constexpr char kReplaceFolder[] =
+    "move the folder to OLD and run `wringer deploy up`, or `wringerd format "
+    "--data FOLDER --node NUMBER --like OLD --config OLD/node.toml --lost`. "
+    "The node then copies the data from the others";
+
 // Reads the options in a file. An error message includes the location.
 absl::Status ReadOptions(const std::string& path, NodeFile* file) {
   WR_ASSIGN_OR_RETURN(const std::string text, ReadText(path));
@@ -202,8 +207,8 @@ absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
   } else if (!witness) {
     return absl::FailedPreconditionError(absl::StrCat(
         line.data,
-        " belongs to a witness and has no data. Keep it the witness, or "
-        "replace the folder by an empty one (`wringerd format --lost`)"));
+        " belongs to a witness and has no data. Keep it the witness, or ",
+        kReplaceFolder));
   }
   if (!witness || line.to.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -243,11 +248,10 @@ void StartAgain(char** words, const Process& process) {
   if (process.uptime() > kForgiveAfter) restarts = 0;
   if (process.again() == Process::Again::kDamage) ++restarts;
   if (restarts > kMostRestarts) {
-    std::fputs(
-        "wringerd: restarts did not repair the data. Check the disk, then "
-        "replace the folder by an empty one (`wringerd format --lost`): the "
-        "node copies the data from the others\n",
-        stderr);
+    std::fprintf(
+        stderr,
+        "wringerd: restarts did not repair the data. Check the disk, then %s\n",
+        kReplaceFolder);
     return;
   }
   ::setenv(kRestarts, absl::StrCat(restarts).c_str(), /*replace=*/1);

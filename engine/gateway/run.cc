@@ -89,10 +89,10 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
               ? "; after LEVELS READ local, reads do not wait for locks"
               : "");
     case wire::Outcome::kUnsupported:
-      return "ERR not executed: too large, or not offered by this cluster; "
-             "during "
-             "an upgrade, new commands wait until all nodes run the new "
-             "version";
+      return "ERR not executed: too large (a transaction that writes may read "
+             "1 MiB of values and write 64 MiB), or not offered by this "
+             "cluster; during an upgrade, new commands wait until all nodes "
+             "run the new version";
     default:
       return absl::StrCat("TRYAGAIN not executed: no leader for ", waited);
   }

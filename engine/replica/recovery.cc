@@ -92,6 +92,7 @@ absl::Status CheckJournalExists(env::FileSystem* files,
   const auto names = files->List(folder);
   if (names.ok()) {
     for (const std::string& name : *names) {
+      if (options.engine == "sqlite" && name != "sqlite.db") continue;
       WR_ASSIGN_OR_RETURN(const env::FileStat file,
                           files->Stat(absl::StrCat(folder, "/", name)));
       if (file.size > 0) return absl::OkStatus();

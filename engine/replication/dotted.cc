@@ -240,6 +240,10 @@ Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
   return Made(next.version, dots);
 }
 
+bool IsCounterOrSet(const std::string& value) {
+  return KindOf(value) != Kind::kRegister;
+}
+
 std::optional<txn::Op> ChangeIn(Slice batch) {
   using Kind = txn::Op::Kind;
   txn::Batch decoded;

@@ -40,6 +40,8 @@ namespace wringer::replication {
 Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
                     bool typed);
 
+bool IsCounterOrSet(const std::string& value);
+
 // If the encoded batch is a single change of a counter or a set, returns that
 // operation:
 //   kAdd         adds to a counter

@@ -97,9 +97,6 @@ absl::StatusOr<StepResult> Participant::Prepare(
                    [&record](Slice key, const Version& version) {
                      record.writes.push_back({std::string(key), version});
                    }));
-  if (result.too_large && step.part.format >= 4) {
-    result.failed = step.part.expects.size();
-  }
   if (result.failed.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }

@@ -58,8 +58,7 @@ struct StepResult {
     kLocked = 2,  // no, because another transaction has locked a key
   };
   Vote vote = Vote::kYes;
-  // kPrepare: the results of the part, or the expectation that failed. If the
-  // part was too large, `failed` is the number of its expectations.
+  // kPrepare: the results of the part, or the expectation that failed.
   BatchResult result{};
   bool operator==(const StepResult&) const = default;
 };

@@ -172,7 +172,18 @@ bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
 void FaultDriver::Occurred(std::size_t index, NodeId node) {
   Fault& fault = faults_[index];
   if (healed_ || fault.state != State::kArmed) return;
-  if (!Matches(fault.spec.trigger, node)) return;
+  const FaultTrigger& trigger = fault.spec.trigger;
+  if (!Matches(trigger, node)) return;
+  // "leader" is that of the first group, so a fault that hits it does not wait
+  // for the elections of other groups.
+  const bool elected = trigger.kind == FaultTrigger::Kind::kRole
+                           ? trigger.role == Role::kLeader
+                           : trigger.kind == FaultTrigger::Kind::kEvent &&
+                                 trigger.event == FaultEvent::kLeaderChanged;
+  if (elected && !trigger.node && AimsAt(kNoNode, fault.spec) &&
+      node != cluster_->Leader()) {
+    return;
+  }
   ledger_.entries()[index].occurred = ++fault.seen;
   if (fault.seen < fault.spec.trigger.count) return;
   ScheduleFire(index, world_->now() + fault.spec.trigger.after);

@@ -671,7 +671,10 @@ void Runner::CollectFaults() {
     window.target = entry.target;
     window.effect = entry.effect.text;
     window.start_ns = entry.fired_at;
-    if (entry.ended_at >= 0) window.stop_ns = entry.ended_at;
+    // Delayed messages block their links after the fault has ended.
+    const Nanos longer =
+        entry.fault.kind == FaultKind::kLink ? entry.effect.lasted_longer : 0;
+    if (entry.ended_at >= 0) window.stop_ns = entry.ended_at + longer;
     window.effective = entry.verdict() == FaultVerdict::kEffective;
     result_.history.AddFault(std::move(window));
   }

@@ -169,14 +169,15 @@ void JudgeLatency(const LatencySpec& spec, const RunResult& result,
   AddLine("latency", std::move(text), held, verdict);
 }
 
-// From the first to the last call of the load; empty if there was none.
+// From the first call of the load to the last return; empty without calls.
 reports::Interval TimeOfCalls(const RunResult& result) {
   reports::Interval time{result.load_ended, 0};
   const auto add = [&](const auto& calls) {
     for (const auto& call : calls) {
       if (call.call_ns < 0 || call.call_ns >= result.load_ended) continue;
       time = {std::min(time.from_ns, call.call_ns),
-              std::max(time.to_ns, call.call_ns + 1)};
+              std::max(time.to_ns,
+                       std::min(call.return_ns, result.load_ended - 1) + 1)};
     }
   };
   add(result.history.ops());
@@ -185,7 +186,7 @@ reports::Interval TimeOfCalls(const RunResult& result) {
   return time;
 }
 
-// The load ends early if the clients have called all planned operations.
+// The load ends early if all planned operations have returned.
 Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
   const std::uint64_t planned =
       workload.operations.value_or(workload.script.size());
@@ -205,8 +206,10 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
   if (!matters) return;
   const Nanos start = TimeOfCalls(result).from_ns;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.verdict() != FaultVerdict::kEffective || entry.fired_at < 0 ||
-        entry.ended_at <= entry.fired_at || entry.ended_at > start) {
+    // A short fault is not the reason why the clients had to wait.
+    const bool is_long = 4 * (entry.ended_at - entry.fired_at) > start;
+    if (entry.verdict() != FaultVerdict::kEffective || !is_long ||
+        entry.ended_at > start) {
       continue;
     }
     return AddInconclusive(

@@ -280,8 +280,10 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
     txn.error = history_->InternName(ErrorText(result.reason));
   }
   // An update that failed while it read still counts as a failed write.
-  const bool updates = op.txn.amount != 0 || op.txn.writes != 0 ||
-                       op.txn.kind == ScriptKind::kLock;
+  const bool updates =
+      op.txn.kind == ScriptKind::kMulti
+          ? op.txn.writes != 0
+          : op.txn.amount != 0 || op.txn.kind == ScriptKind::kLock;
   if (result.fate == client::Fate::kFailed && updates && txn.ReadsOnly()) {
     if (txn.accesses.empty()) {
       txn.accesses.push_back({.key = history_->InternKey(op.txn.keys.front())});

@@ -111,7 +111,8 @@ bool QuorumReplicator::InScope(NodeId owner) const {
 // (dotted.h). If its own store does not have them, it asks so many owners that
 // one of them took part in each of these writes.
 std::size_t QuorumReplicator::ReadsBeforeWrite(const Operation& op) const {
-  if (q_.versions != VersionScheme::kMerge) return q_.r;
+  const bool merges = op.change || IsCounterOrSet(op.value.value);
+  if (q_.versions != VersionScheme::kMerge || !merges) return q_.r;
   std::size_t owners = 0;
   std::size_t others = 0;
   for (const NodeId owner : op.owners) {

@@ -202,6 +202,11 @@ void Raft::OnReadIndexRequest(NodeId from, const ReadIndexRequest& request,
          ready);
     return;
   }
+  // Rounds go to voters only, but a learner also needs the commit index.
+  const auto learner = progress_.find(from);
+  if (learner != progress_.end() && !voters().Includes(from)) {
+    Ship(from, learner->second, /*probe=*/true, ready);
+  }
   QueueRead({Ticket{0}, from, request.id, 0, commit_}, ready);
 }
 

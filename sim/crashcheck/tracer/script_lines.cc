@@ -15,6 +15,7 @@ namespace {
 // of the standard library, because users need the line in their own program.
 constexpr char kPython[] = R"py(
 import builtins
+import functools
 import io
 import os
 import sys
@@ -64,7 +65,7 @@ class Open:
 
 
 sys.addaudithook(note)
-builtins.open = io.open = Open()
+builtins.open = io.open = functools.update_wrapper(Open(), OPEN)
 
 # The system may have a module of this name, too.
 sys.path.remove(os.path.dirname(__file__))

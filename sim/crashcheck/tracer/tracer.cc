@@ -180,12 +180,6 @@ class Tracer {
     // Promises must be seen when they are printed, not when a buffer is full.
     if (printed_ != nullptr) {
       sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
-      // stdbuf preloads a library, which AddressSanitizer refuses by default.
-      sandbox.command = absl::StrCat(
-          "export ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS; "
-          "exec $(command -v stdbuf > /dev/null && echo stdbuf "
-          "-oL) /bin/sh -c ",
-          QuotedForShell(options_.command));
     }
     sandbox.output = options_.output;
     sandbox.filter = MakeSyscallFilter();

@@ -59,7 +59,8 @@ void CheckCount(const FaultSpec& fault, const std::string& path,
       absl::StrCat("fault \"", fault.id, "\" waits until \"",
                    fault.trigger.fault, "\" has happened ", fault.trigger.count,
                    " times, but a fault fires once"),
-      "leave the count out");
+      "leave the count out; it then follows each strike of a fault that "
+      "repeats");
 }
 
 bool NamesOutsider(const std::vector<Target>& targets) {

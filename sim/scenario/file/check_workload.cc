@@ -239,7 +239,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
 void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   const auto too_late = [&](Nanos at, const std::string& path) {
-    if (at < s.run.length || diagnostics->IsWritten("capsule")) return false;
+    if (at <= s.run.length || diagnostics->IsWritten("capsule")) return false;
     diagnostics->Warning(
         path,
         absl::StrCat("this never happens, because the load ends at ",

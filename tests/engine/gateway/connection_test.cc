@@ -342,7 +342,7 @@ TEST(Request, PartsOfValuesAndHowTheyAreStored) {
         << range;
   }
   EXPECT_EQ(client.Ask({"OBJECT", "ENCODING", "k"}), "$6\r\nembstr\r\n");
-  EXPECT_EQ(client.Ask({"OBJECT", "ENCODING", "no"}), "-ERR no such key\r\n");
+  EXPECT_EQ(client.Ask({"OBJECT", "ENCODING", "no"}), "$-1\r\n");
   EXPECT_EQ(client.Ask({"MEMORY", "USAGE", "k"}), ":33\r\n");
   EXPECT_TRUE(absl::StrContains(client.Ask({"OBJECT", "FREQ", "k"}),
                                 "it offers ENCODING"));

@@ -231,8 +231,10 @@ TEST(Faults, EveryBootRefusesAJournalThatWasLostBeforeTheFirstCheckpoint) {
     cluster.BootAll();
     auto files = sim::MakeFileSystem(&cluster.disk(id), &cluster.runtime(id));
     cluster.runtime(id).Spawn("remove", [&] {
-      const char* folder = engine == "sqlite" ? "/engine" : "/engine/journal";
-      EXPECT_TRUE(env::RemoveTree(files.get(), folder).ok());
+      const absl::Status removed =
+          engine == "sqlite" ? files->Remove("/engine/sqlite.db")
+                             : env::RemoveTree(files.get(), "/engine/journal");
+      EXPECT_TRUE(removed.ok());
     });
     cluster.Run(kSecond);
     files.reset();

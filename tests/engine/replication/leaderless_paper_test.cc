@@ -243,6 +243,7 @@ TEST_F(QuorumPaper, ANodeThatIsNoOwnerFindsItsOwnWritesBeforeItMerges) {
   options.quorum.r = options.quorum.w = 1;
   Boot(VersionScheme::kMerge, RepairRule::kNone, options);
   Submit write = Write();
+  write.request.command.value = "7";
   std::vector<std::pair<NodeId, ReadRequest>> asked;
   while (asked.size() != 2) {
     write.request.command.key += "k";
@@ -251,6 +252,10 @@ TEST_F(QuorumPaper, ANodeThatIsNoOwnerFindsItsOwnWritesBeforeItMerges) {
   const ReadReply nothing{asked[0].second.id, std::nullopt};
   EXPECT_TRUE(Said<WriteRequest>(Hear(2, nothing)).empty());
   EXPECT_EQ(Said<WriteRequest>(Hear(3, nothing)).size(), 2u);
+  // Any other value replaces what is there, so one answer is enough.
+  write.request.command.value = "text";
+  const ReadReply one{Said<ReadRequest>(Give(write)).at(0).second.id, {}};
+  EXPECT_EQ(Said<WriteRequest>(Hear(2, one)).size(), 2u);
 }
 
 // Attiya, Bar-Noy and Dolev: a reader stores the value that it will return at a

@@ -48,6 +48,30 @@ class Command(house.InScratch):
                           "--axis", "storage.engine=lsm", "--set", "run.length=6s")
         self.assertIn("the disks were full", "".join(data["cells"][0]["dead"].values()))
 
+    def one_run(self, case, *args):
+        _, data = compare(f"tests/testdata/cases/{case}.toml", "--seeds", "1",
+                          "--axis", "storage.engine=memory", *args)
+        return data, data["cells"][0]
+
+    def test_a_transaction_that_fails_while_it_reads_may_be_a_write(self):
+        _, cell = self.one_run("failed-transactions")
+        self.assertGreater(median(cell, "write_outage"), 2e9)
+        self.assertGreater(median(cell, "read_outage"), 1e9)
+
+    def test_a_region_without_answers_is_the_slowest(self):
+        _, cell = self.one_run("a-region-is-cut-off")
+        self.assertEqual(median(cell, "slowest_region"), 3e9)
+
+    def test_a_design_that_breaks_its_promise_is_refused(self):
+        data, _ = self.one_run("regular-keys-and-transactions")
+        self.assertIn("defects in 1 of 1 runs", data["refused"][0])
+
+    def test_a_year_needs_a_fixed_number_of_copies(self):
+        _, data = compare(self.tiny, "--seeds", "1", "--axis",
+                          "replication.primary_backup.degrade=shrink", "--a-year",
+                          "failures=4,repair=1h,disks=2%,rebuild=6h")
+        self.assertIn("goes on with fewer", data["years"][0])
+
     def test_a_cell_is_what_its_command_runs(self):
         _, data = compare(self.tiny, *self.AXIS)
         cell = data["cells"][1]

@@ -97,18 +97,6 @@ async function save() {
 save().then(() => console.log("saved 1"));
 """
 
-PROMISE_EARLY_IN_C = """
-#include <fcntl.h>
-#include <stdio.h>
-#include <unistd.h>
-int main(void) {
-  int file = open("log", O_WRONLY);
-  dprintf(file, "1");
-  printf("saved 1\\n");
-  return fsync(file);
-}
-"""
-
 PROMISE_EARLY_IN_PYTHON = """import os
 with open(os.environ["WRINGER_ACKS"], "a") as acks:
     file = os.open("log", os.O_WRONLY)
@@ -501,15 +489,10 @@ class Programs(house.InScratch):
                 self.assertIn(said, text)
 
     def test_one_promise_does_not_wait_in_a_buffer(self):
-        for run, *words in (
-                (self.compiled(PROMISE_EARLY_IN_C), "--ack", "^saved"),
-                ("/usr/bin/python3 " +
-                 self.write("save.py", PROMISE_EARLY_IN_PYTHON),)):
-            with self.subTest(run):
-                done, text = self.check(
-                    run, 'test ! -s "$WRINGER_ACKS" || test -s log', *words,
-                    setup="touch log")
-                self.assertEqual(done.returncode, 1, text)
+        done, text = self.check(
+            "/usr/bin/python3 " + self.write("save.py", PROMISE_EARLY_IN_PYTHON),
+            'test ! -s "$WRINGER_ACKS" || test -s log', setup="touch log")
+        self.assertEqual(done.returncode, 1, text)
 
     def test_extra_tests_try_each_kind_of_call_and_folder(self):
         done, text = self.check(

@@ -225,7 +225,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
   AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
   EXPECT_EQ(Why(), "the disk of n3 was slow");
   AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
-  EXPECT_EQ(Why(), "n1 computed slowly");
+  EXPECT_EQ(Why(), "n1 computed slowly; the disk of n3 was slow");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
