@@ -256,7 +256,8 @@ void Process::OnSignal(int signal) {
 
 void Process::OnTimer(std::uint64_t) {
   const Nanos now = world_->loop().Monotonic();
-  const bool busy = lanes_->outstanding() > 0 || clients_->unread() > 0 ||
+  const bool busy = shortcuts_->waiting() || lanes_->outstanding() > 0 ||
+                    clients_->unread() > 0 ||
                     (now < hand_over_until_ && LeadsAny());
   if (now < drain_until_ && busy) {
     world_->loop().ArmTimer(kDrainStep, this, 0);

@@ -85,7 +85,7 @@ void Connection::OnRead() {
 void Connection::Pump() {
   if (pumping_) return;
   pumping_ = true;
-  paused_ = false;
+  paused_ = paused_ && sink_->full();
   while (task_ == nullptr && !closing_ && !paused_) {
     if (!has_command_ && !TakeCommand()) break;
     if (!(skipped_ ? RefuseSkipped() : Begin())) break;
@@ -131,6 +131,7 @@ void Connection::OnTaskDone(const std::string& replies) {
   gateway_->stats.durations[std::size_t(work_)].Add(took, commands_);
   NoteSlow(took);
   sink_->output()->append(replies);
+  paused_ = sink_->full();
   Pump();
 }
 

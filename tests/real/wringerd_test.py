@@ -19,7 +19,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Node, wait_for  # noqa: E402
+from real_cluster import Client, Node, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -45,6 +45,21 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(node.cli("INCR", "n"), "42")
         self.assertEqual(node.cli("DBSIZE"), "2")
         self.assertEqual(node.end(signal.SIGTERM), 0)
+
+    def test_a_pipeline_is_finished_before_the_node_stops(self):
+        client = Client(self.node.port)
+        self.addCleanup(client.close)
+        client.socket.sendall(600 * b"SET k v\r\nGET k\r\n")
+        self.assertEqual(client.take(), "OK")
+        self.node.process.send_signal(signal.SIGTERM)
+        self.assertEqual([client.take() for _ in range(199)][-1], "v")
+
+    def test_a_client_may_send_a_long_pipeline_before_it_reads(self):
+        client = Client(self.node.port)
+        self.addCleanup(client.close)
+        text = "x" * 30_000
+        client.socket.sendall(1000 * f"ECHO {text}\r\n".encode())
+        self.assertEqual({client.take() for _ in range(1000)}, {text})
 
     def test_a_folder_belongs_to_one_process(self):
         second = subprocess.run([WRINGERD, "run", "--data", self.folder],

@@ -49,6 +49,8 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
                 client::Operation operation, OperationSink* sink) override {
     cluster_->SubmitTo(spread, group, std::move(operation), sink);
   }
+  // Whether operations wait for their batch to be sent.
+  bool waiting() const { return puts_ != nullptr || gets_ != nullptr; }
 
  private:
   class Joint;

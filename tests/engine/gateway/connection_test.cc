@@ -698,6 +698,17 @@ TEST(Limits, CommandsWaitWhileTheClientReadsNothing) {
   EXPECT_TRUE(client.closed);
 }
 
+TEST(Limits, AFinishedCommandStartsNoOtherWhileTheClientReadsNothing) {
+  FakeClient client;
+  client.connection.Feed("SET k v\r\nGET k\r\n");
+  client.reads = false;
+  client.cluster.Step();
+  EXPECT_EQ(client.cluster.waiting(), 0u);
+  client.reads = true;
+  client.connection.OnRead();
+  EXPECT_EQ(client.cluster.waiting(), 1u);
+}
+
 TEST(Limits, WatchedKeysCountAsMemoryOfTheConnection) {
   FakeClient client;
   const std::string key(1000, 'k');
