@@ -207,6 +207,7 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request_.write_level = operation.write_level;
   request_.read_level = operation.read_level;
   request_.token = token_;
+  if (WR_MUTANT(kClientForgetsToken)) request_.token.index = {};
   request_.attempt = request.attempts;
   request_.boot = request.boot = BootOf(request.target, operation.kind);
   body_.clear();
@@ -218,7 +219,10 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
                      .group = options_.group},
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
-  Rearm(seq, request, std::min(options_.attempt_timeout, Left(request)));
+  // A large write takes longer, and each retry would add it to the log again.
+  const auto timeouts = Nanos(1 + operation.value.size() / (256 << 10));
+  Rearm(seq, request,
+        std::min(timeouts * options_.attempt_timeout, Left(request)));
 }
 
 std::uint32_t Client::BootOf(NodeId node, OpKind kind) const {

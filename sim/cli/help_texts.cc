@@ -137,7 +137,9 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
     Out(absl::StrCat(zsh ? "autoload -U +X bashcompinit && bashcompinit\n" : "",
                      ForBash(top)));
   } else if (options.command.empty()) {
-    Out(top.help());
+    // top.help() would describe the command that was called: `help`.
+    Out(top.get_formatter()->make_help(&top, top.get_name(),
+                                       CLI::AppFormatMode::Normal));
   } else {
     const std::vector<const CLI::App*> commands = top.get_subcommands({});
     const auto command =

@@ -132,7 +132,8 @@ void AddShrink(CommandLine* line) {
       "shrink", "The smallest scenario that still fails in the same way",
       ShrinkScenario, options);
   AddChosenRun(app, options.get(), "A capsule or a scenario");
-  AddDuration(app, "--for", &options->real_ns, "Real time to spend (5min)");
+  AddDuration(app, "--for", &options->real_ns,
+              "Real time for shrinking (5min); probing takes up to 30s more");
   AddCount(app, "-j", &options->workers, "Workers (one per core)");
   app->add_option("-o", options->output, "Where to write the result");
   AddOff(app, "--no-probe", &options->probe,

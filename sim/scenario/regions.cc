@@ -78,6 +78,7 @@ const Topology* FindTopology(Slice name) {
 
 const Topology* TopologyOf(const Scenario& scenario) {
   const std::vector<LinkSpec>& all = scenario.network.links;
+  if (all.empty()) return nullptr;  // LinksOf is slow with many clients
   for (const Topology& topology : Topologies()) {
     const std::vector<LinkSpec> links = LinksOf(topology, scenario);
     if (!links.empty() && links.size() <= all.size() &&

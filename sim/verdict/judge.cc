@@ -96,6 +96,25 @@ std::optional<Nanos> StalenessBound(const Scenario& scenario,
   return read.staleness + 2 * kRates * read.staleness / 1'000'000;
 }
 
+// The session guarantees that must hold. Reads of the level `session` promise
+// two of them, as long as no committed log entry can be lost or undone. A Redis
+// client has a new session after each reconnect.
+SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
+  SessionGuarantees sessions = scenario.expect.sessions;
+  const WorkloadSpec& workload = scenario.workload;
+  const WriteLevelSpec& write = workload.levels.write;
+  const bool weak_writes =
+      AsksForMemory(write) || write.kind == WriteLevelSpec::Kind::kLocal;
+  if (workload.levels.read.kind == ReadLevelSpec::Kind::kSession &&
+      workload.through != ClientPath::kResp &&
+      DesignOf(scenario).facts().has_log && !weak_writes &&
+      (may & (kLin | kDur)) == 0 &&
+      scenario.expect.consistency != Consistency::kNone) {
+    sessions.read_your_writes = sessions.monotonic_reads = true;
+  }
+  return sessions;
+}
+
 // What the run must satisfy: what its scenario states, or else what its design
 // promises under the faults that had an effect.
 reports::CheckOptions Promises(const Scenario& scenario,
@@ -140,7 +159,7 @@ reports::CheckOptions Promises(const Scenario& scenario,
   if ((must_agree || agree) && result.history.final_state().at_rest) {
     promise(Check::kConvergence);
   }
-  const SessionGuarantees& s = expect.sessions;
+  const SessionGuarantees s = SessionsOf(scenario, may);
   const bool sessions = s.read_your_writes || s.monotonic_reads ||
                         s.monotonic_writes || s.writes_follow_reads;
   if (sessions) promise(Check::kSessions);
@@ -335,7 +354,7 @@ class Judgement {
   // Each session guarantee is promised separately. Checks are listed only if
   // they are promised, violated or inconclusive.
   void KeepAskedSessions() {
-    const SessionGuarantees& asked = scenario_.expect.sessions;
+    const SessionGuarantees asked = SessionsOf(scenario_, verdict_.may);
     const std::pair<const char*, bool> guarantees[] = {
         {"read-your-writes", asked.read_your_writes},
         {"monotonic-reads", asked.monotonic_reads},

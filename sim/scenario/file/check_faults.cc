@@ -116,6 +116,14 @@ bool NeedsLeader(const Target& target) {
           target.role == Role::kFollowers);
 }
 
+bool IsOneNode(const Target& target) {
+  constexpr Role kOne[] = {Role::kLeader, Role::kOldLeader, Role::kAny,
+                           Role::kConfigLeader};
+  return target.kind == Target::Kind::kNode ||
+         (target.kind == Target::Kind::kRole &&
+          absl::c_linear_search(kOne, target.role));
+}
+
 void CheckVictims(const Scenario& s, const FaultSpec& fault,
                   const std::string& path, DiagnosticsByPath* diagnostics) {
   CheckTargets(s, fault.nodes, path + ".node", diagnostics);
@@ -125,8 +133,10 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
   }
   CheckTargets(s, p.isolate, path + ".isolate", diagnostics);
   CheckTargets(s, p.except, path + ".except", diagnostics);
-  if (p.bridge) {
-    CheckTarget(s, *p.bridge, path + ".bridge", diagnostics);
+  if (p.bridge && CheckTarget(s, *p.bridge, path + ".bridge", diagnostics) &&
+      !IsOneNode(*p.bridge)) {
+    diagnostics->Error(path + ".bridge", "a bridge is one node",
+                       "name a node, \"leader\" or \"any\"");
   }
   CheckTargets(s, fault.link.between, path + ".between", diagnostics);
   for (const auto* ends : {&p.from, &fault.link.from}) {

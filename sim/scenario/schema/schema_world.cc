@@ -125,7 +125,8 @@ const Table& DiskTable() {
                   "flush",
                   "how long the device takes to make its cache durable; unset: "
                   "as `device` says",
-                  "\"3ms..5ms\""),
+                  "\"3ms..5ms\"")
+                  .Between(0, 60 * kSecond),
               Value<ChoiceCodec<FileSystemProfile>, &S::file_system>(
                   "file_system",
                   "which unsynced changes may survive a power loss"),

@@ -155,6 +155,7 @@ class Help(unittest.TestCase):
     def test_help_completion_and_man_page_come_from_the_same_options(self):
         self.assertEqual(wringer("help", "run").stdout,
                          wringer("run", "--help").stdout)
+        self.assertEqual(wringer("help").stdout, wringer("--help").stdout)
         self.assertIn("unknown command", wringer("help", "rum").stderr)
         script = wringer("help", "--completion", "bash").stdout + """
             COMP_WORDS=(wringer run --se) COMP_CWORD=2; _wringer
