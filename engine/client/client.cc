@@ -206,6 +206,12 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request_.command.time = operation.time;
   request_.write_level = operation.write_level;
   request_.read_level = operation.read_level;
+  // A shard may have left this group and come back. A replica that missed both
+  // moves would satisfy the token, but lacks the writes in between.
+  if (operation.read_level.kind == wire::ReadLevelKind::kSession &&
+      operation.since.value() > 1 && !moves_seen_.contains(operation.since)) {
+    request_.read_level = {.kind = wire::ReadLevelKind::kStrong};
+  }
   request_.token = token_;
   if (WR_MUTANT(kClientForgetsToken)) request_.token.index = {};
   request_.attempt = request.attempts;
@@ -220,9 +226,11 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
   // A large write takes longer, and each retry would add it to the log again.
-  const auto timeouts = Nanos(1 + operation.value.size() / (256 << 10));
-  Rearm(seq, request,
-        std::min(timeouts * options_.attempt_timeout, Left(request)));
+  // But there must be time left to ask other nodes.
+  const Nanos usual = options_.attempt_timeout;
+  const Nanos by_size = usual * Nanos(1 + operation.value.size() / (256 << 10));
+  const Nanos wait = std::max(usual, std::min(by_size, options_.deadline / 3));
+  Rearm(seq, request, std::min(wait, Left(request)));
 }
 
 std::uint32_t Client::BootOf(NodeId node, OpKind kind) const {
@@ -301,6 +309,11 @@ void Client::OnReply(NodeId from, ClientReply reply) {
   if (reply.outcome != Outcome::kOk) return OnRefused(it, from, reply);
   token_.index = std::max(token_.index, reply.token.index);
   token_.version = std::max(token_.version, reply.token.version);
+  if (request.operation.since.value() > 1 &&
+      reply.read_level.kind == wire::ReadLevelKind::kStrong &&
+      wire::IsRead(request.operation.kind)) {
+    moves_seen_.insert(request.operation.since);
+  }
   // A node that the caller chose may not be the leader, so its answer does not
   // tell which node leads.
   if (request.operation.node == kNoNode) {

@@ -27,6 +27,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -142,6 +143,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
+  // The epochs of those moves to this group that `token_` is known to cover.
+  std::set<ShardEpoch> moves_seen_;
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.
   std::map<NodeId, std::uint32_t> boots_;

@@ -81,7 +81,9 @@ class ClientServer::Link final : private posix::SocketUser,
     // Many clients send a whole pipeline before they read a reply. If the
     // server stopped reading too, both sides would wait.
     const std::size_t most =
-        full() ? options.all_bytes / 8 : options.waiting_bytes;
+        full() && server_->held_bytes() < options.all_bytes / 2
+            ? options.all_bytes / 8
+            : options.waiting_bytes;
     socket_.SetReading(!drained_ && connection_.waiting_bytes() <= most);
     const std::size_t now = connection_.held_bytes() + socket_.unsent();
     server_->OnHeld(std::exchange(held_, now), now);

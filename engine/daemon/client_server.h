@@ -23,9 +23,11 @@ struct ClientServerOptions {
   // Operators connect to admin.sock in this folder.
   std::string folder;
   std::size_t connections = 10'000;
-  // The server stops reading from a client while either limit is exceeded.
-  std::size_t waiting_bytes = 1 << 20;  // waiting commands
-  std::size_t unread_bytes = 1 << 20;   // unread replies
+  // The server stops reading from a client that has more waiting commands.
+  std::size_t waiting_bytes = 1 << 20;
+  // While a client has more unread replies, no command of it starts, but
+  // all_bytes / 8 of its commands may wait.
+  std::size_t unread_bytes = 1 << 20;
   // A client that has unread replies and reads nothing for this long is
   // disconnected.
   Nanos slow_for = 60 * kSecond;

@@ -60,7 +60,7 @@ class Connection final : private TaskOwner {
   // Size of received commands that wait for earlier ones. While it is large, do
   // not call Feed.
   std::size_t waiting_bytes() const {
-    return task_ != nullptr ? parser_.buffered() : 0;
+    return task_ != nullptr || paused_ ? parser_.buffered() : 0;
   }
 
   // Size of everything that the connection keeps in memory.

@@ -47,6 +47,15 @@ bool SurvivesPowerLosses(const Scenario& scenario) {
   return SyncsBeforeAck(scenario.wal) && SyncsItsStore(scenario.storage);
 }
 
+ClaimOracle::Levels ClaimedLevels(const Scenario& s) {
+  const Design& design = DesignOf(s);
+  const bool all_vote = design.facts().votes && s.cluster.groups == 1;
+  return {.quorum = design.CopiesOfQuorumWrites(s),
+          .all = all_vote ? design.CopiesOfAKey(s) : 0,
+          .as_asked = SyncsBeforeAck(s.wal) && !design.LowersCopies(s) &&
+                      AsksForSyncs(s.workload.levels.write)};
+}
+
 }  // namespace
 
 RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
@@ -128,8 +137,7 @@ void RunOracles::WatchReplicas() {
     Observe(&leader_logs_);
     Observe(&onces_);
     claims_ = std::make_unique<ClaimOracle>(
-        group_.nodes, DesignOf(scenario_).CopiesOfQuorumWrites(scenario_), this,
-        &findings_);
+        group_.nodes, ClaimedLevels(scenario_), this, &findings_);
     Observe(claims_.get());
     ObserveEvents(claims_.get());
     WatchAdmissions();

@@ -97,8 +97,7 @@ std::optional<Nanos> StalenessBound(const Scenario& scenario,
 }
 
 // The session guarantees that must hold. Reads of the level `session` promise
-// two of them, as long as no committed log entry can be lost or undone. A Redis
-// client has a new session after each reconnect.
+// two of them, as long as no committed log entry can be lost or undone.
 SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
   SessionGuarantees sessions = scenario.expect.sessions;
   const WorkloadSpec& workload = scenario.workload;
@@ -106,7 +105,6 @@ SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
   const bool weak_writes =
       AsksForMemory(write) || write.kind == WriteLevelSpec::Kind::kLocal;
   if (workload.levels.read.kind == ReadLevelSpec::Kind::kSession &&
-      workload.through != ClientPath::kResp &&
       DesignOf(scenario).facts().has_log && !weak_writes &&
       (may & (kLin | kDur)) == 0 &&
       scenario.expect.consistency != Consistency::kNone) {
@@ -375,6 +373,17 @@ class Judgement {
   void JudgeEngine() {
     for (const std::string& defect : result_.defects) {
       Add("engine/defect", defect);
+    }
+    // The checks would hold such a read only to the level of its answer.
+    const auto lowered = [](const auto& read) {
+      using reports::ReadLevel;
+      return read.read_asked >= ReadLevel::kLeader &&
+             read.read_given != ReadLevel::kNone &&
+             read.read_given < ReadLevel::kLeader;
+    };
+    if (absl::c_any_of(result_.history.ops(), lowered) ||
+        absl::c_any_of(result_.history.scans(), lowered)) {
+      Add("engine/defect", "a read was answered below the level it asked for");
     }
     for (const Finding& finding : result_.findings) {
       std::string id = absl::StrCat("safety/", finding.rule);

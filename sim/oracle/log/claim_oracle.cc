@@ -1,5 +1,7 @@
 #include "sim/oracle/log/claim_oracle.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -11,14 +13,24 @@ std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level) const {
     case WriteLevelKind::kCopies:
       return level.copies;
     case WriteLevelKind::kQuorum:
-      return quorum_;
+      return levels_.quorum;
+    case WriteLevelKind::kAll:
+      return levels_.all;
     default:
       return 0;
   }
 }
 
+void ClaimOracle::OnAppended(const replica::EntriesAppended& appended) {
+  HeldLogs::OnAppended(appended);
+  for (const replication::LogEntry& entry : *appended.entries) {
+    if (entry.kind == replication::EntryKind::kConfig) levels_.all = 0;
+  }
+}
+
 void ClaimOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  const std::size_t claimed = Claimed(answer.given);
+  const std::size_t claimed = std::max(
+      Claimed(answer.given), levels_.as_asked ? Claimed(answer.asked) : 0);
   if (claimed == 0) return;
   ++checked_;
   if (Copies(answer.position) >= claimed) return;

@@ -7,8 +7,8 @@
 // A replica counts if it ever held the entry (held_logs.h). A level that names
 // a number of copies is checked against that number. `quorum` is checked only
 // in designs that count copies for each write; with a consensus log it follows
-// from the commit rule. `all` is not checked, because its set of replicas
-// changes with the configuration.
+// from the commit rule. `all` is checked only until the members of the group
+// change. They also change when a replica has lost its disk.
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 
@@ -22,12 +22,18 @@ namespace wringer::sim {
 
 class ClaimOracle final : public HeldLogs, public WorldObserver {
  public:
-  // `quorum`: the number of copies that the level `quorum` means; 0: do not
-  // check that level.
-  ClaimOracle(std::vector<NodeId> replicas, std::size_t quorum,
+  struct Levels {
+    // The number of copies that these levels mean; 0: do not check the level.
+    std::size_t quorum = 0;
+    std::size_t all = 0;
+    // A write must reach the level that it asked for, whatever the reply says.
+    bool as_asked = false;
+  };
+  ClaimOracle(std::vector<NodeId> replicas, Levels levels,
               const ReplicaProbe* probe, FindingLog* log)
-      : HeldLogs(std::move(replicas), probe), quorum_(quorum), log_(log) {}
+      : HeldLogs(std::move(replicas), probe), levels_(levels), log_(log) {}
 
+  void OnAppended(const replica::EntriesAppended& appended) override;
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void AfterEvent(const EventRecord&) override {
     if (!doubtful_.empty()) CheckDoubtful();
@@ -43,7 +49,7 @@ class ClaimOracle final : public HeldLogs, public WorldObserver {
   void CheckDoubtful();
   std::size_t Claimed(const wire::WriteLevel& level) const;
 
-  const std::size_t quorum_;
+  Levels levels_;
   FindingLog* const log_;
   // Claims of the current event for which too few copies are known so far.
   std::vector<Claim> doubtful_;

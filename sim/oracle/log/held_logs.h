@@ -27,7 +27,7 @@ class HeldLogs : public Oracle {
   }
 
   // The replica has appended entries; they need not be durable yet.
-  void OnAppended(const replica::EntriesAppended& appended) final;
+  void OnAppended(const replica::EntriesAppended& appended) override;
   void OnPromise(const replica::PromisingMessageSent& sent) final {
     Held(sent.node, sent.promise->log);
   }

@@ -81,6 +81,19 @@ TEST_F(ClientTest, ARetryCarriesTheSameSequenceNumber) {
   EXPECT_NE(second.to, first.to);
 }
 
+TEST_F(ClientTest, ALargeWriteWaitsLongerButReachesAnotherNode) {
+  Start();
+  Operation large;
+  large.kind = OpKind::kPut;
+  large.value.assign(3 << 20, 'x');
+  client_->Submit(large);
+  const Sent first = Take();
+  Wait(options_.attempt_timeout);
+  EXPECT_TRUE(sent_.empty());
+  Wait(options_.deadline / 3);
+  EXPECT_NE(Take().to, first.to);
+}
+
 TEST_F(ClientTest, ARedirectIsFollowedAtOnceAndRemembered) {
   Start();
   Submit(7);

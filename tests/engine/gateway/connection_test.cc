@@ -242,6 +242,9 @@ TEST_F(LongReply, IsMadeAsFastAsTheClientReads) {
   }
   EXPECT_TRUE(client_.cluster.Step());
   expected.resize(expected.size() - value.size());
+  EXPECT_EQ(client_.replies, expected + "$-1\r\n");
+  client_.reads = true;
+  client_.connection.OnRead();
   EXPECT_EQ(client_.replies, expected + "$-1\r\n+PONG\r\n");
 }
 
@@ -703,6 +706,8 @@ TEST(Limits, AFinishedCommandStartsNoOtherWhileTheClientReadsNothing) {
   client.connection.Feed("SET k v\r\nGET k\r\n");
   client.reads = false;
   client.cluster.Step();
+  client.connection.Feed("PING\r\n");
+  EXPECT_GT(client.connection.waiting_bytes(), 0u);
   EXPECT_EQ(client.cluster.waiting(), 0u);
   client.reads = true;
   client.connection.OnRead();

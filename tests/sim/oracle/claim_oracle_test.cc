@@ -48,8 +48,22 @@ class ClaimOracleTest : public testing::Test, public FakeProbe {
   World world_;
   FindingLog log_;
   std::map<NodeId, LogIndex> durable_;  // of the replicas that are up
-  ClaimOracle oracle_{{kN1, kN2, kN3}, 2, this, &log_};
+  ClaimOracle oracle_{{kN1, kN2, kN3}, {.quorum = 2}, this, &log_};
 };
+
+TEST_F(ClaimOracleTest, AWriteMustReachTheLevelThatItAskedFor) {
+  durable_ = {{kN1, LogIndex(5)}, {kN2, LogIndex(5)}};
+  ClaimOracle strict({kN1, kN2, kN3}, {.all = 3, .as_asked = true}, this,
+                     &log_);
+  strict.OnWriteAnswered({.node = kN1,
+                          .key = "k",
+                          .version = {},
+                          .position = {Term(1), LogIndex(5)},
+                          .asked = {WriteLevelKind::kAll, 0},
+                          .given = {WriteLevelKind::kCopies, 2}});
+  strict.AfterEvent({});
+  EXPECT_EQ(Rule(), "claim");
+}
 
 TEST_F(ClaimOracleTest, ANumberOfCopiesIsChecked) {
   Promises(kN1, 5);

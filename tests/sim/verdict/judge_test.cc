@@ -65,6 +65,13 @@ TEST_F(JudgeTest, AFaultExcusesNothingThatWasSeenBeforeIt) {
   EXPECT_EQ(verdict.excused_from, 100 * kMillisecond);
 }
 
+TEST_F(JudgeTest, AStrongReadMustNotBeAnsweredAsALocalOne) {
+  const OpIndex read = s_.Get("x", reports::kInitialTag, 50, 51);
+  s_[read].read_asked = reports::ReadLevel::kStrong;
+  s_[read].read_given = reports::ReadLevel::kLocal;
+  EXPECT_EQ(Judged().id(), "engine/defect");
+}
+
 TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
   // Transaction 2 is still running at the crash. The last one reads its write,
   // and replaces either that version or the same version as transaction 1.
