@@ -23,11 +23,13 @@ trap 'rm -rf "$folder"' EXIT
 # Sets `events` and `instructions` to those of a run of scenario $1 for $2.
 count() {
   local code=0
-  valgrind --tool=callgrind --callgrind-out-file=/dev/null "$wringer" run "$1" \
+  # Not callgrind: it can abort if the timer of the wall limit interrupts a fiber.
+  valgrind --tool=cachegrind --cache-sim=no --cachegrind-out-file=/dev/null \
+    "$wringer" run "$1" \
     --no-keep --json --set run.length="$2" --set run.limits.wall=1h \
     >"$folder/report" 2>"$folder/log" || code=$?
   events=$(sed -n 's/.*"events":\([0-9]*\).*/\1/p' "$folder/report")
-  instructions=$(awk '/Collected :/ {print $4}' "$folder/log")
+  instructions=$(awk '/I +refs:/ {gsub(",", ""); print $4}' "$folder/log")
   if [[ $code != 0 || -z $events || -z $instructions ]]; then
     echo "$1 for $2 ended with exit code $code:"
     tail -n 20 "$folder/log"
