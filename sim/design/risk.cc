@@ -156,7 +156,8 @@ std::string RiskText(const Risk& risk) {
   } else if ((stale & ~loses) != 0) {
     parts.push_back(absl::StrCat("may return old values ", WhenText(stale)));
   }
-  if (risk.one_stops) parts.push_back("stops writing while one node is down");
+  if (risk.one_stops)
+    parts.push_back("may stop writing while one node is down");
   return absl::StrJoin(parts, ", and ");
 }
 

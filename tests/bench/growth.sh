@@ -5,7 +5,7 @@
 #   growth.sh LIMIT WRINGER SCENARIO
 #   growth.sh LIMIT WRINGER SMALL LARGE
 #
-# Each scenario is run under callgrind at two lengths; the difference of the
+# Each scenario is run under cachegrind at two lengths; the difference of the
 # instructions is divided by that of the events, so that start-up drops out.
 # The runs of the large one are shorter, because it has more events. Exit: 0 if
 # the figure or the ratio is at or under LIMIT, 1 above or without valgrind.

@@ -132,13 +132,14 @@ TEST(Risk, QuorumsThatDoNotOverlapAreAlwaysNamed) {
 TEST(Risk, LevelsOfTheClientsCount) {
   Scenario scenario;
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kLocal;
-  EXPECT_EQ(RiskText(RiskOf(scenario)),
-            "may lose acknowledged writes after any kind of fault, and stops "
-            "writing while one node is down");
+  EXPECT_EQ(
+      RiskText(RiskOf(scenario)),
+      "may lose acknowledged writes after any kind of fault, and may stop "
+      "writing while one node is down");
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kDefault;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kLocal;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
-            "may return old values even without a fault, and stops writing "
+            "may return old values even without a fault, and may stop writing "
             "while one node is down");
 }
 
@@ -171,7 +172,7 @@ std::vector<Row> PrimaryBackups() {
     return [rule](Scenario* s) { s->replication.primary_backup.ack = rule; };
   };
   return {
-      {"sync", ack(AckRule::kSync), "stops writing while one node is down"},
+      {"sync", ack(AckRule::kSync), "may stop writing while one node is down"},
       {"async", ack(AckRule::kAsync),
        "may lose acknowledged writes after any kind of fault"},
       {"semi-sync that goes on alone",
@@ -199,13 +200,13 @@ std::vector<Row> PrimaryBackups() {
          s->replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
        },
        "may lose acknowledged writes after a power loss or the loss of a disk, "
-       "and stops writing while one node is down"},
+       "and may stop writing while one node is down"},
       {"reads at a primary that may be a former one",
        [](Scenario* s) {
          s->workload.levels.read.kind = ReadLevelSpec::Kind::kLeader;
        },
        "may return old values after a network partition or a wrong clock, and "
-       "stops writing while one node is down"},
+       "may stop writing while one node is down"},
   };
 }
 
