@@ -85,7 +85,7 @@ class Design {
   virtual std::uint32_t CopiesWhenAcknowledged(const Scenario& /*s*/) const {
     return 1;
   }
-  // Whether it usually has more copies than that, and fewer only after faults.
+  // Whether the design acknowledges writes with fewer copies after a fault.
   virtual bool LowersCopies(const Scenario& /*s*/) const { return false; }
   // The node that votes and keeps no data; 0: there is none.
   virtual NodeId WitnessOf(const Scenario& /*s*/) const { return kNoNode; }

@@ -417,8 +417,8 @@ class PrimaryBackup final : public Design {
     return s.cluster.nodes;
   }
 
-  // Unless writes block, the primary may continue without backups, whatever the
-  // write level.
+  // With `degrade` other than "block", the primary acknowledges writes without
+  // its absent backups. It does so at every write level.
   bool LowersCopies(const Scenario& s) const override {
     return OptionsOf(s).ack != AckRule::kAsync &&
            OptionsOf(s).degrade != DegradeRule::kBlock;

@@ -26,7 +26,8 @@ class ClaimOracle final : public HeldLogs, public WorldObserver {
     // The number of copies that these levels mean; 0: do not check the level.
     std::size_t quorum = 0;
     std::size_t all = 0;
-    // A write must reach the level that it asked for, whatever the reply says.
+    // True: also check the level that the client asked for, because this
+    // design must not answer with a lower one.
     bool as_asked = false;
   };
   ClaimOracle(std::vector<NodeId> replicas, Levels levels,
