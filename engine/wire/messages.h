@@ -137,6 +137,8 @@ std::string WithTime(Slice command, std::int64_t time);
 inline OpId ExpiredTag(OpId value) {
   return OpId(value.value() | std::uint64_t{1} << 63);
 }
+// The inverse of ExpiredTag. Returns all other tags unchanged.
+inline OpId TagBeforeExpiry(OpId tag) { return OpId(tag.value() << 1 >> 1); }
 
 struct ClientRequest {
   Command command;

@@ -221,6 +221,7 @@ struct TxnAccess {
   std::uint32_t key = 0;  // KeyId
   bool reads = false;
   bool writes = false;
+  bool expired = false;    // reads: `seen` had expired, so there was no value
   std::uint64_t seen = 0;  // reads: tag of the version; 0: never written
   // Writes of a committed transaction: the tag of the previous version.
   std::uint64_t replaced = 0;
@@ -246,6 +247,7 @@ struct Transaction {
   // Set if the transaction read every key of a set whose sum never changes. The
   // numbers that it read must then add up to this value.
   std::optional<std::int64_t> expected_sum{};
+  std::int64_t ttl_ns = 0;  // time to live of the values it writes; 0: none
 
   // False if the transaction tried to write, even if it failed.
   bool ReadsOnly() const {

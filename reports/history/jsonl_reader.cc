@@ -286,11 +286,13 @@ class Reader {
     if (const auto sum = fields->Ns("sum", false, kNeverNs); sum != kNeverNs) {
       txn.expected_sum = sum;
     }
+    txn.ttl_ns = fields->Ns("ttl", false, 0);
     Each(fields, "keys", [&](Fields* key) {
       TxnAccess& access = txn.accesses.emplace_back();
       access.key = Key(key);
       access.reads = key->Take("saw") != nullptr;
       if (access.reads) access.seen = key->Uint("saw", kAny64);
+      access.expired = key->Bool("expired", false, false);
       access.number = key->Ns("number", false, 0);
       access.writes = key->Take("replaced") != nullptr;
       if (access.writes) access.replaced = key->Uint("replaced", kAny64);

@@ -143,11 +143,13 @@ class LineWriter {
     json_.Field("groups", std::uint64_t{txn.groups});
     json_.Field("attempts", std::uint64_t{txn.attempts});
     if (txn.expected_sum) json_.Field("sum", *txn.expected_sum);
+    if (txn.ttl_ns != 0) json_.Field("ttl", txn.ttl_ns);
     json_.Key("keys").Array();
     for (const TxnAccess& access : txn.accesses) {
       json_.Object();
       KeyField(access.key);
       if (access.reads) json_.Field("saw", access.seen);
+      if (access.expired) json_.Field("expired", true);
       if (access.number != 0) json_.Field("number", access.number);
       if (access.writes) json_.Field("replaced", access.replaced);
       json_.End();

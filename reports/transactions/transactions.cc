@@ -41,7 +41,8 @@ std::string TransactionText(const History& history, const Transaction& txn,
     if (!all && !meant) continue;
     const std::string key = KeyText(history, access.key);
     if (access.reads) {
-      reads.push_back(absl::StrCat(key, " = ", VersionText(access.seen)));
+      reads.push_back(absl::StrCat(key, " = ", VersionText(access.seen),
+                                   access.expired ? " (expired)" : ""));
     }
     if (access.writes) writes.push_back(key);
   }

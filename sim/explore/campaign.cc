@@ -248,7 +248,7 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
   RunRecord record = Blank(*plan_.At(result.job));
   record.verdict = RunVerdict::kFailed;
   record.real_ns = result.real_ns;
-  const Death death = DeathOf(result);
+  const WorkerFailure death = DeathOf(result);
   record.violation = death.signature.violation;
   record.rule = death.signature.rule;
   record.fingerprint = FingerprintOf(death.signature);

@@ -52,8 +52,8 @@ std::string CrashRule(Slice last_words) {
   return absl::StrCat(file, " ", words.substr(0, words.find(": ")));
 }
 
-Death DeathOf(const JobResult& result) {
-  Death death;
+WorkerFailure DeathOf(const JobResult& result) {
+  WorkerFailure death;
   if (result.fate == JobFate::kHung) {
     death.signature.violation = "engine/hang";
     death.summary = absl::StrCat("no answer after ", result.real_ns / 1'000'000,

@@ -33,11 +33,11 @@ std::string FingerprintOf(const FailureSignature& signature);
 std::string CrashRule(Slice last_words);
 
 // The failure of a worker that crashed, hung or used too much memory.
-struct Death {
+struct WorkerFailure {
   FailureSignature signature;
   std::string summary;  // one line
 };
-Death DeathOf(const JobResult& result);
+WorkerFailure DeathOf(const JobResult& result);
 
 }  // namespace wringer::sim
 

@@ -569,6 +569,9 @@ void Runner::AskQuery() {
 }
 
 void Runner::LastLook() {
+  if (scenario_.workload.ttl > 0 && result_.converged_after) {
+    RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
+  }
   result_.refusing = core_->Refusing();
   const std::vector<const SimNode*> core = core_->Core();
   // If the core agrees, it answers reads, even if a node with a damaged disk

@@ -95,6 +95,23 @@ Nanos RepairTimeOf(const Scenario& scenario) {
                   DesignOf(scenario).RepairTime(scenario));
 }
 
+Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
+  const ClockSpec& clocks = scenario.clocks;
+  // The range includes the true time, because checks compare clocks with it.
+  const Nanos rates = std::max<Nanos>(clocks.drift.high, 0) -
+                      std::min<Nanos>(clocks.drift.low, 0);
+  // Expiry times are rounded to milliseconds.
+  return clocks.offset.high - clocks.offset.low +
+         (elapsed / 1'000'000 + 1) * rates + kMillisecond;
+}
+
+Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed) {
+  // The leader looks at its clock, and repeats a deletion, once a second.
+  const Nanos wait =
+      scenario.workload.ttl + 2 * kSecond + RepairTimeOf(scenario);
+  return wait + WallClockSpread(scenario, elapsed + wait);
+}
+
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
   const WorkloadCounts& counts = cluster.recorder().counts();
   Backlog backlog{.executed = core.Progress(),

@@ -18,6 +18,13 @@ namespace wringer::sim {
 // attempt of a client.
 Nanos RepairTimeOf(const Scenario& scenario);
 
+// The most by which two wall clocks differ without faults, `elapsed` after the
+// world began.
+Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed);
+// How long a healed cluster may need until all values with a time to live are
+// deleted. `elapsed`: as above.
+Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed);
+
 // Counts of finished and pending work at one moment.
 struct Backlog {
   std::uint64_t executed = 0;  // log entries, by all replicas together

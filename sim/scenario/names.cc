@@ -190,11 +190,14 @@ const std::vector<Slice>& KnownViolations() {
        "safety/non-monotonic-read",  // a session goes back to an older value
        "safety/reordered-writes",    // writes seen in another order than made
        "safety/torn-scan",           // a scan shows several points in time
-       "safety/stale-scan",    // a scan misses an earlier acknowledged write
-       "safety/changed-sum",   // transfers made or lost money
-       "safety/stale-holder",  // a former holder of a lock had an effect
-       "safety/conflict",      // regions dropped a write that they must keep
-       "safety/divergence",    // replicas differ at the end
+       "safety/stale-scan",     // a scan misses an earlier acknowledged write
+       "safety/changed-sum",    // transfers made or lost money
+       "safety/early-expiry",   // a value expired before its time
+       "safety/revived-value",  // a value was read again after it had expired
+       "safety/no-expiry",      // a value outlived its time to live
+       "safety/stale-holder",   // a former holder of a lock had an effect
+       "safety/conflict",       // regions dropped a write that they must keep
+       "safety/divergence",     // replicas differ at the end
        "safety/late-convergence",  // replicas converged later than allowed
        "safety/promise",           // a node promised data that is not durable
        "safety/state",             // same log, but different data

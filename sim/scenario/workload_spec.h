@@ -189,6 +189,9 @@ struct WorkloadSpec {
   // If true, transactions write with an operation that exists only in the
   // newest format (engine/base/format.h), whenever it gives the same result.
   bool newest = false;
+  // The time to live of the values that half of the `multi` transactions write.
+  // 0: no value expires.
+  Nanos ttl = 0;
   MixSpec mix;
   PaceSpec pace;
   std::vector<LoadChange> changes;  // changes of the pace

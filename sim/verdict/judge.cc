@@ -15,6 +15,7 @@
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/expiry.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/service_level.h"
 #include "sim/verdict/serving.h"
@@ -195,8 +196,13 @@ class Judgement {
     verdict_.may = HazardsFelt(scenario_, result_);
     verdict_.checks = reports::CheckHistory(
         result_.history, Promises(scenario_, result_, verdict_.may));
-    reports::AddTransactionChecks(
-        result_.history, TxnLevelOf(scenario_, verdict_.may), &verdict_.checks);
+    const auto level = TxnLevelOf(scenario_, verdict_.may);
+    reports::AddTransactionChecks(result_.history, level, &verdict_.checks);
+    if (scenario_.workload.ttl > 0) {
+      verdict_.checks.push_back(
+          CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
+      verdict_.checks.back().promised = true;
+    }
     if (result_.lost_by_logs) {
       AddLostByLogs(result_.history, *result_.lost_by_logs, &verdict_.checks);
     }

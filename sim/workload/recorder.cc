@@ -237,7 +237,8 @@ void Recorder::TxnCalled(std::uint32_t client, const PlannedOp& op) {
   const std::size_t index =
       history_->CallTxn({.op_id = op.id.value(),
                          .client = client,
-                         .expected_sum = op.txn.expected_sum},
+                         .expected_sum = op.txn.expected_sum,
+                         .ttl_ns = op.txn.ttl},
                         Now());
   WR_CHECK(open_txns_.emplace(op.id.value(), index).second);
   ++counts_.called;
@@ -259,13 +260,14 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
     reports::TxnAccess& access = txn.accesses.emplace_back();
     access.key = history_->InternKey(op.txn.keys[i]);
     access.reads = result.fate == client::Fate::kOk;
-    access.seen = result.read[i].tag.value();
+    access.seen = wire::TagBeforeExpiry(result.read[i].tag).value();
+    access.expired = access.seen != result.read[i].tag.value();
     access.number = NumberIn(op.txn, result.read[i]);
     for (std::size_t j = 0; j < result.writes.size(); ++j) {
       if (result.writes[j].key != op.txn.keys[i]) continue;
       access.writes = true;
       if (j < result.replaced.size()) {
-        access.replaced = result.replaced[j].value();
+        access.replaced = wire::TagBeforeExpiry(result.replaced[j]).value();
       }
       // The answer may lack the result of a group, and so the replaced version.
       // It must be the version that was read, unless the isolation level is

@@ -95,6 +95,10 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   }
   planned.amount = draw.Between(1, 30);
   planned.writes = static_cast<std::uint32_t>(draw.Below(1 << count));
+  if (!transfer && spec_.ttl > 0) {
+    planned.ttl = draw.Below(2) == 0 ? spec_.ttl : 0;
+    planned.newest = false;  // kPutPart would keep the old expiry time
+  }
   return planned;
 }
 
@@ -135,6 +139,9 @@ std::vector<txn::Op> DecideWrites(const PlannedTxn& planned,
                       .op = id,
                       .key = planned.keys[i],
                       .value = std::move(value)});
+    if (planned.ttl == 0) return;
+    writes.back().kind = txn::Op::Kind::kPutUntil;
+    writes.back().end = {.time = planned.ttl / kMillisecond, .from_now = true};
   };
   if (planned.kind == ScriptKind::kMulti) {
     for (std::size_t i = 0; i < read.size(); ++i) {

@@ -4,7 +4,8 @@
 //             if the first has enough. One transfer in eight reads all accounts
 //             instead, as a transaction or with a snapshot query. The sum of
 //             all accounts never changes.
-//   multi     reads two to four keys, and writes some of them.
+//   multi     reads two to four keys, and writes some of them, perhaps with a
+//             time to live.
 //   pair      reads two registers. Then it adds to one of them, or subtracts
 //             from it if their sum is large enough. So the sum stays >= 0.
 //   lock      takes a lock, unless another client has it; the client's next
@@ -44,6 +45,7 @@ struct PlannedTxn {
   std::vector<std::string> keys{};
   std::int64_t amount = 0;   // transfer, pair; 0: only reads
   std::uint32_t writes = 0;  // multi: one bit for each key
+  Nanos ttl = 0;             // multi: of the values that it writes; 0: none
   // Set if the transaction reads all accounts: their expected sum.
   std::optional<std::int64_t> expected_sum{};
   bool by_query = false;  // reads all accounts with one snapshot query

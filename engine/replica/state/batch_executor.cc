@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "engine/base/coding.h"
-#include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/txn/batch.h"
@@ -183,11 +183,15 @@ absl::Status DeleteExpired(const wire::CommandView& command,
   BatchState state(engine, position, effects, delta);
   std::string record;
   for (const EndedValue& value : values) {
-    if (!locks.MayWrite(value.key)) continue;
+    if (!locks.MayWrite(value.key)) {
+      WR_MARK(kExpiryMetLock);
+      continue;
+    }
     MakeEndKey(value.end, value.key, &record);
     WR_ASSIGN_OR_RETURN(const txn::Version held, state.Read(value.key));
-    if (!held.value.has_value() || held.expires != value.end) {
-      // The value was replaced, or its shard has moved away.
+    if (!held.value.has_value() ||
+        (held.expires != value.end && !WR_PLANTED(kExpiryDeletesSuccessor))) {
+      WR_MARK(kExpiryOvertaken);
       effects->Delete(record);
     } else if (owned.Owns(value.key, command.epoch)) {
       state.Write(value.key, {.tag = wire::ExpiredTag(held.tag)});

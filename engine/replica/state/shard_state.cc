@@ -116,7 +116,7 @@ absl::Status ShardState::Import(const Change& change, LogPosition position,
                   .expires = record.expires},
                  stored);
     delta->Add(key, *stored);
-    if (record.expires == 0) continue;
+    if (record.expires == 0 || WR_PLANTED(kShardLosesExpiry)) continue;
     MakeEndKey(record.expires, record.key, &key);
     effects->Put(key, Slice());
   }

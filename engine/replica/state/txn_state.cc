@@ -28,7 +28,9 @@ absl::Status TxnState::Load(storage::StorageEngine* engine,
     }
     participant_.Load(TxnOfKey(it->key()), std::move(record));
   }
-  *first_end = it->Valid() && IsEndKey(it->key()) ? TimeOfEnd(it->key()) : 0;
+  const bool expires =
+      it->Valid() && IsEndKey(it->key()) && !WR_PLANTED(kExpiryLostAtBoot);
+  *first_end = expires ? TimeOfEnd(it->key()) : 0;
   return it->status();
 }
 

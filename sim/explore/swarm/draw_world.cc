@@ -59,7 +59,10 @@ void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                                         txn::Isolation::kReadCommitted};
   const txn::Isolation isolation = draw.Of(kWeaker);
   const std::uint32_t lock = draw.Count(5, 40);
+  const bool expires = draw.Percent(50);
+  const Nanos ttl = Nanos(draw.Doubling(4, 1024)) * kMillisecond;
   if (!on) return;
+  if (expires) workload->ttl = ttl;
   workload->mix.transfer = transfer;
   workload->mix.multi = multi;
   workload->mix.pair = pair;

@@ -45,6 +45,7 @@ void FitClients(Scenario* s) {
     workload.mix.merge = 0;
     workload.mix.transfer = 0;
     workload.mix.multi = 0;
+    workload.ttl = 0;
     workload.mix.pair = 0;
     workload.mix.lock = 0;
     workload.records = false;

@@ -14,6 +14,7 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   if (known_[place]) return;
   wire::CommandView command;
   if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
+  if (command.kind == wire::OpKind::kExpire) return;  // no client requested it
   Places& places = effects_[{command.client.value(), command.seq.value()}];
   for (const LineageOracle::Place earlier : places) {
     if (!lineage_->Follows(place, earlier)) continue;

@@ -97,6 +97,14 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.index_at", "an index has records only",
                        "set records = true");
   }
+  if (w.ttl > 0 && w.mix.multi == 0 && w.script.empty()) {
+    diagnostics->Error("workload.ttl", "only values of `multi` expire",
+                       "set mix.multi");
+  }
+  if (w.ttl % kMillisecond != 0) {
+    diagnostics->Error("workload.ttl", "a time to live counts milliseconds",
+                       "write a whole number of them");
+  }
   std::set<std::uint64_t> ids;
   for (std::size_t i = 0; i < w.script.size(); ++i) {
     const ScriptedOp& op = w.script[i];

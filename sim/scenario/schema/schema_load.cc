@@ -255,6 +255,10 @@ const Table& WorkloadTable() {
            "fencing", "what a lock protects refuses writes of earlier holders"),
        Value<FlagCodec, &S::newest>(
            "newest", "transactions use operations of the newest format"),
+       Value<DurationCodec, &S::ttl>(
+           "ttl",
+           "the values of half of the multi transactions expire after this "
+           "time; 0s: never"),
        Value<PaceCodec, &S::pace>("pace",
                                   "closed: next operation after a think "
                                   "time; open: arrivals at a rate",
