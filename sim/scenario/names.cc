@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/settings/enum_names.h"
@@ -199,15 +200,16 @@ const std::vector<Slice>& KnownViolations() {
        "safety/conflict",       // regions dropped a write that they must keep
        "safety/divergence",     // replicas differ at the end
        "safety/late-convergence",  // replicas converged later than allowed
-       "safety/promise",           // a node promised data that is not durable
-       "safety/state",             // same log, but different data
-       "safety/decision",          // one group committed what another aborted
-       "safety/log",               // committed entries differ
-       "safety/log-matching",      // one index and term, two entries
-       "safety/one-leader",        // two leaders of one term or epoch
-       "safety/election",          // a leader without a majority of valid votes
-       "safety/commit",            // committed, but an election could lose it
-       "safety/majority",          // committed, but never held by a majority
+       // Oracles find the violations from here to safety/recovery.
+       "safety/promise",       // a node promised data that is not durable
+       "safety/state",         // same log, but different data
+       "safety/decision",      // one group committed what another aborted
+       "safety/log",           // committed entries differ
+       "safety/log-matching",  // one index and term, two entries
+       "safety/one-leader",    // two leaders of one term or epoch
+       "safety/election",      // a leader without a majority of valid votes
+       "safety/commit",        // committed, but an election could lose it
+       "safety/majority",      // committed, but never held by a majority
        "safety/amnesia",       // a vote by a node that lost acknowledged data
        "safety/version",       // a version below one the coordinator knew
        "safety/fence",         // a deposed leader still acknowledges
@@ -242,13 +244,17 @@ const std::vector<Slice>& KnownViolations() {
        "liveness/unserved",    // nothing was answered long after the last fault
        "liveness/slow-convergence",  // replicas converged later than allowed
        "liveness/detector",          // healthy nodes stay suspected
-       "expectation/availability",
-       "expectation/latency",
-       "expectation/throughput",
-       "expectation/lag",
-       "expectation/space",
+       "expectation/availability", "expectation/latency",
+       "expectation/throughput", "expectation/lag", "expectation/space",
        "expectation/marks"});
   return kAll;
+}
+
+bool IsFoundByOracle(Slice violation) {
+  const std::vector<Slice>& all = KnownViolations();
+  const auto at = absl::c_find(all, violation);
+  return at >= absl::c_find(all, "safety/promise") &&
+         at <= absl::c_find(all, "safety/recovery");
 }
 
 std::optional<Target> ParseTarget(Slice text) {

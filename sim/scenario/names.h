@@ -15,6 +15,9 @@ namespace wringer::sim {
 
 // All valid values of `violation`: "safety/lost-ack" and others.
 const std::vector<Slice>& KnownViolations();
+// True if an oracle finds this violation. Oracles watch the nodes, so they need
+// no answers to clients.
+bool IsFoundByOracle(Slice violation);
 
 // "n3", "zone:east", "leader": as scenario files write a target.
 std::string TargetName(const Target& target);

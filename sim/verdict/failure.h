@@ -28,6 +28,11 @@ struct Failure {
   bool stuck = false;   // true if the cluster also failed to recover
   // True if the failure is that the cluster did not recover.
   bool liveness() const { return id.rfind("liveness/", 0) == 0; }
+  // True if the run missed a limit that its [expect] table states.
+  bool missed_limit() const {
+    return id.starts_with("expectation/") || id == "safety/late-convergence" ||
+           id == "liveness/slow-convergence";
+  }
   bool happened() const { return !id.empty(); }
 };
 

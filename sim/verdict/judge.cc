@@ -14,6 +14,7 @@
 #include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
+#include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expiry.h"
 #include "sim/verdict/losses.h"
@@ -740,6 +741,12 @@ class Judgement {
     const ExpectSpec& expect = scenario_.expect;
     if (!verdict_.violations.empty() || expect.violation) return;
     if (expect.converges || !expect.marks.empty() || Tested()) return;
+    // A shrunk regression has almost no load. It still tests its own rule, if
+    // that rule does not depend on answers.
+    if (const auto& old = scenario_.regression) {
+      const Slice id = old->violation;
+      if (IsFoundByOracle(id) || id == "liveness/detector") return;
+    }
     verdict_.untested = true;
     verdict_.lines.push_back({LineSign::kWarning, "checks",
                               "none of them had anything to check",

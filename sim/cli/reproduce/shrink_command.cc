@@ -82,7 +82,9 @@ class ShrinkSession {
     MakeProber();
     PrintTarget();
     sim::Shrinker shrinker(
-        prober_.get(), {.liveness = failure_.liveness()},
+        prober_.get(),
+        {.liveness = failure_.liveness(),
+         .faults_only = failure_.missed_limit()},
         [this](const sim::PassReport& report) { PrintPass(report); });
     shrinker_ = &shrinker;
     const sim::ShrinkResult shrunk = shrinker.RunFirst(starts_);
@@ -100,7 +102,7 @@ class ShrinkSession {
                       absl::StrCat("see whether `", ProgramName(),
                                    " verify` finds two equal runs"));
     }
-    if (shrunk.start > 0) PrintDrawn();
+    if (shrunk.start > 0 && !failure_.missed_limit()) PrintDrawn();
     return Finish(shrunk);
   }
 
@@ -259,7 +261,7 @@ int ShrinkSession::FindFailure() {
                             " is inconclusive: ", sim::WhyUndecided(verdict)));
       return kInconclusive;
     }
-    if (failure_.id == sim::kNotSeen) {
+    if (failure_.id == sim::kNotSeen || failure_.id == "expectation/marks") {
       return Complain(
           absl::StrCat("there is nothing to shrink: ", failure_.summary),
           "a violation can be shrunk, not its absence");
@@ -272,8 +274,10 @@ int ShrinkSession::FindFailure() {
     }
   }
   had_load_ = sim::CountLoad(*result).asked() > 0;
-  starts_ = {sim::Materialise(scenario_, *result),
-             sim::WithPlannedFaults(scenario_, seed_), scenario_};
+  starts_ = {sim::WithPlannedFaults(scenario_, seed_), scenario_};
+  if (!failure_.missed_limit()) {
+    starts_.insert(starts_.begin(), sim::Materialise(scenario_, *result));
+  }
   return kHeld;
 }
 
@@ -338,18 +342,21 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
   if (!result.ok()) return "";
   const sim::Verdict verdict = Judge(shrunk->scenario, *result);
   digest_ = DigestText(result->digest);
+  sim::ExpectSpec& expect = shrunk->scenario.expect;
+  if (!failure_.missed_limit()) {
+    // These limits were meant for the original load.
+    expect.availability = {};
+    expect.latency = {};
+    expect.throughput = {};
+    expect.lag = {};
+  }
   if (FindBesides(*shrunk, *result).undecided()) {
     // Too few operations are left to test these expectations.
-    sim::ExpectSpec& expect = shrunk->scenario.expect;
     expect.consistency.reset();
     expect.lost_acks.reset();
     expect.sessions = {};
     expect.isolation.reset();
     expect.staleness.reset();
-    if (failure_.id != "expectation/availability") expect.availability = {};
-    if (failure_.id != "expectation/latency") expect.latency = {};
-    if (failure_.id != "expectation/throughput") expect.throughput = {};
-    if (failure_.id != "expectation/lag") expect.lag = {};
     FindBesides(*shrunk, *result);
   }
   // Use the summary of the shrunk run, not of the original one.
@@ -454,7 +461,7 @@ void ShrinkSession::PrintJson(const sim::ShrinkResult& shrunk,
   json.Field("fingerprint", Slice(failure_.fingerprint));
   size("before", shrunk.before);
   size("after", shrunk.after);
-  json.Field("operations_listed", shrunk.start == 0);
+  json.Field("operations_listed", !shrunk.scenario.workload.script.empty());
   json.Field("complete", shrunk.complete).Field("verified", verified);
   json.Field("runs", prober_->runs());
   json.Field("file", Slice(path));

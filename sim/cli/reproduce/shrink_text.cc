@@ -196,6 +196,11 @@ std::string NeededText(const ShrinkStory& story) {
                     PadRight(row.who, 10), "  ", PadRight(AtText(row.at), 12),
                     "  ", row.note, "\n");
   }
+  if (story.failure.missed_limit()) {
+    return out +
+           "\nThe design and the load were kept, because the limit in "
+           "[expect] is meant for them.\n";
+  }
   std::vector<std::string> settings;
   for (const sim::ChangedSetting& setting :
        sim::ChangedSettings(story.shrunk.scenario)) {
@@ -222,9 +227,10 @@ std::string NotNeededText(const ShrinkStory& story) {
   for (const std::string& mutant : r.mutants_dropped) {
     parts.push_back(absl::StrCat("planted ", mutant));
   }
-  for (const std::string& engine : story.tolerance.engines) {
-    parts.push_back(
-        absl::StrCat("this storage engine (", engine, " fails as well)"));
+  if (!story.tolerance.engines.empty()) {
+    parts.push_back(absl::StrCat("this storage engine (it also fails with ",
+                                 absl::StrJoin(story.tolerance.engines, ", "),
+                                 ")"));
   }
   std::string out;
   if (!parts.empty()) {

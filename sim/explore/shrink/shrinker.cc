@@ -372,6 +372,9 @@ void Shrinker::Round() {
     ShrinkMutants();
     ShrinkFaults();
   });
+  if (options_.faults_only) {
+    return Pass("faults", faults, [this] { WeakenFaults(); });
+  }
   if (best_.workload.script.empty()) {
     Pass("clients", clients, [this] { ShrinkDrawnClients(); });
   } else {

@@ -37,6 +37,10 @@ struct ShrinkOptions {
   // answer. Such a failure depends on the waiting time (run.settle), so the
   // shrinker does not shorten this time.
   bool liveness = false;
+  // True if the failure is a missed expectation, such as a floor for the
+  // throughput. A smaller load or design would miss it for another reason, so
+  // the shrinker changes only the faults.
+  bool faults_only = false;
 };
 
 // The effect of one pass, for progress output and the final table.

@@ -249,6 +249,24 @@ class Shrink(Cli):
         fixed = self.wringer("run", small, "--set", "mutants=[]", "--no-expect")
         self.assertEqual(fixed.returncode, 0, fixed.stdout)
 
+    def test_a_bug_that_an_oracle_finds_becomes_a_regression(self):
+        small = self.path("small.toml")
+        self.wringer("shrink", "scenarios/mutants/lease_from_receipt.toml",
+                     "--set", "expect.throughput.min=1", "--no-probe", "-o", small)
+        done = self.wringer("corpus", "add", small, "--dir", self.path("corpus"))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_the_cause_of_a_missed_limit_is_kept(self):
+        for case in ("zone-outage-after-a-crash", "the-last-operations-hang"):
+            with self.subTest(case):
+                small = self.path(case + ".toml")
+                done = self.wringer("shrink", f"tests/testdata/cases/{case}.toml",
+                                    "--no-probe", "--json", "-o", small)
+                sizes = json.loads(done.stdout)
+                self.assertEqual(sizes["after"], sizes["before"] | {"faults": 1})
+                calm = self.wringer("run", small, "--set", "faults.timeline=[]")
+                self.assertEqual(calm.returncode, 0, calm.stdout + calm.stderr)
+
     def test_the_saved_file_expects_nothing_that_it_cannot_test(self):
         small = self.path("small.toml")
         done = self.wringer("shrink", "scenarios/gallery/visibility-before-ack"
