@@ -206,6 +206,8 @@ class Passwords(InScratch):
             self.assertNotIn("SESAME", done.stdout)
         done = self.sweep(real, "--seeds", "1..2", *house.MUTANT)
         self.assertEqual(done.returncode, 1, done.stderr)
+        done = self.sweep(real, "--seeds", "1..2", "--set", "deployment.password=SESAME")
+        self.assertEqual(done.returncode, 2, done.stderr)
         done = wringer("corpus", "add", real, "--dir", self.results)
         self.assertEqual(done.returncode, 0, done.stderr)
         found = subprocess.run(["grep", "-rl", "SESAME", self.results],
