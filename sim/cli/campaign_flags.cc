@@ -156,8 +156,9 @@ void AddCorpus(CommandLine* line) {
   CLI::App* app =
       line->Add("corpus", "Keep regressions and seeds, and run them again",
                 CorpusTool, corpus);
-  app->add_option("verb", corpus->verb, "list, add, verify or prune")
-      ->required();
+  app->add_option("verb", corpus->verb)
+      ->required()
+      ->option_text("list|add|verify|prune");
   app->add_option("files", corpus->files, "add: scenarios or capsules");
   app->add_option("--dir", corpus->folder, "Directory of the regressions");
   app->add_option("--seeds-file", corpus->seeds_file, "File of the seeds");

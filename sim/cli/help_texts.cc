@@ -32,7 +32,28 @@ std::vector<std::string> NamesOf(const std::vector<const CLI::App*>& commands) {
   return names;
 }
 
+// "list add verify prune"; empty if the command has no verbs.
+std::string VerbsOf(const CLI::App& command) {
+  const CLI::Option* verb = command.get_option_no_throw("verb");
+  if (verb == nullptr) return "";
+  return absl::StrReplaceAll(verb->get_option_text(), {{"|", " "}});
+}
+
 // ---- the man page ----
+
+constexpr std::pair<ExitCode, Slice> kExitCodes[] = {
+    {kHeld, "The command succeeded, and every check held."},
+    {kFinding, "A run failed a check, or the engine crashed."},
+    {kUsage, "The command line or the scenario is wrong. Nothing ran."},
+    {kNotDeterministic,
+     "Two runs of one seed differ, or a file is from another build."},
+    {kInconclusive, "There is no verdict, for example because time ran out."},
+    {kToolFailed, "Wringer itself failed, for example to write a file."},
+    {kSelfTestFailed,
+     "A self-test failed: a fault has no effect, or never fires."},
+    {kCannotJudge, "git bisect must skip this revision."},
+    {kInterrupted, "The command was interrupted."},
+};
 
 // Escapes `text` for troff, so that no line is read as a troff command.
 std::string Troff(const std::string& text) {
@@ -52,8 +73,9 @@ void AppendOptions(const CLI::App& app, std::string* out) {
     const std::vector<std::string> flags = FlagsOf(*option);
     const std::string name =
         flags.empty() ? option->get_name(true) : absl::StrJoin(flags, ", ");
-    absl::StrAppend(out, ".TP\n.B ", Troff(name),
-                    Troff(option->get_description()));
+    absl::StrAppend(
+        out, ".TP\n.B ", Troff(name),
+        Troff(option->get_option_text() + option->get_description()));
   }
 }
 
@@ -63,10 +85,16 @@ std::string ManPage(const CLI::App& top) {
       ".SH SYNOPSIS\n.B wringer\n.I command\n.RI [ options ]\n.SH COMMANDS\n");
   for (const CLI::App* command : top.get_subcommands({})) {
     absl::StrAppend(&out, ".SS ", Troff(command->get_name()),
-                    Troff(command->get_description()));
+                    Troff(command->get_description()), ".PP\n",
+                    Troff(CLI::Formatter().make_usage(
+                        command, "wringer " + command->get_name())));
     AppendOptions(*command, &out);
     if (command->get_footer().empty()) continue;
     absl::StrAppend(&out, ".PP\n.nf\n", Troff(command->get_footer()), ".fi\n");
+  }
+  absl::StrAppend(&out, ".SH EXIT STATUS\n");
+  for (const auto& [code, meaning] : kExitCodes) {
+    absl::StrAppend(&out, ".TP\n.B ", int{code}, "\n", meaning, "\n");
   }
   return out;
 }
@@ -81,17 +109,20 @@ std::string ForBash(const CLI::App& top) {
       for (std::string& flag : FlagsOf(*option)) flags.push_back(flag);
     }
     absl::StrAppend(&options, "    ", command->get_name(), ") words=\"",
-                    absl::StrJoin(flags, " "), "\" ;;\n");
+                    absl::StrJoin(flags, " "), "\" verbs=\"", VerbsOf(*command),
+                    "\" ;;\n");
   }
   return absl::StrCat(
       "_wringer() {\n"
-      "  local word=${COMP_WORDS[COMP_CWORD]} words=\n"
+      "  local word=${COMP_WORDS[COMP_CWORD]} words= verbs=\n"
       "  case ${COMP_WORDS[1]} in\n",
       options, "  esac\n  ((COMP_CWORD == 1)) && words=\"",
       absl::StrJoin(NamesOf(top.get_subcommands({})), " "),
       "\"\n"
       "  if ((COMP_CWORD == 1)) || [[ $word == -* ]]; then\n"
       "    COMPREPLY=($(compgen -W \"$words\" -- \"$word\"))\n"
+      "  elif ((COMP_CWORD == 2)) && [[ $verbs ]]; then\n"
+      "    COMPREPLY=($(compgen -W \"$verbs\" -- \"$word\"))\n"
       "  else\n"
       "    COMPREPLY=($(compgen -f -- \"$word\"))\n"
       "  fi\n"
@@ -109,6 +140,10 @@ std::string ForFish(const CLI::App& top) {
     const std::string& name = command->get_name();
     absl::StrAppend(&out, "complete -c wringer -n __fish_use_subcommand -f -a ",
                     name, " -d ", quoted(command->get_description()), "\n");
+    if (const std::string verbs = VerbsOf(*command); !verbs.empty()) {
+      absl::StrAppend(&out, "complete -c wringer -n '__fish_seen_subcommand_",
+                      "from ", name, "' -a ", quoted(verbs), "\n");
+    }
     for (const CLI::Option* option : command->get_options()) {
       for (const std::string& flag : option->get_lnames()) {
         absl::StrAppend(&out, "complete -c wringer -n '__fish_seen_subcommand_",
@@ -165,7 +200,7 @@ void AddHelp(const CLI::App* top, CommandLine* line) {
   };
   const auto options = std::make_shared<HelpOptions>();
   CLI::App* app =
-      line->Add("help", "Explains the program or one command", run, options);
+      line->Add("help", "Explain the program or one command", run, options);
   app->add_option("command", options->command, "Such as run or sweep");
   app->add_flag("--man", options->man, "Print a man page of all commands");
   app->add_option("--completion", options->completion,

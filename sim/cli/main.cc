@@ -97,7 +97,8 @@ void AddReplay(CommandLine* line) {
   const auto options = std::make_shared<RunOptionsCli>();
   CLI::App* app = line->Add("replay", "Repeat a run from a capsule or a seed",
                             run, options);
-  app->add_option("scenario", options->scenario, "A TOML scenario")->required();
+  app->add_option("scenario", options->scenario, "A capsule or a scenario")
+      ->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
   line->AddCommon(app);
@@ -114,7 +115,7 @@ void AddExplain(CommandLine* line) {
   const auto options = std::make_shared<RunOptionsCli>();
   CLI::App* app = line->Add("explain", "Explain a failure step by step",
                             ExplainScenario, options);
-  AddChosenRun(app, options.get());
+  AddChosenRun(app, options.get(), "A capsule or a scenario");
   line->AddCommon(app);
 }
 
@@ -122,7 +123,7 @@ void AddVerify(CommandLine* line) {
   const auto options = std::make_shared<VerifyOptions>();
   CLI::App* app = line->Add("verify", "Run twice and compare every event",
                             VerifyScenario, options);
-  AddChosenRun(app, options.get());
+  AddChosenRun(app, options.get(), "A capsule or a scenario");
   line->AddCommon(app);
 }
 
@@ -273,7 +274,7 @@ void AddCompare(CommandLine* line) {
 void AddDeploy(CommandLine* line) {
   const auto options = std::make_shared<DeployOptions>();
   CLI::App* app = line->Add(
-      "deploy", "Runs the nodes of a scenario for real: plan, up, status ...",
+      "deploy", "Run the nodes of a scenario for real: plan, up, status ...",
       Deploy, options);
   app->footer(
       "  plan     what `up` would do, and what the result survives; with add, "
@@ -294,7 +295,11 @@ void AddDeploy(CommandLine* line) {
       "FILE new saved`\n"
       "  restore  a new cluster with the data of a backup, as `restore FILE "
       "saved new`");
-  app->add_option("verb", options->verb, "What to do")->required();
+  app->add_option("verb", options->verb)
+      ->required()
+      ->option_text(
+          "plan|up|status|restart|add|replace|remove|down|rescue|backup|"
+          "restore");
   app->add_option("scenario", options->scenario,
                   "A TOML scenario with a [deployment] table")
       ->required();
@@ -352,9 +357,11 @@ void AddCheck(CommandLine* line) {
 
 void AddScenario(CommandLine* line) {
   const auto options = std::make_shared<ScenarioOptions>();
-  CLI::App* app = line->Add("scenario", "check, dump, list, fmt, schema",
+  CLI::App* app = line->Add("scenario", "Check, list or format scenario files",
                             ScenarioTool, options);
-  app->add_option("verb", options->verb, "What to do")->required();
+  app->add_option("verb", options->verb)
+      ->required()
+      ->option_text("check|dump|list|fmt|schema|reference");
   app->add_option("paths", options->paths, "Scenario files");
   AddRepeated(app, "--tag", &options->tags,
               "list: only scenarios with this tag");

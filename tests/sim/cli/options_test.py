@@ -160,14 +160,17 @@ class Help(unittest.TestCase):
         script = wringer("help", "--completion", "bash").stdout + """
             COMP_WORDS=(wringer run --se) COMP_CWORD=2; _wringer
             echo "${COMPREPLY[@]}"
+            COMP_WORDS=(wringer deploy res) COMP_CWORD=2; _wringer
+            echo "${COMPREPLY[@]}"
             COMP_WORDS=(wringer sw) COMP_CWORD=1; _wringer
             echo "${COMPREPLY[@]}" """
         done = subprocess.run(["bash", "-c", script], capture_output=True,
                               text=True, timeout=100, check=True)
-        self.assertEqual(done.stdout, "--seed --set\nsweep\n")
+        self.assertEqual(done.stdout, "--seed --set\nrestart rescue restore\nsweep\n")
         self.assertIn("-l seed ", wringer("help", "--completion", "fish").stdout)
         page = wringer("help", "--man").stdout
-        for heading in (".SH NAME", ".SS sweep", r".B \-\-seed"):
+        for heading in (".SH NAME", ".SS sweep", r".B \-\-seed",
+                        "Usage: wringer corpus", ".SH EXIT STATUS"):
             self.assertIn(heading, page)
 
 
