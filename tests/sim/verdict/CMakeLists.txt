@@ -1,6 +1,6 @@
 wringer_test(
   sim_verdict_test
-  SOURCES failure_test.cc judge_test.cc losses_test.cc service_level_test.cc serving_test.cc
-          untested_test.cc
+  SOURCES expiry_test.cc failure_test.cc judge_test.cc losses_test.cc
+          service_level_test.cc serving_test.cc untested_test.cc
   DEPS reports_history sim_verdict
   LABEL sim)
