@@ -133,6 +133,10 @@ class Cluster final : public FaultTarget,
   const std::vector<NodeId>& FirstMembers(GroupId group) const;
   // Whether `node` has a replica of `group` or, if it is down, had one.
   bool KeepsReplica(NodeId node, GroupId group) const;
+  // See GroupWatch::LongestLog.
+  LogPosition LongestLog(NodeId node, GroupId group) const {
+    return WatchOf(group).LongestLog(node);
+  }
   bool sharded() const { return groups_.size() > 1; }
   // Which group owns which key range.
   const shard::Table& table() const { return directory_.directory().table(); }
@@ -203,7 +207,7 @@ class Cluster final : public FaultTarget,
   const SimNetwork& network() const { return network_; }
   NodeRuntime* Runtime(NodeId node) override;
   NodeDisk* Disk(NodeId node) override;
-  bool NoteRestored(const std::vector<NodeId>& nodes) override;
+  bool NoteDiskReplaced(NodeId node, bool old_copy) override;
   OrderResult ChangeConfig(ConfigAction action, NodeId node,
                            const std::vector<NodeId>& in_sync) override;
   OrderResult ChangeMembership(MembershipAction action,

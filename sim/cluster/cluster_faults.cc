@@ -54,6 +54,13 @@ Group Changed(const replication::Status& now, MembershipAction action,
   return group;
 }
 
+// `process` is null for a scripted config service.
+void ShowState(const SimNode* process, GroupWatch* watch) {
+  if (process == nullptr) return;
+  const replica::Replica* const replica = process->Find(watch->group());
+  if (replica != nullptr) watch->NoteState(replica->Inspect());
+}
+
 }  // namespace
 
 std::vector<NodeId> Cluster::Zone(Slice name) const {
@@ -96,6 +103,7 @@ DeathReport Cluster::Kill(NodeId node, Death death,
     config_host_->Kill();
   } else {
     const Incarnation incarnation = process->runtime().incarnation();
+    TellGroups(node, [&](GroupWatch* watch) { ShowState(process, watch); });
     report = process->Kill(death, choice);
     process->node_disk().TellLosses();
     const DeathNotice notice{.node = node,
@@ -194,17 +202,17 @@ NodeDisk* Cluster::Disk(NodeId node) {
   return process == nullptr ? nullptr : &process->node_disk();
 }
 
-bool Cluster::NoteRestored(const std::vector<NodeId>& nodes) {
+bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
   bool any = false;
   const auto note = [&](GroupId group, const std::vector<NodeId>& members) {
-    if (members.empty() || !absl::c_includes(nodes, members)) return;
-    any = true;
-    WatchOf(group).OnRestored(members);
+    if (!absl::c_linear_search(members, node)) return;
+    GroupWatch* const watch = &WatchOf(group);
+    for (const NodeId id : members) ShowState(FindProcess(id), watch);
+    any |= watch->OnDiskReplaced(node, old_copy, members);
   };
   for (client::GroupNodes group : places_) {
     std::erase_if(group.nodes,
                   [&](NodeId id) { return !KeepsReplica(id, group.group); });
-    absl::c_sort(group.nodes);
     note(group.group, group.nodes);
   }
   note(kClusterGroup, config_nodes_);

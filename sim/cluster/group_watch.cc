@@ -1,5 +1,7 @@
 #include "sim/cluster/group_watch.h"
 
+#include <algorithm>
+
 #include "absl/status/status.h"
 
 namespace wringer::sim {
@@ -28,15 +30,30 @@ void GroupWatch::OnDeath(DeathNotice death) {
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
 }
 
-void GroupWatch::OnRestored(const std::vector<NodeId>& members) {
+void GroupWatch::NoteState(const replica::ReplicaView& view) {
+  if (view.replication == nullptr) return;
+  longest_[view.id] = std::max(longest_[view.id], view.durable.log);
+  if (!view.replication->forgot) replaced_.erase(view.id);
+}
+
+bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
+                                const std::vector<NodeId>& members) {
+  replaced_[node] = old_copy;
+  bool has_copy = false;
+  for (const NodeId member : members) {
+    if (!replaced_.contains(member)) return false;
+    has_copy |= replaced_[member];
+  }
+  if (!has_copy) return false;
   leader_term_ = Term();
   for (Oracle* oracle : observers_) {
-    for (const NodeId node : members) {
-      oracle->OnDiskDamaged(node);
-      oracle->OnSilentLoss(node);
+    for (const NodeId member : members) {
+      oracle->OnDiskDamaged(member);
+      oracle->OnSilentLoss(member);
     }
     oracle->OnGroupRestored();
   }
+  return true;
 }
 
 void GroupWatch::OnServing(const replica::ReplicaView& view) {

@@ -6,6 +6,7 @@
 #define WR_SIM_CLUSTER_GROUP_WATCH_H_
 
 #include <array>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -60,9 +61,15 @@ class GroupWatch final : public replica::ReplicaObserver {
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
-  // `members` are all replicas of the group, and have got old copies of their
-  // disks.
-  void OnRestored(const std::vector<NodeId>& members);
+  // Call it before a replica dies, and for all replicas before OnDiskReplaced.
+  void NoteState(const replica::ReplicaView& view);
+  // The greatest end of the node's durable log that NoteState has seen.
+  LogPosition LongestLog(NodeId node) { return longest_[node]; }
+  // The disk of `node` was wiped, or replaced by an old copy. Returns true if
+  // the group can continue only from old copies: the disks of all `members`
+  // were replaced, and none of them has caught up since.
+  bool OnDiskReplaced(NodeId node, bool old_copy,
+                      const std::vector<NodeId>& members);
 
   bool watches_store() const override { return options_.watches_store; }
   void OnServing(const replica::ReplicaView& view) override;
@@ -100,6 +107,10 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::vector<Oracle*> viewers_;
   std::set<NodeId> reset_;   // nodes that discarded log and data since boot
   std::set<NodeId> failed_;  // nodes with a disk failure since their boot
+  // Nodes that have not caught up since their disk was replaced. The value is
+  // true for an old copy, and false for an empty disk.
+  std::map<NodeId, bool> replaced_;
+  ByNode<LogPosition> longest_;
   ByNode<std::uint8_t> served_;
   NodeId leader_;
   NodeId former_leader_;

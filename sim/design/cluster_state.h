@@ -44,6 +44,9 @@ class ClusterState {
   virtual bool IsLost(NodeId node) const = 0;
   // The node has stopped because a fault damaged its own disk.
   virtual bool Refuses(NodeId node) const = 0;
+  // True if a fault damaged the replica's disk, and its durable log is shorter
+  // than it once was. REQUIRES: StatusOf(replica) != nullptr.
+  virtual bool LogWentBack(NodeId) const { return false; }
   // What happened to lost nodes, as the end of a sentence that begins with
   // their names: " lost stored data".
   virtual const char* HowLost() const = 0;

@@ -291,15 +291,20 @@ std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
 
 // Explains why no replica can become primary, or returns "" if one can. A new
 // primary must be in sync and have all acknowledged writes.
-std::string WhyNobodyInSync(const PrimaryBackupOptions& pb,
-                            const ClusterState& state) {
+std::string WhyNobodyInSync(const Scenario& s, const ClusterState& state) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  // The config service notices a log that went back, even if the replica does
+  // not. It appoints such a replica only if the copies are not synced.
+  const auto forgot = [&](NodeId node, const replication::Status& status) {
+    return status.forgot || (CopiesAreSynced(s) && state.LogWentBack(node));
+  };
   const replication::ClusterView& view = *state.ConfigView();
   std::vector<NodeId> lost;
   LogPosition best;
   for (const NodeId node : view.in_sync) {
     const replication::Status* status =
         state.IsLost(node) ? nullptr : state.StatusOf(node);
-    if (state.IsLost(node) || (status != nullptr && status->forgot)) {
+    if (state.IsLost(node) || (status != nullptr && forgot(node, *status))) {
       lost.push_back(node);
     } else if (status != nullptr) {
       best = std::max(best, state.DurableLog(node));
@@ -344,13 +349,21 @@ std::string WhyWritesWait(const PrimaryBackupOptions& pb,
                       ", and writes wait for all in sync: degrade = \"block\"");
 }
 
+// A replica that knows that it has lost data never makes itself primary.
+std::string WhyNoneTakesOver(const ClusterState& state) {
+  for (const NodeId node : Remaining(state.Replicas(), state)) {
+    const replication::Status* status = state.StatusOf(node);
+    if (status == nullptr || !status->forgot) return "";
+  }
+  return absl::StrCat(NodeNames(state.Replicas()), state.HowLost(),
+                      ", so no replica makes itself primary");
+}
+
 // With failover scripted or none, only an operator replaces the primary.
+// REQUIRES: the failover is not fenced.
 std::string WhyNobodyLeads(const PrimaryBackupOptions& pb,
                            const ClusterState& state) {
-  if (pb.failover != FailoverRule::kScripted &&
-      pb.failover != FailoverRule::kNone) {
-    return "";
-  }
+  if (pb.failover == FailoverRule::kUnfenced) return WhyNoneTakesOver(state);
   for (const NodeId node : Remaining(state.Replicas(), state)) {
     const replication::Status* status = state.StatusOf(node);
     if (status == nullptr || status->role == replication::Role::kLeader) {
@@ -522,7 +535,7 @@ class PrimaryBackup final : public Design {
     if (!IsFenced(s)) return "";
     std::string why = WhyNobodyAppoints(state, /*forgetful=*/false);
     if (!why.empty() || state.ConfigView() == nullptr) return why;
-    return WhyNobodyInSync(OptionsOf(s), state);
+    return WhyNobodyInSync(s, state);
   }
 
   std::string WhyExcused(const Scenario& s,

@@ -110,11 +110,9 @@ class FaultTarget {
 
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;
-  // Call it when `nodes` (ascending) have got old copies of their disks.
-  // Returns true if they include all replicas of a group.
-  virtual bool NoteRestored(const std::vector<NodeId>& /*nodes*/) {
-    return false;
-  }
+  // Call it when the disk of the node was wiped, or replaced by an old copy.
+  // Returns true if one of its groups now has nothing better than old copies.
+  virtual bool NoteDiskReplaced(NodeId, bool /*old_copy*/) { return false; }
 
   // ---- configuration ----
   virtual OrderResult ChangeConfig(ConfigAction action, NodeId node,

@@ -86,7 +86,11 @@ class OldDiskInjector : public Injector {
     }
     if (effect_.count == 0) return;
     // If a whole group went back, no replica can tell what is missing.
-    if (cluster.NoteRestored(nodes)) effect_.silent_losses = effect_.count;
+    for (const NodeId node : nodes) {
+      if (cluster.NoteDiskReplaced(node, /*old_copy=*/true)) {
+        effect_.silent_losses = effect_.count;
+      }
+    }
     effect_.text = absl::StrCat(effect_.count,
                                 effect_.count == 1 ? " file is" : " files are",
                                 " again as ", age / kMillisecond, " ms before");

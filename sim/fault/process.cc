@@ -69,6 +69,9 @@ class DeathInjector : public Injector {
       total_.crash_states += report.crash_states;
       total_.files_erased += report.files_erased;
       if (wipes() && report.files == 0) Mask(node, " had no files");
+      if (wipes() && cluster.NoteDiskReplaced(node, /*old_copy=*/false)) {
+        ++silent_losses_;
+      }
     }
   }
 
@@ -92,6 +95,7 @@ class DeathInjector : public Injector {
     const std::uint64_t prolonged = prolonged_ + Prolonged();
     effect.count = (wipes() ? total_.files_erased : killed) + prolonged;
     effect.lost_on_disk = total_.units_lost + total_.sectors_torn;
+    effect.silent_losses = silent_losses_;
     effect.crash_states = total_.crash_states;
     effect.masked = masked_;
     if (killed + prolonged == 0) return effect;
@@ -151,6 +155,7 @@ class DeathInjector : public Injector {
   std::vector<NodeId> already_down_;  // those of them that had nothing to lose
   std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
   bool ended_process_ = false;        // false: all of them were already down
+  std::uint64_t silent_losses_ = 0;   // wipes that left only old copies
   DeathReport total_;
   std::string masked_;
 };

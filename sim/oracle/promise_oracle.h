@@ -54,6 +54,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   void OnHalted(const replica::ReplicaHalted& halted) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override;
+  void OnSilentLoss(NodeId) override { silent_loss_ = true; }
   void OnStateLost(NodeId node, const absl::Status& damage) override;
   void OnDiskErrors(NodeId node) override {
     ledgers_[node].suspect = kSuspected;
@@ -127,6 +128,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   std::vector<NodeId> fresh_;  // nodes that promised in this event
   // In the current event, the installation of a snapshot began or ended.
   bool snapshot_replaces_ = false;
+  bool silent_loss_ = false;  // on any replica, at any time so far
   std::uint64_t shadows_ = 0;
 };
 

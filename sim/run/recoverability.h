@@ -87,6 +87,10 @@ class Recoverability {
     bool Refuses(NodeId node) const override {
       return owner_.Refuses(node, group());
     }
+    bool LogWentBack(NodeId node) const override {
+      return owner_.damaged_.contains(node) &&
+             DurableLog(node) < cluster().LongestLog(node, group());
+    }
     const char* HowLost() const override;
 
    private:
