@@ -68,23 +68,21 @@ std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
   return reports::TxnLevel::kReadCommitted;
 }
 
-// True if no clock of the run ever stops or drifts by more than `most` ppm.
-bool ClocksKeepTime(const Scenario& s, std::int64_t most) {
-  const auto wrong = [](const FaultSpec& fault) {
-    return fault.kind == FaultKind::kClockDrift ||
-           fault.kind == FaultKind::kClockFreeze;
-  };
-  const auto& timeline = s.faults.timeline;
-  const auto& random = s.faults.random;
-  return s.clocks.drift.low >= -most && s.clocks.drift.high <= most &&
-         std::none_of(timeline.begin(), timeline.end(), wrong) &&
-         (!random || (random->clock_drift.weight == 0 &&
-                      random->clock_freeze.weight == 0));
+// When a fault first stopped a clock or changed its rate; nullopt: never.
+std::optional<Nanos> ClocksWrongFrom(const RunResult& result) {
+  std::optional<Nanos> first;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const bool wrong = entry.fault.kind == FaultKind::kClockDrift ||
+                       entry.fault.kind == FaultKind::kClockFreeze;
+    if (!wrong || !entry.fired) continue;
+    first = std::min(first.value_or(entry.fired_at), entry.fired_at);
+  }
+  return first;
 }
 
 // The maximum staleness of reads; nullopt if none is promised. A bounded read
 // is measured by the clock of the answering node, so the bound allows for
-// drift.
+// drift. Unless the scenario states it, it holds only until ClocksWrongFrom.
 std::optional<Nanos> StalenessBound(const Scenario& scenario,
                                     std::uint8_t may) {
   constexpr std::int64_t kRates = 1'000;  // ppm
@@ -93,7 +91,8 @@ std::optional<Nanos> StalenessBound(const Scenario& scenario,
   if (expect.staleness || expect.consistency) return expect.staleness;
   const bool promised = read.kind == ReadLevelSpec::Kind::kBounded &&
                         (may & (kLin | kDur)) == 0 &&
-                        ClocksKeepTime(scenario, kRates);
+                        scenario.clocks.drift.low >= -kRates &&
+                        scenario.clocks.drift.high <= kRates;
   if (!promised) return std::nullopt;
   return read.staleness + 2 * kRates * read.staleness / 1'000'000;
 }
@@ -113,6 +112,21 @@ SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
     sessions.read_your_writes = sessions.monotonic_reads = true;
   }
   return sessions;
+}
+
+// Each session guarantee is promised separately.
+void PromiseSessions(const SessionGuarantees& asked,
+                     std::vector<CheckResult>* checks) {
+  const std::pair<const char*, bool> guarantees[] = {
+      {"read-your-writes", asked.read_your_writes},
+      {"monotonic-reads", asked.monotonic_reads},
+      {"monotonic-writes", asked.monotonic_writes},
+      {"writes-follow-reads", asked.writes_follow_reads}};
+  for (CheckResult& check : *checks) {
+    for (const auto& [id, is_asked] : guarantees) {
+      if (check.id == id) check.promised = is_asked;
+    }
+  }
 }
 
 // What the run must satisfy: what its scenario states, or else what its design
@@ -159,11 +173,8 @@ reports::CheckOptions Promises(const Scenario& scenario,
   if ((must_agree || agree) && result.history.final_state().at_rest) {
     promise(Check::kConvergence);
   }
-  const SessionGuarantees s = SessionsOf(scenario, may);
-  const bool sessions = s.read_your_writes || s.monotonic_reads ||
-                        s.monotonic_writes || s.writes_follow_reads;
-  if (sessions) promise(Check::kSessions);
-  if (const auto bound = StalenessBound(scenario, may)) {
+  const std::optional<Nanos> bound = StalenessBound(scenario, may);
+  if (bound && (expect.staleness || !ClocksWrongFrom(result))) {
     options.checks.push_back(Check::kStaleness);
     options.staleness.ns = *bound;
     promise(Check::kStaleness);
@@ -197,6 +208,7 @@ class Judgement {
     verdict_.may = HazardsFelt(scenario_, result_);
     verdict_.checks = reports::CheckHistory(
         result_.history, Promises(scenario_, result_, verdict_.may));
+    PromiseSessions(SessionsOf(scenario_, verdict_.may), &verdict_.checks);
     const auto level = TxnLevelOf(scenario_, verdict_.may);
     reports::AddTransactionChecks(result_.history, level, &verdict_.checks);
     if (scenario_.workload.ttl > 0) {
@@ -217,7 +229,7 @@ class Judgement {
       JudgeRefusing(scenario_.expect, result_, &verdict_.checks);
       MarkUntested(scenario_.expect, result_, &verdict_.checks);
     }
-    KeepAskedSessions();
+    DropQuietChecks();
     JudgeEngine();
     JudgeChecks();
     const bool cut_short = JudgeCutShort();
@@ -264,7 +276,8 @@ class Judgement {
                               : Before(from, result_, &coverage),
                 always);
     }
-    if (verdict_.excused_from) JudgeManyKeys(*verdict_.excused_from, always);
+    if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
+    JudgeEarlyStaleness(always);
     // OverlapOracle has checked each answer of a leaderless group against the
     // copies, even the answers that faults excuse. So use its counts.
     const auto& copies = result_.copies;
@@ -285,18 +298,42 @@ class Judgement {
     KeepViolated(std::move(checks));
   }
 
-  // Checks the transactions and scans that were answered before `until`.
-  void JudgeManyKeys(Nanos until, std::uint8_t always) {
+  // Checks the transactions, scans and sessions of the history before `until`.
+  void JudgeBefore(Nanos until, std::uint8_t always) {
     const reports::History& all = result_.history;
-    if (all.transactions().empty() && all.scans().empty()) return;
+    const SessionGuarantees sessions = SessionsOf(scenario_, always);
+    const bool excused = sessions != SessionsOf(scenario_, verdict_.may);
+    if (!excused && all.transactions().empty() && all.scans().empty()) return;
     reports::History before = all;
     before.CutAt(until);
     reports::CheckOptions options = Promises(scenario_, result_, always);
     options.checks = {Check::kScans};
+    if (excused) options.checks.push_back(Check::kSessions);
     std::vector<CheckResult> checks = reports::CheckHistory(before, options);
+    PromiseSessions(sessions, &checks);
     reports::AddTransactionChecks(before, TxnLevelOf(scenario_, always),
                                   &checks);
     KeepViolated(std::move(checks));
+  }
+
+  // If a fault has ended the promise of bounded reads, checks the reads before
+  // that fault.
+  void JudgeEarlyStaleness(std::uint8_t always) {
+    const std::optional<Nanos> bound = StalenessBound(scenario_, always);
+    const bool judged = absl::c_any_of(
+        verdict_.checks,
+        [](const CheckResult& check) { return check.id == "staleness"; });
+    if (!bound || judged) return;
+    reports::History before = result_.history;
+    before.CutAt(
+        std::min(verdict_.excused_from.value_or(reports::kNeverNs),
+                 ClocksWrongFrom(result_).value_or(reports::kNeverNs)));
+    reports::CheckOptions options;
+    options.checks = options.promised = {Check::kStaleness};
+    options.staleness.ns = *bound;
+    CheckResult check = std::move(reports::CheckHistory(before, options)[0]);
+    if (check.status != CheckStatus::kViolated) return;
+    verdict_.checks.push_back(std::move(check));
   }
 
   // `checks` have judged the part of the history that no fault excuses. If one
@@ -356,20 +393,8 @@ class Judgement {
                           [](const Violation& v) { return !v.excused; });
   }
 
-  // Each session guarantee is promised separately. Checks are listed only if
-  // they are promised, violated or inconclusive.
-  void KeepAskedSessions() {
-    const SessionGuarantees asked = SessionsOf(scenario_, verdict_.may);
-    const std::pair<const char*, bool> guarantees[] = {
-        {"read-your-writes", asked.read_your_writes},
-        {"monotonic-reads", asked.monotonic_reads},
-        {"monotonic-writes", asked.monotonic_writes},
-        {"writes-follow-reads", asked.writes_follow_reads}};
-    for (CheckResult& check : verdict_.checks) {
-      for (const auto& [id, is_asked] : guarantees) {
-        if (check.id == id) check.promised = is_asked;
-      }
-    }
+  // Checks are listed only if they are promised, violated or inconclusive.
+  void DropQuietChecks() {
     std::erase_if(verdict_.checks, [](const CheckResult& check) {
       const bool quiet = check.status == CheckStatus::kHolds ||
                          check.status == CheckStatus::kNotApplicable;
