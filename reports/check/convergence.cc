@@ -79,9 +79,6 @@ class ConvergenceChecker {
 
   std::string Untested() const {
     if (compared_.size() < 2) return "there is only one replica to compare";
-    if (result_.coverage == 0 && !history_.transactions().empty()) {
-      return "the keys of transactions are not compared";
-    }
     return result_.coverage == 0 ? "the replicas hold no data"
                                  : "no key has two replicas to compare";
   }

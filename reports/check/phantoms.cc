@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/explain_zones.h"
 #include "reports/check/facts/value_match.h"
@@ -27,8 +28,18 @@ class PhantomChecker {
       const Operation& op = history_.op(i);
       if (op.Observes() && op.tag_known) Observer(i, op);
     }
+    // Skips the keys that only transactions use, because the history does not
+    // have the bytes that they wrote.
+    absl::flat_hash_set<KeyId> of_txns;
+    for (const Transaction& txn : history_.transactions()) {
+      for (const TxnAccess& access : txn.accesses) {
+        if (index_.OnKey(access.key).empty()) of_txns.insert(access.key);
+      }
+    }
     for (const FinalReplica& replica : history_.final_state().replicas) {
-      for (const FinalEntry& entry : replica.entries) Entry(replica, entry);
+      for (const FinalEntry& entry : replica.entries) {
+        if (!of_txns.contains(entry.key)) Entry(replica, entry);
+      }
     }
     result_.steps = result_.coverage;
     result_.summary = absl::StrCat(result_.coverage, " values seen");

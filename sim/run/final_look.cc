@@ -27,6 +27,11 @@ void FinalLook::StartDumps() {
   state_->dumps.clear();
   state_->groups_read.clear();
   state_->txn_versions.clear();
+  for (const reports::Transaction& txn : history_->transactions()) {
+    for (const reports::TxnAccess& access : txn.accesses) {
+      state_->txn_keys.emplace(history_->key_name(access.key));
+    }
+  }
   owners_ = FindOwners();
   for (const auto& node : cluster_->nodes()) {
     const std::size_t place = state_->dumps.size();
@@ -49,8 +54,8 @@ void FinalLook::StartDumps() {
 }
 
 // A group may still store keys of a range that has moved to another group. The
-// dump omits them, because no client can read them. It also omits the keys of
-// transactions, which the checkers of single operations do not handle.
+// dump omits them, because no client can read them. It also omits counters and
+// sets of merged values, and keys of transactions that the history lacks.
 void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
   ++state_->dumps_open;
   // An engine that detects damage reports an error instead of returning the
@@ -65,13 +70,11 @@ void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
         const shard::Table& table = cluster->table();
         for (SimNode::StoredItem& item : items) {
           if (table.Find(item.key).group != group) continue;
-          const Slice key = shard::UserKey(table.placement(), item.key);
-          if (TxnSource::IsTxnKey(key)) {
-            if (audit.ok())
-              state->txn_versions[std::string(key)] = item.tag.value();
-            continue;
+          item.key = std::string(shard::UserKey(table.placement(), item.key));
+          if (TxnSource::IsTxnKey(item.key)) {
+            if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
+            if (!state->txn_keys.contains(item.key)) continue;
           }
-          item.key = std::string(key);
           taken.items.push_back(std::move(item));
         }
         if (audit.ok()) state->groups_read.insert(group);
@@ -133,8 +136,12 @@ std::vector<reports::KeyOwners> FinalLook::FindOwners() const {
   std::vector<reports::KeyOwners> all;
   StoreMirror* stores = cluster_->stores();
   if (stores == nullptr && !cluster_->sharded()) return all;
+  std::vector<std::string> names(state_->txn_keys.begin(),
+                                 state_->txn_keys.end());
   for (std::uint64_t key = 0; key < cluster_->source().key_count(); ++key) {
-    const std::string name = OpSource::KeyName(key);
+    names.push_back(OpSource::KeyName(key));
+  }
+  for (const std::string& name : names) {
     reports::KeyOwners owners{.key = history_->InternKey(name)};
     const std::vector<NodeId> nodes =
         stores != nullptr ? stores->Owners(name) : cluster_->Holders(name);

@@ -53,9 +53,8 @@ class FinalLook {
   // data counts as the data of the cluster; kNoNode in leaderless models.
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
-  // Returns the final version of each key that transactions use; the final
-  // state omits these keys. A key is missing if none of its replicas could be
-  // read.
+  // Returns the final version of each key that transactions use. A key is
+  // missing if none of its replicas could be read.
   std::map<reports::KeyId, reports::Tag> TxnVersions() const;
 
  private:
@@ -79,6 +78,7 @@ class FinalLook {
     std::size_t dumps_open = 0;
     std::vector<Dump> dumps;
     std::set<GroupId> groups_read;
+    std::set<std::string> txn_keys;  // keys of the recorded transactions
     std::map<std::string, reports::Tag> txn_versions;
   };
 
