@@ -52,6 +52,13 @@ const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
   return hit;
 }
 
+bool FaultTable::Eager(Slice path) const {
+  return std::any_of(rules_.begin(), rules_.end(), [path](const Rule& rule) {
+    return rule.active && rule.fault.eager &&
+           absl::StrContains(path, rule.fault.path);
+  });
+}
+
 FaultCount FaultTable::count(IoFaultId id) const {
   FaultCount total;
   for (const Rule& rule : rules_) {

@@ -50,6 +50,9 @@ struct IoFault {
   // kMisdirectRead: every later read of the page returns the wrong bytes too,
   // until it is rewritten.
   bool sticky = false;
+  // kWriteBack: every write to a matching file starts a write-back, as under
+  // memory pressure. Otherwise a sync usually writes the pages first.
+  bool eager = false;
   // For kSync and kWriteBack: the probability that each covered page is lost.
   // Below 1,000,000, a failed sync may write some pages and lose others.
   std::uint32_t lose_ppm = 1'000'000;
@@ -81,6 +84,8 @@ class FaultTable {
   const IoFault* CheckHang(DiskOp op, Slice path) {
     return active_ == 0 ? nullptr : CheckSlow(op, path, /*hangs=*/true);
   }
+  // Whether an active rule for this file is `eager`.
+  bool Eager(Slice path) const;
   // Returns zero counts for an unknown id.
   FaultCount count(IoFaultId id) const;
 

@@ -217,6 +217,7 @@ Nanos SimDisk::StartWriteBack(Inode& file) {
 }
 
 Nanos SimDisk::Throttle(Inode& file) {
+  if (!faults_.empty() && faults_.Eager(file.path)) StartWriteBack(file);
   const std::uint64_t percent = cache_.capacity() / 100 + 1;
   if (dirty_pages_ <= kBackgroundPercent * percent) return now();
   Nanos done = now();

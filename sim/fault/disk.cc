@@ -173,13 +173,15 @@ class FailingCalls : public DiskFault {
         {fault.on.write, DiskOp::kWrite},
         {fault.on.sync, DiskOp::kSync},
         {fault.on.names, DiskOp::kMetadata},
-        {fault.on.journal, DiskOp::kJournal}};
+        {fault.on.journal, DiskOp::kJournal},
+        {fault.on.write_back, DiskOp::kWriteBack}};
     for (const auto& [wanted, op] : calls) {
       if (!wanted) continue;
       IoFault rule;
       rule.op = op;
       rule.path = PathPart(fault.files);
       rule.hangs = hangs_;
+      rule.eager = op == DiskOp::kWriteBack;
       rule.count = hangs_ ? 0 : fault.errors;
       rules_.push_back(disk_->AddFault(std::move(rule)));
     }

@@ -332,11 +332,11 @@ class Nemesis {
   }
 
   static IoCalls OneCall(const IoCalls& allowed, RandomStream* random) {
-    std::array<bool IoCalls::*, 5> calls{};
+    std::array<bool IoCalls::*, 6> calls{};
     std::size_t count = 0;
     for (bool IoCalls::* call :
          {&IoCalls::read, &IoCalls::write, &IoCalls::sync, &IoCalls::names,
-          &IoCalls::journal}) {
+          &IoCalls::journal, &IoCalls::write_back}) {
       if (allowed.*call) calls[count++] = call;
     }
     IoCalls on;

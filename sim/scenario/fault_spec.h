@@ -93,8 +93,9 @@ struct IoCalls {
   bool read = false;
   bool write = false;
   bool sync = false;
-  bool names = false;    // changes of file names, and syncs of directories
-  bool journal = false;  // journal commits; the file system turns read-only
+  bool names = false;       // changes of file names, and syncs of directories
+  bool journal = false;     // journal commits; the file system turns read-only
+  bool write_back = false;  // of the page cache; the next sync reports it
   bool operator==(const IoCalls&) const = default;
 };
 

@@ -124,11 +124,9 @@ WR_ENUM_NAMES(Consistency, kNone, "consistency level",
 template <>
 const FlagNames<IoCalls>& FlagsOf<IoCalls>() {
   static constexpr FlagName<IoCalls> kNames[] = {
-      {"read", &IoCalls::read},
-      {"write", &IoCalls::write},
-      {"sync", &IoCalls::sync},
-      {"names", &IoCalls::names},
-      {"journal", &IoCalls::journal}};
+      {"read", &IoCalls::read},       {"write", &IoCalls::write},
+      {"sync", &IoCalls::sync},       {"names", &IoCalls::names},
+      {"journal", &IoCalls::journal}, {"write-back", &IoCalls::write_back}};
   static constexpr FlagNames<IoCalls> kAll{"file call", kNames};
   return kAll;
 }

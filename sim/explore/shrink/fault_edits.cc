@@ -49,6 +49,7 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->on.sync = false; },
     [](FaultSpec* f) { f->on.names = false; },
     [](FaultSpec* f) { f->on.journal = false; },
+    [](FaultSpec* f) { f->on.write_back = false; },
 };
 
 void ProposeShorter(const Scenario& scenario, std::size_t fault,

@@ -127,9 +127,14 @@ void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
 }
 
 // In some runs, I/O errors hit only changes of file names and directory syncs.
+// In some others, they hit only the write-back of the page cache.
 void DrawCallsThatFail(std::uint64_t seed, RandomIoError* error) {
   Draw draw(seed, SwarmGroup::kDiskFaults, 2);
-  if (draw.Percent(20)) error->on = IoCalls{.names = true};
+  if (draw.Percent(20)) {
+    error->on = IoCalls{.names = true};
+  } else if (draw.Percent(25)) {
+    error->on = IoCalls{.write_back = true};
+  }
 }
 
 void DrawDiskFaults(std::uint64_t seed, RandomFaultsSpec* random) {

@@ -199,18 +199,20 @@ void CheckForeignDisk(const Scenario& s, const FaultSpec& fault,
   }
 }
 
-void RefuseHungJournal(const std::string& path,
-                       DiagnosticsByPath* diagnostics) {
-  diagnostics->Error(path + ".on", "a commit of the file system cannot hang",
+void CheckHungCalls(const IoCalls& on, const std::string& path,
+                    DiagnosticsByPath* diagnostics) {
+  if (!on.journal && !on.write_back) return;
+  diagnostics->Error(path + ".on",
+                     on.journal ? "a commit of the file system cannot hang"
+                                : "a write-back cannot hang",
                      "use an io-error, or name \"sync\" here");
 }
 
-void CheckJournal(const FaultSpec& fault, const std::string& path,
-                  DiagnosticsByPath* diagnostics) {
-  if (!fault.on.journal) return;
+void CheckCalls(const FaultSpec& fault, const std::string& path,
+                DiagnosticsByPath* diagnostics) {
   if (fault.kind == FaultKind::kIoHang) {
-    RefuseHungJournal(path, diagnostics);
-  } else if (fault.files != FileClass::kAny) {
+    CheckHungCalls(fault.on, path, diagnostics);
+  } else if (fault.on.journal && fault.files != FileClass::kAny) {
     diagnostics->Error(path + ".files",
                        "a file system has one journal for all its files",
                        "leave `files` out, or \"journal\"");
@@ -326,9 +328,7 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      " and end at ", DurationText(until)),
         "`from` comes before `until`");
   }
-  if (random.io_hang.on.journal) {
-    RefuseHungJournal("faults.random.io-hang", diagnostics);
-  }
+  CheckHungCalls(random.io_hang.on, "faults.random.io-hang", diagnostics);
   const auto kinds = RandomKindsOf(&random);
   const bool any = absl::c_any_of(
       kinds, [](const auto& kind) { return kind.second->weight > 0; });
@@ -395,7 +395,7 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     CheckVictims(s, fault, path, diagnostics);
     CheckSides(fault, path, diagnostics);
     CheckLostWrite(s, fault, path, diagnostics);
-    CheckJournal(fault, path, diagnostics);
+    CheckCalls(fault, path, diagnostics);
     CheckBackup(fault, path, diagnostics);
     CheckForeignDisk(s, fault, path, diagnostics);
     const bool config = fault.kind == FaultKind::kConfig;

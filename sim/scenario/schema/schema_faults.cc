@@ -220,7 +220,8 @@ const std::vector<Field>& DiskFields() {
           "on",
           "which calls fail or hang; names: changes of names, and syncs of "
           "directories; journal: commits of the file system, which turns "
-          "read-only until it is mounted again",
+          "read-only until it is mounted again; write-back: of the page "
+          "cache, which the next sync reports",
           "[\"write\", \"sync\"]")
           .For(Of(K::kIoError, K::kIoHang)),
       Value<Count64, &S::errors>("errors",

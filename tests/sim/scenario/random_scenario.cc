@@ -233,7 +233,7 @@ void DrawWorkload(Draw* d, Scenario* s) {
 IoCalls SomeCalls(Draw* d) {
   IoCalls calls = d->Flags<IoCalls>();
   if (!calls.read && !calls.write) calls.sync = true;
-  calls.journal = false;
+  calls.journal = calls.write_back = false;
   return calls;
 }
 
@@ -248,6 +248,7 @@ void DrawDiskParameters(Draw* d, const Scenario& s, FaultSpec* f) {
       f->errors = d->Small(0, 9);
       f->files = d->Any<FileClass>();
       f->on.journal = f->files == FileClass::kAny && d->Coin();
+      f->on.write_back = d->Coin();
       break;
     case FaultKind::kIoHang:
       f->on = SomeCalls(d);
