@@ -77,15 +77,41 @@ Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
   for (const ClientCall& call : calls_) {
     ok_before_.push_back(ok_before_.back() + (call.outcome == Outcome::kOk));
   }
-  FindOutages();
+  FindOutages(calls_);
+}
+
+void Service::AddOutagesOf(const Service& reads) {
+  std::vector<ClientCall> waits;
+  for (const Interval& outage : reads.outages()) {
+    const std::int64_t from = std::max(outage.from_ns, asked_.from_ns);
+    const std::int64_t to = std::min(outage.to_ns, asked_.to_ns);
+    const std::int64_t known = UnservedUntil(to) - UnservedUntil(from);
+    if (to - from - known <= patience_) continue;
+    // A success at the very end does not count: after a recovery, a write may
+    // be answered before the first read.
+    const std::int64_t until = to - patience_;
+    auto call = absl::c_partition_point(
+        calls_, [from](const ClientCall& one) { return one.call_ns < from; });
+    bool served = false;
+    for (; call != calls_.end() && call->call_ns < until; ++call) {
+      served |= call->outcome == Outcome::kOk && call->return_ns < until;
+    }
+    if (!served) waits.push_back({from, to, Outcome::kUnknown});
+  }
+  if (waits.empty()) return;
+  waits.insert(waits.end(), calls_.begin(), calls_.end());
+  SortBy(waits, &ClientCall::call_ns);
+  outages_.clear();
+  unserved_before_.clear();
+  FindOutages(waits);
 }
 
 // Takes the intervals in which at least one client waited, and splits them at
 // each successful answer. After a failed call, the wait continues if a client
 // calls again within `patience_`.
-void Service::FindOutages() {
+void Service::FindOutages(const std::vector<ClientCall>& calls) {
   std::vector<std::int64_t> answers;
-  for (const ClientCall& call : calls_) {
+  for (const ClientCall& call : calls) {
     const bool ok = call.outcome == Outcome::kOk;
     if (ok && call.return_ns < asked_.to_ns) answers.push_back(call.return_ns);
   }
@@ -103,11 +129,11 @@ void Service::FindOutages() {
     return std::min(call.return_ns, asked_.to_ns);
   };
   auto answer = answers.begin();
-  for (std::size_t i = 0; i < calls_.size();) {
-    std::int64_t since = calls_[i].call_ns;
-    std::int64_t until = end_of(calls_[i]);
-    while (++i < calls_.size() && calls_[i].call_ns <= until) {
-      until = std::max(until, end_of(calls_[i]));
+  for (std::size_t i = 0; i < calls.size();) {
+    std::int64_t since = calls[i].call_ns;
+    std::int64_t until = end_of(calls[i]);
+    while (++i < calls.size() && calls[i].call_ns <= until) {
+      until = std::max(until, end_of(calls[i]));
     }
     while (answer != answers.end() && *answer < since) ++answer;
     for (; answer != answers.end() && *answer <= until; ++answer) {
@@ -245,6 +271,10 @@ std::vector<ServedStream> MeasureService(const History& history,
     streams.push_back({.group = stream.first,
                        .reads = stream.second,
                        .service = Service(std::move(its_calls), load)});
+  }
+  for (std::size_t i = 1; i < streams.size(); ++i) {
+    if (streams[i - 1].group != streams[i].group) continue;
+    streams[i - 1].service.AddOutagesOf(streams[i].service);
   }
   return streams;
 }

@@ -17,6 +17,10 @@
 // An outage is an interval longer than Service::patience() in which clients
 // waited and none got an answer. A successful answer ends an outage, but the
 // next outage may begin at the same moment.
+//
+// If all clients wait for reads, no write is pending. So an outage of the reads
+// also counts for the writes of the group, unless a write succeeded in it. The
+// reverse does not apply, because many designs answer reads while writes wait.
 #ifndef WR_REPORTS_STATS_AVAILABILITY_H_
 #define WR_REPORTS_STATS_AVAILABILITY_H_
 
@@ -71,6 +75,9 @@ class Service {
   // kNeverNs: then the load ends with the last call or answer.
   Service(std::vector<ClientCall> calls, const LoadSpan& load);
 
+  // For a service of writes: adds the outages of `reads` that it missed.
+  void AddOutagesOf(const Service& reads);
+
   // The intervals longer than patience() in which clients waited or were
   // refused, and none was answered ok. Sorted by time.
   const std::vector<Interval>& outages() const { return outages_; }
@@ -104,7 +111,7 @@ class Service {
                               const std::vector<Interval>& without) const;
 
  private:
-  void FindOutages();
+  void FindOutages(const std::vector<ClientCall>& calls);
   void Keep(const Interval& wait);
   std::int64_t UnservedUntil(std::int64_t ns) const;
 

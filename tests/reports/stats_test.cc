@@ -117,6 +117,23 @@ TEST(Availability, AClientThatWaitsIsNotServed) {
   EXPECT_EQ(Served(s.history, false).Worst(5000 * kMilli, {})->available, 0u);
 }
 
+TEST(Availability, WritesAreNotServedWhileAllClientsWaitForReads) {
+  Sketch s;
+  for (std::uint64_t t = 0; t < 10; ++t) s.Get("k", 0, t * 2, t * 2 + 1);
+  for (std::uint64_t t = 0; t < 10; ++t) s.Put("k", t * 2, t * 2 + 1);
+  s.Put("k", 90, 101);  // was on its way when the outage began
+  s.Get("k", 0, 100, 610);
+  s.Put("k", 600, 602);
+  const Service writes = Served(s.history, false);
+  ASSERT_EQ(writes.outages().size(), 1u);
+  EXPECT_EQ(writes.longest_wait().from_ns, 101 * kMilli);
+  EXPECT_EQ(writes.longest_wait().to_ns, 602 * kMilli);
+  EXPECT_EQ(writes.Calls({0, 1000 * kMilli}).all, 12u);
+  // One write that succeeds shows that only the reads had an outage.
+  s.Put("k", 110, 112);
+  EXPECT_TRUE(Served(s.history, false).outages().empty());
+}
+
 TEST(Availability, AClientFarAwayIsServed) {
   Sketch s;
   for (std::uint64_t t = 0; t < 50; ++t) s.Put("k", t * 200, t * 200 + 199);
