@@ -176,6 +176,11 @@ absl::Status KeepFindings(const SweepOptions& options,
     const sim::FailureKind& kind = listed.kind;
     outcome->replays[listed.Id()] =
         ReplayBySeed(options, kind.scenario, kind.seed);
+    for (const sim::FailureKind& place : kind.places) {
+      if (place.scenario == kind.scenario) continue;
+      outcome->replays[absl::StrCat(listed.Id(), " ", place.scenario)] =
+          ReplayBySeed(options, place.scenario, place.seed);
+    }
     const sim::PlannedScenario* planned = Find(*outcome, kind.scenario);
     if (planned == nullptr) continue;
     const std::string folder =

@@ -1,8 +1,8 @@
 // Writes the summary of a sweep as JSON, Markdown, JUnit and GitHub
 // annotations.
 #include <algorithm>
+#include <optional>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -12,6 +12,7 @@
 #include "reports/render/junit.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/sweep_report.h"
+#include "sim/cli/program.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -83,20 +84,22 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-// Returns the first kind of failure that makes the scenario at `path` fail.
-const ComparedKind* BlamedKind(const SweepOutcome& o, const std::string& path) {
+// Returns the first kind of failure that makes the scenario at `path` fail,
+// with a run of this scenario as its example.
+std::optional<ComparedKind> BlamedKind(const SweepOutcome& o,
+                                       const std::string& path) {
   for (const ComparedKind& listed : o.kinds) {
     const bool counts =
         listed.status == KindStatus::kNew ||
         (listed.status == KindStatus::kOngoing && !o.baseline_asked);
     if (!counts) continue;
-    if (listed.kind.scenario == path) return &listed;
-    const auto& places = listed.kind.places;
-    const bool shown = absl::c_any_of(
-        places, [&](const sim::FailureKind& p) { return p.scenario == path; });
-    if (shown) return &listed;
+    if (listed.kind.scenario == path) return listed;
+    for (const sim::FailureKind& place : listed.kind.places) {
+      if (place.scenario != path) continue;
+      return ComparedKind{listed.status, place, listed.new_elsewhere};
+    }
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 reports::JUnitCase CaseOf(const SweepOutcome& o,
@@ -112,7 +115,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
   c.real_ns = ran->second.real_ns;
   c.properties = {{"runs", absl::StrCat(ran->second.runs)},
                   {"failed", absl::StrCat(ran->second.failed)}};
-  if (const ComparedKind* listed = BlamedKind(o, planned.path)) {
+  if (const auto listed = BlamedKind(o, planned.path)) {
     const sim::FailureKind& kind = listed->kind;
     c.failure = absl::StrCat(kind.violation, ": ", kind.summary);
     c.failure_type = kind.violation;
@@ -133,7 +136,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
 }
 
 // Returns a test case for failures that belong to no single scenario, such as a
-// fault without effect or a missed mark.
+// fault without effect, a missed mark or an incomplete sweep.
 reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
@@ -150,7 +153,14 @@ reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   for (const std::string& name : o.unstable) {
     absl::StrAppend(&c.failure_text, name, " is not deterministic\n");
   }
-  if (o.tally->runs == 0) c.failure_text = "0 runs prove nothing\n";
+  if (o.interrupted) c.failure_text += "the sweep was interrupted\n";
+  if (!o.lost.empty()) {
+    absl::StrAppend(&c.failure_text, Plural(o.lost.size(), "run"), " lost\n");
+  }
+  for (const sim::Shard& shard : o.missing) {
+    absl::StrAppend(&c.failure_text, "shard ", shard.number, " is missing\n");
+  }
+  if (o.tally->runs == 0) c.failure_text += "0 runs prove nothing\n";
   if (!c.failure_text.empty()) {
     c.failure = SweepVerdict(o);
     c.failure_type = "self-test";

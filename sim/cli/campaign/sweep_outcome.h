@@ -36,7 +36,8 @@ struct SweepOutcome {
   // baseline do not fail this sweep.
   bool baseline_asked = false;
   std::vector<sim::ComparedKind> kinds;
-  // Replay commands, by ComparedKind::Id().
+  // Replay commands, by ComparedKind::Id(). For the other scenarios that show
+  // the kind, the key is "ID PATH".
   std::map<std::string, std::string> replays;
   // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;

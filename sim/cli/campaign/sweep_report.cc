@@ -367,7 +367,8 @@ std::string KindStory(const SweepOutcome& o, const ComparedKind& listed) {
     absl::StrAppend(&text, "Digest    ", absl::StrFormat("%016x", kind.digest),
                     "\n");
   }
-  const auto replay = o.replays.find(listed.Id());
+  auto replay = o.replays.find(absl::StrCat(listed.Id(), " ", kind.scenario));
+  if (replay == o.replays.end()) replay = o.replays.find(listed.Id());
   if (replay != o.replays.end()) {
     absl::StrAppend(&text, "\nTo see it again:\n  ", replay->second, "\n");
   }

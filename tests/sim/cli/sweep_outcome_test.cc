@@ -191,6 +191,18 @@ TEST_F(SweepOutcomeTest, AFindingWeighsMoreThanALostRunOrAFailedSelfTest) {
   EXPECT_EQ(outcome_.exit_code(), kInterrupted);
 }
 
+TEST_F(SweepOutcomeTest, AnIncompleteSweepFailsInJUnit) {
+  const auto fails = [](const SweepOutcome& outcome) {
+    return SweepJUnit(outcome).find("<failure") != std::string::npos;
+  };
+  EXPECT_FALSE(fails(outcome_));
+  std::vector<SweepOutcome> incomplete(3, outcome_);
+  incomplete[0].interrupted = true;
+  incomplete[1].lost = {{0, 5}};
+  incomplete[2].missing.emplace_back();
+  for (const SweepOutcome& outcome : incomplete) EXPECT_TRUE(fails(outcome));
+}
+
 TEST_F(SweepOutcomeTest, AMarkOneRunReachedIsNotMissed) {
   EXPECT_EQ(MarksMissed(plan_, tally_),
             std::vector<std::string>{"a.toml: wal.torn_tail"});

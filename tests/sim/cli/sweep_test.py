@@ -413,6 +413,10 @@ class ForCi(InScratch):
         self.assertGreaterEqual(len(failures), 1)
         self.assertIn("replay", failures[0].text)
         self.assertIn("seed", failures[0].text.lower())
+        for path, other in (self.tiny, bad), (bad, self.tiny):
+            text = cases[path].find("failure").text
+            self.assertIn(f"Scenario  {path}\n", text)
+            self.assertNotIn(other, text)
 
     def test_github_gets_annotations_and_a_summary(self):
         page = self.path("summary.md")
