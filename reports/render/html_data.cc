@@ -121,7 +121,8 @@ Columns OperationColumns(const std::vector<ReportOperation>& ops) {
       ops, [](O op) { return Micros(op.end_ns) - Micros(op.call_ns); }, &out);
   AddAll(ops, [](O op) { return op.client; }, &out);
   const auto flags = [](O op) {
-    return op.kind + 4u * op.outcome + 16u * (op.retried ? 1u : 0u);
+    return op.kind + 4u * op.outcome + (op.retried ? 16u : 0u) +
+           (op.refused ? 32u : 0u);
   };
   AddAll(ops, flags, &out);
   AddAll(ops, [](O op) { return op.key; }, &out);

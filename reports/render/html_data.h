@@ -34,8 +34,8 @@
 // from the previous row.
 //
 //   ops   call time (delta) | duration | client
-//         | kind + 4 * outcome + 16 * retried | key | node + 1, 0: none
-//         | id (zigzag delta) | version seen
+//         | kind + 4 * outcome + 16 * retried + 32 * refused | key
+//         | node + 1, 0: none | id (zigzag delta) | version seen
 //   msgs  sent (delta) | latency + 1, 0: lost | from | to | kind
 //         | first (zigzag delta from the last row of the same kind) | count
 //         See SceneMessage. Here `from` and `to` are the index of a node + 1,

@@ -110,6 +110,8 @@ class Writer {
   void Event(std::uint64_t track, std::int64_t at_ns, EventType type,
              const Fill& fill) {
     protozero::pbf_writer packet(trace_, trace::kPacket);
+    // Boot and preload have negative times, which a trace cannot hold.
+    at_ns = std::max<std::int64_t>(0, at_ns);
     packet.add_uint64(packet::kTimestamp, static_cast<std::uint64_t>(at_ns));
     packet.add_uint32(packet::kSequence, kOnlySequence);
     protozero::pbf_writer event(packet, packet::kTrackEvent);
@@ -126,6 +128,7 @@ class Writer {
 std::string NameOf(const RunReport& report, const ReportOperation& op) {
   static constexpr const char* kKinds[] = {"get", "put", "delete", "cas"};
   const std::string& key = report.keys[op.key];
+  if (op.refused) return absl::StrCat("cas ", key, ": refused");
   if (op.kind != ReportOperation::kGet) {
     return absl::StrCat(kKinds[op.kind], " ", key, " v", op.id);
   }
@@ -204,6 +207,10 @@ void WriteClients(const RunReport& report, Writer* out) {
   };
   static constexpr const char* kOutcomes[] = {"ok", "failed", "unknown"};
   const std::uint64_t group = out->Track(0, "clients");
+  if (!report.left_out.empty()) {
+    out->Slice(out->Track(group, "left out"), 0, report.end_ns,
+               report.left_out);
+  }
   std::map<std::uint32_t, std::vector<ClientTrack>> clients;
   for (const ReportOperation& op : report.operations) {
     std::vector<ClientTrack>& tracks = clients[op.client];
@@ -213,7 +220,8 @@ void WriteClients(const RunReport& report, Writer* out) {
     if (track == tracks.end()) {
       const std::string name = op.client <= report.clients
                                    ? absl::StrCat("client ", op.client)
-                                   : "checks after the run";
+                               : op.end_ns == 0 ? "preload"
+                                                : "checks after the run";
       track = tracks.insert(track, {.id = out->Track(group, name)});
     }
     track->busy_until_ns = op.end_ns;

@@ -101,7 +101,8 @@ void ShortenOperations(std::size_t most, RunReport* report) {
     places[i] = static_cast<std::int32_t>(kept.size());
     kept.push_back(report->operations[i]);
   }
-  report->left_out = absl::StrCat(
+  absl::StrAppend(
+      &report->left_out, report->left_out.empty() ? "" : " ",
       "To keep this file small, ", report->operations.size() - kept.size(),
       " of ", report->operations.size(),
       " operations are not in it: only those within ", DurationText(reach),

@@ -82,6 +82,7 @@ ReportOperation Converted(const Operation& op, std::int32_t node,
                 : op.outcome == Outcome::kFail ? ReportOperation::kFailed
                                                : ReportOperation::kUnknown;
   out.retried = op.attempts > 1;
+  out.refused = op.kind == OpKind::kCas && op.WasRefused();
   return out;
 }
 

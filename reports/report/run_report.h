@@ -61,6 +61,8 @@ struct ReportOperation {
   Kind kind = kGet;
   Outcome outcome = kOk;
   bool retried = false;
+  bool refused =
+      false;  // a cas that found the version `seen` and wrote nothing
 };
 
 // The role of a node during a time interval.
@@ -328,10 +330,9 @@ struct RunReport {
   std::uint32_t clients = 0;  // workload clients are 1 to `clients`
   std::vector<std::string> keys;
   std::vector<ReportOperation> operations;  // sorted by call time
-  // Both are set only if operations were removed to keep the file small.
-  // `left_out` explains this in a sentence. `whole` lists the intervals from
-  // which no operation was removed.
-  std::string left_out;
+  std::string left_out;  // says what the charts do not show; may be empty
+  // Set only if operations were removed to keep the file small: the intervals
+  // from which no operation was removed.
   std::vector<std::pair<std::int64_t, std::int64_t>> whole;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;

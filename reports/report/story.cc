@@ -26,6 +26,7 @@ std::string Seen(const Operation& op) {
 }
 
 std::string Who(const Operation& op, std::uint32_t clients) {
+  if (op.call_ns < 0) return "The preload";
   if (op.client == 0 || op.client > clients) return "The check after the run";
   return absl::StrCat("Client ", op.client);
 }
@@ -260,11 +261,11 @@ class Describer {
   std::int64_t subject_ns_ = 0;
 };
 
-// Returns why the node of `copy` did not have the write. The caller puts the
-// node's name in front of the text.
-std::string LackOf(const ReportCopy& copy) {
+// Returns why the node of `copy` did not have the write at `at_ns`. The caller
+// puts the node's name in front of the text.
+std::string LackOf(const ReportCopy& copy, std::int64_t at_ns) {
   if (copy.from_ns < 0) return "had never received the write";
-  if (copy.end.empty()) return "";
+  if (copy.end.empty() || copy.to_ns > at_ns) return "";
   return absl::StrCat("had lost the write at ", MomentText(copy.to_ns));
 }
 
@@ -332,7 +333,9 @@ std::string CauseOf(const ReportStory& story, const RunReport& report,
   // answer.
   std::int32_t speaker = kNoPlace;
   std::int64_t led_from = -1;
+  std::int64_t wrong_ns = story.to_ns;
   for (const ReportStep& step : story.steps) {
+    if (step.weight == ReportStep::kWrong) wrong_ns = step.at_ns;
     if (step.role != kNoPlace) {
       speaker = report.roles[static_cast<std::size_t>(step.role)].node;
       led_from = step.at_ns;
@@ -348,7 +351,7 @@ std::string CauseOf(const ReportStory& story, const RunReport& report,
   }
   for (const ReportCopy& copy : story.copies) {
     if (copy.node != speaker) continue;
-    const std::string lack = LackOf(copy);
+    const std::string lack = LackOf(copy, wrong_ns);
     if (lack.empty()) return "";
     const std::string& node = report.nodes[static_cast<std::size_t>(speaker)];
     if (led_from < 0) return absl::StrCat(node, " ", lack, ".");

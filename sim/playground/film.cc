@@ -29,6 +29,7 @@ int KindOf(const reports::Operation& op) {
 }
 
 int OutcomeOf(const reports::Operation& op) {
+  if (op.kind == reports::OpKind::kCas && op.WasRefused()) return 1;
   return op.outcome == reports::Outcome::kOk     ? 0
          : op.outcome == reports::Outcome::kFail ? 1
                                                  : 2;

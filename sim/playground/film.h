@@ -8,15 +8,17 @@
 //   keys: ["k0", ..]
 //   ops: [[id, client, kind, key, call, duration, outcome, node, seen], ..]
 //        kind: 0 get, 1 put, 2 delete, 3 cas; duration -1: the client still
-//        waited; outcome: 0 ok, 1 failed, 2 unknown; node: the node that
-//        answered; seen: id of the write that a read returned
+//        waited; outcome: 0 ok, 1 failed or a refused cas, 2 unknown;
+//        node: the node that answered; seen: id of the write that a read
+//        returned
 //   messages: [[sent, duration, from, to, kind, first, count, lost], ..]
 //   events: [[at, node, kind, a, b], ..]    kinds as in reports/scene/scene.h
 //   files: [[at, node, path, bytes, bytes on disk], ..]   of a single node, as
 //          in Scene::files
 //   groups, shards: as in reports/render/html_data.h
 //   faults: [{id, kind, target, from, to, effective, effect}, ..]  only fired
-//   lost: ids of the acknowledged writes that no node has at the end
+//   lost: ids of the acknowledged writes that no node has at the end. The check
+//         "lost-acks" may count more writes than it names
 //   wrong: [[id of the read, id of the write that it should have seen], ..]
 //   violations: [[id, summary, excused], ..]
 //   checks: [[id, name, status, violations, coverage], ..]

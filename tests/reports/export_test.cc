@@ -158,6 +158,8 @@ std::map<std::uint64_t, PerfettoTrack> ReadTrace(const std::string& bytes) {
         ReadTrack(packet.get_message(), &tracks);
       } else if (packet.tag() == 11) {
         ReadEvent(packet.get_message(), &tracks);
+      } else if (packet.tag() == 8) {
+        EXPECT_GE(packet.get_int64(), 0) << "a time before the start";
       } else {
         packet.skip();
       }
@@ -181,6 +183,17 @@ TEST(PerfettoTrace, HasATrackForEachPartOfTheRun) {
             (std::vector<std::string>{"faults", "nodes", "clients", "load"}));
   EXPECT_EQ(operations, 200);
   EXPECT_EQ(counts, 4 * 240);
+}
+
+TEST(PerfettoTrace, BeginsAtZeroAndNamesRefusalsAndGaps) {
+  RunReport report = SampleReport(20);
+  report.roles[0].from_ns = -1000;
+  report.operations[0].refused = true;
+  report.left_out = "No scans.";
+  const std::string trace = PerfettoTrace(report);
+  ReadTrace(trace);
+  EXPECT_TRUE(absl::StrContains(trace, ": refused"));
+  EXPECT_TRUE(absl::StrContains(trace, "No scans."));
 }
 
 }  // namespace

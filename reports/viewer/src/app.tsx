@@ -9,7 +9,7 @@ import { infoOf } from './info';
 import { choosePart, followPointer } from './pointer';
 import { Stage } from './stage';
 import { copyCommand, tieText } from './text';
-import { count, version } from './words';
+import { copyPlace, count, version } from './words';
 
 const keys: [string, string][] = [
   ['j k', 'next, previous step'], ['f F', 'next, previous fault'],
@@ -42,7 +42,7 @@ function Sign({ children, name }: { children: ComponentChildren; name: string })
   return <span><svg viewBox="0 0 24 12" aria-hidden="true">{children}</svg>{name}</span>;
 }
 
-function Legend({ subject }: { subject: string }) {
+function Legend({ subject, place }: { subject: string; place: string }) {
   return (
     <div class="legend">
       <Sign name="write"><rect class="op" x="1" y="2" width="22" height="8" /></Sign>
@@ -50,9 +50,9 @@ function Legend({ subject }: { subject: string }) {
       <Sign name="no answer"><path class="ink-line" stroke-dasharray="3 2" d="M1 6h19M17 2l5 4-5 4" /></Sign>
       <Sign name="leader"><rect class="lead" x="1" y="1" width="22" height="10" /></Sign>
       <Sign name="down"><path class="ink-line" d="M1 1l10 10M7 1l10 10M13 1l10 10M11 1L1 11M17 1L7 11M23 1L13 11" /></Sign>
-      {subject && <Sign name={`${subject} on disk`}>
+      {subject && <Sign name={`${subject} ${place}`}>
         <path class="mark-line" d="M3 6h20" /><circle class="mark" cx="4" cy="6" r="3.5" /></Sign>}
-      {subject && <Sign name="on disk, but the node is down">
+      {subject && <Sign name={`${place}, but the node is down`}>
         <path class="mark-line" stroke-dasharray="4 3" d="M1 6h22" /></Sign>}
     </div>
   );
@@ -140,7 +140,7 @@ export function App({ doc, ops, messages, logs }: {
       <canvas ref={lanes} id="lanes" tabIndex={0} role="img"
         aria-label={`Time line of ${doc.clients} clients and ${doc.nodes.length} nodes. The steps beside it say the same in words.`} />
       <p class="info">{info?.strong && <b>{info.strong} </b>}{info?.rest}</p>
-      <Legend subject={subject} />
+      <Legend subject={subject} place={copyPlace(doc)} />
       <dialog ref={help} aria-label="Keys">
         <h2>Keys</h2>
         <table><tbody>{keys.map(([key, does]) =>

@@ -70,6 +70,7 @@ export interface Operations {
   call: Float64Array; end: Float64Array;
   client: Uint32Array; key: Uint32Array;
   kind: Uint8Array; outcome: Uint8Array;
+  refused: Uint8Array;  // 1: a cas that wrote nothing
   node: Uint16Array;  // index of the node + 1; 0: no node answered
   id: Float64Array; seen: Float64Array;
 }
@@ -160,6 +161,7 @@ export async function readOperations(table: Table, page: Page = document): Promi
     client: Uint32Array.from(client), key: Uint32Array.from(key),
     kind: Uint8Array.from(kind, (k) => k & 3),
     outcome: Uint8Array.from(kind, (k) => (k >> 2) & 3),
+    refused: Uint8Array.from(kind, (k) => (k >> 5) & 1),
     node: Uint16Array.from(node),
   };
 }

@@ -1,10 +1,10 @@
 // Draws the explanation over the picture: the numbered steps, and the times at
 // which each node had a copy of the write that the explanation is about.
-import type { Step } from './document';
+import { Outcome, type Step } from './document';
 import { badge, cross, haloed, type Pen } from './paint';
 import { target, xOf, type Scene } from './scene';
 import { font } from './theme';
-import { action, version } from './words';
+import { action, copyPlace, version } from './words';
 
 function note(g: Pen, s: Scene, text: string, x: number, y: number, ink: string) {
   g.font = font(11);
@@ -29,6 +29,7 @@ export function drawCopies(g: Pen, s: Scene) {
   const { story, colours: c } = s;
   if (!story?.copies.length || story.subject < 0) return;
   const name = version(s.ops.id[story.subject]);
+  const held = `${name} ${copyPlace(s.doc)}`;
   for (const [node, from, to, end] of story.copies) {
     const lane = s.layout.nodes.find((l) => l.node === node);
     if (!lane) continue;
@@ -39,7 +40,7 @@ export function drawCopies(g: Pen, s: Scene) {
       continue;
     }
     const left = Math.max(xOf(s, from), s.layout.gutter - 4) + 10;
-    cutOut(g, s, `${name} on disk`, left, y);
+    cutOut(g, s, held, left, y);
     g.fillStyle = c.mark;
     for (const role of s.doc.roles) {
       const x0 = Math.max(s.layout.gutter, xOf(s, Math.max(role[1], from)));
@@ -54,7 +55,7 @@ export function drawCopies(g: Pen, s: Scene) {
     g.beginPath();
     g.arc(x0, y, 3.5, 0, 7);
     g.fill();
-    if (x1 > s.layout.gutter) note(g, s, `${name} on disk`, left, y, c.mark);
+    if (x1 > s.layout.gutter) note(g, s, held, left, y, c.mark);
     if (end && x1 > s.layout.gutter && x1 < s.width - 10) {
       g.strokeStyle = c.mark;
       g.lineWidth = 2;
@@ -93,7 +94,7 @@ function drawOperationStep(g: Pen, s: Scene, step: Step, at: number, taken: Labe
     : Math.max(s.layout.gutter + 8, Math.min(x1, s.width - 9));
   let text = action(s.doc, s.ops, step.op!);
   if (step.weight === 'wrong') text += `  ✗ ${s.story!.wrong}`;
-  if (step.weight === 'subject') text += '  ✓ acknowledged';
+  if (step.weight === 'subject') text += s.ops.outcome[step.op!] === Outcome.Ok ? '  ✓ acknowledged' : '  not acknowledged';
   g.font = font(12, strong ? 650 : 400);
   let width = g.measureText(text).width;
   let left = spot + 14 + width > s.width - 2 ? spot - 14 - width : spot + 14;

@@ -8,7 +8,7 @@ const slow = 50_000;
 function testOf(word: string, doc: Document, ops: Operations): Test {
   const number = Number(word.slice(1));
   if (/^v\d+$/.test(word)) {
-    return (i) => (ops.kind[i] > 0 && ops.id[i] === number) || ops.seen[i] === number;
+    return (i) => (ops.kind[i] > 0 && !ops.refused[i] && ops.id[i] === number) || ops.seen[i] === number;
   }
   if (/^c\d+$/.test(word)) return (i) => ops.client[i] === number;
   const node = doc.nodes.indexOf(word);

@@ -15,7 +15,7 @@ function ofOperation(s: Scene, row: number): Info {
     : `${ops.outcome[row] === Outcome.Failed ? 'failed' : 'answered'}${node} after ${after}`;
   return {
     strong: action(doc, ops, row),
-    rest: `${client(doc, ops.client[row])} · called at ${seconds(ops.call[row], 4)} · ${answer}`,
+    rest: `${ops.end[row] === 0 ? 'preload' : client(doc, ops.client[row])} · called at ${seconds(ops.call[row], 4)} · ${answer}`,
   };
 }
 

@@ -22,9 +22,13 @@ export function action(doc: Document, ops: Operations, i: number): string {
     case Kind.Get: return `get ${key}` + (answered ? ` → ${version(ops.seen[i])}` : '');
     case Kind.Put: return `put ${key} = ${version(ops.id[i])}`;
     case Kind.Delete: return `delete ${key}`;
-    default: return `cas ${key} = ${version(ops.id[i])}`;
+    default: return ops.refused[i] ? `cas ${key} refused, found ${version(ops.seen[i])}`
+      : `cas ${key} = ${version(ops.id[i])}`;
   }
 }
+
+// A node that does not wait for syncs may have a write only in its page cache.
+export const copyPlace = (doc: Document) => (doc.unsure ? 'in the log' : 'on disk');
 
 export const client = (doc: Document, number: number) =>
   number > doc.clients ? 'last check' : `client ${number}`;

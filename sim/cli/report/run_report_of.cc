@@ -20,6 +20,7 @@
 #include "sim/cli/report/settings.h"
 #include "sim/cli/report/words.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/streams.h"
 #include "sim/workload/load_curve.h"
 
 namespace wringer::cli {
@@ -219,32 +220,67 @@ void FillStories(const PrintedRun& run, RunReport* report) {
   }
 }
 
-// Summarizes the operation counts, for a run that has no story to show.
-std::string WhatWasDone(const PrintedRun& run) {
-  const sim::WorkloadCounts& ops = run.result.metrics.operations;
+// Summarizes the operations of the load, for a run that has no story to show.
+std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
+  std::uint64_t ok = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t unknown = 0;
+  for (const reports::ReportBucket& bucket : report.buckets) {
+    ok += bucket.reads + bucket.writes;
+    failed += bucket.failed;
+    unknown += bucket.unknown;
+  }
   std::string out = absl::StrCat(
-      run.scenario.workload.clients, " clients made ", CountText(ops.called),
-      " operations in ", DurationText(run.result.ended), ": ",
-      ops.ok == ops.called
+      report.clients, " clients made ", CountText(ok + failed + unknown),
+      " operations in ", DurationText(report.load_to_ns), ": ",
+      failed + unknown == 0
           ? "all were answered."
-          : absl::StrCat(CountText(ops.ok), " were answered, ",
-                         CountText(ops.failed), " failed, ",
-                         CountText(ops.unknown), " stayed without an answer."));
+          : absl::StrCat(CountText(ok), " were answered, ", CountText(failed),
+                         " failed, ", CountText(unknown),
+                         " stayed without an answer."));
   if (run.verdict.failing() != nullptr) {
     absl::StrAppend(&out, " ", Capital(run.verdict.failing()->summary), ".");
   }
   return out;
 }
 
-// Returns the log position of the write that `story` explains, or nullopt in a
+// Says what the time line and the trace do not show.
+std::string LeftOut(const reports::History& history, const RunReport& report) {
+  std::vector<std::string> notes;
+  const std::size_t large =
+      history.transactions().size() + history.scans().size();
+  if (large > 0) {
+    notes.push_back(absl::StrCat("Transactions and scans (", CountText(large),
+                                 ") are counted, but not drawn one by one."));
+  }
+  if (report.works.size() == SecondLook::kWorksMost) {
+    notes.push_back(absl::StrCat("Background work is recorded only until ",
+                                 DurationText(report.works.back().to_ns), "."));
+  }
+  return absl::StrJoin(notes, " ");
+}
+
+// Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::optional<LogPosition> EntryOf(const sim::RunResult& result,
-                                   const ReportStory& story) {
-  if (story.subject == reports::kNoPlace) return std::nullopt;
-  const reports::Operation& op =
-      result.history.op(static_cast<reports::OpIndex>(story.subject));
-  if (!op.witness.present() || !op.WriteAcknowledged()) return std::nullopt;
-  return LogPosition{Term(op.witness.term), LogIndex(op.witness.entry())};
+std::vector<SecondLook::Entry> EntriesOf(const sim::RunResult& result,
+                                         const RunReport& report) {
+  if (report.stories.empty()) return {};
+  const sim::Streams streams(result);
+  std::vector<SecondLook::Entry> entries;
+  for (std::size_t i = 0; i < report.stories.size(); ++i) {
+    const std::int32_t subject = report.stories[i].subject;
+    if (subject == reports::kNoPlace) continue;
+    const reports::Operation& op =
+        result.history.op(static_cast<reports::OpIndex>(subject));
+    if (!op.witness.present() || !op.WriteAcknowledged()) continue;
+    // If the key moved during the write, the group of the entry is unknown.
+    const std::uint32_t group = streams.GroupOf(op.key, op.return_ns);
+    if (group != streams.GroupOf(op.key, op.call_ns)) continue;
+    entries.push_back({i,
+                       group == 0 ? kFirstDataGroup : GroupId(group),
+                       {Term(op.witness.term), LogIndex(op.witness.entry())}});
+  }
+  return entries;
 }
 
 Nanos LastAnswer(const reports::History& history) {
@@ -339,13 +375,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   for (const std::string& name : report_.nodes) {
     nodes.push_back(sim::ParseNodeName(name));
   }
-  std::vector<LogPosition> entries;
-  for (const ReportStory& story : report_.stories) {
-    if (const auto entry = EntryOf(run_.result, story)) {
-      entries.push_back(*entry);
-    }
-  }
-  look_.emplace(std::move(entries), std::move(nodes));
+  look_.emplace(EntriesOf(run_.result, report_), std::move(nodes));
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
@@ -373,10 +403,8 @@ void Reporter::Explain() {
 
 RunReport Reporter::Finish(bool repeated) {
   if (repeated) {
-    for (ReportStory& story : report_.stories) {
-      if (const auto entry = EntryOf(run_.result, story)) {
-        story.copies = look_->CopiesOf(*entry);
-      }
+    for (std::size_t i = 0; i < report_.stories.size(); ++i) {
+      report_.stories[i].copies = look_->CopiesOf(i);
     }
     report_.works = look_->TakeWorks();
     report_.scene = film_->Take(run_.result.load_began);
@@ -384,7 +412,8 @@ RunReport Reporter::Finish(bool repeated) {
   Explain();
   report_.settings = SettingsOf(run_.scenario);
   report_.head = Headline(run_);
-  if (report_.what.empty()) report_.what = WhatWasDone(run_);
+  if (report_.what.empty()) report_.what = WhatWasDone(run_, report_);
+  report_.left_out = LeftOut(run_.result.history, report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
   // Suggest remedies only for violations that the design allows. A broken
   // promise is a bug, and another design would only hide it.

@@ -21,6 +21,35 @@ constexpr Word kWords[] = {
 
 }  // namespace
 
+// Passes on the reports of one group.
+class SecondLook::GroupLook final : public sim::Oracle {
+ public:
+  GroupLook(GroupId group, SecondLook* look) : group_(group), look_(look) {}
+
+  void OnAppended(const replica::EntriesAppended& appended) override {
+    look_->Append(group_, appended);
+  }
+  void OnInstalling(const replica::SnapshotInstalling& installing) override {
+    look_->Begin(installing.node, ReportWork::kInstall);
+  }
+  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
+    look_->Install(group_, installed);
+  }
+  void OnServing(const replica::ReplicaView& view) override {
+    look_->Serve(group_, view);
+  }
+
+ private:
+  const GroupId group_;
+  SecondLook* const look_;
+};
+
+SecondLook::SecondLook(const std::vector<Entry>& entries,
+                       std::vector<NodeId> nodes)
+    : nodes_(std::move(nodes)) {
+  for (const Entry& entry : entries) entries_.push_back({entry});
+}
+
 void SecondLook::OnTrace(const sim::TraceLine& line) {
   for (const auto& [word, kind] : kWords) {
     if (line.word != word) continue;
@@ -55,6 +84,19 @@ void SecondLook::Attach(const sim::World* world, LookAt look) {
   look_ = std::move(look);
 }
 
+sim::Oracle* SecondLook::AttachGroup(const sim::FirstGroup& group) {
+  for (const NodeId node : group.nodes) Join(group.group, node);
+  groups_.push_back(std::make_unique<GroupLook>(group.group, this));
+  return groups_.back().get();
+}
+
+void SecondLook::Join(GroupId group, NodeId node) {
+  first_group_.try_emplace(node, group);
+  for (Tracked& entry : entries_) {
+    if (entry.group == group) entry.copies.try_emplace(node);
+  }
+}
+
 void SecondLook::Lose(Copy* copy, Nanos at, std::string how) {
   if (copy->in_log && copy->durable_at >= 0 && copy->gone_at < 0) {
     copy->gone_at = at;
@@ -63,84 +105,99 @@ void SecondLook::Lose(Copy* copy, Nanos at, std::string how) {
   copy->in_log = false;
 }
 
-void SecondLook::OnAppended(const replica::EntriesAppended& appended) {
-  for (const LogPosition& wanted : entries_) {
-    Copy& copy = copies_[{appended.node, wanted.index}];
-    const replication::LogEntry& first = appended.entries->front();
-    const replication::LogEntry& last = appended.entries->back();
+void SecondLook::Append(GroupId group,
+                        const replica::EntriesAppended& appended) {
+  const replication::LogEntry& first = appended.entries->front();
+  const replication::LogEntry& last = appended.entries->back();
+  for (Tracked& entry : entries_) {
+    if (entry.group != group) continue;
+    const LogPosition wanted = entry.position;
+    Copy& copy = entry.copies[appended.node];
     // Appending an entry removes all old entries from its index on.
     if (first.index <= wanted.index) {
       Lose(&copy, world_->scenario_now(), "discarded");
+      if (last.index < wanted.index) continue;
+      const std::size_t at = wanted.index.value() - first.index.value();
+      copy.in_log = (*appended.entries)[at].term == wanted.term;
     }
-    if (first.index > wanted.index || last.index < wanted.index) continue;
-    const std::size_t at = wanted.index.value() - first.index.value();
-    copy.in_log = (*appended.entries)[at].term == wanted.term;
-    if (copy.in_log && copy.gone_at >= 0) {
+    if (!copy.in_log) continue;
+    entry.followed_by.insert({wanted.term, last.term});
+    if (copy.gone_at >= 0) {
       copy = Copy{.in_log = true};  // the entry is in the log again
     }
   }
 }
 
-void SecondLook::OnInstalling(const replica::SnapshotInstalling& installing) {
-  Begin(installing.node, ReportWork::kInstall);
-}
-
-// A snapshot has replaced the log up to `installed.position`.
-void SecondLook::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+// A snapshot has replaced the log up to `installed.position`. It contains the
+// write if the leader of its last term had the write in its log.
+void SecondLook::Install(GroupId group,
+                         const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");
-  for (const LogPosition& wanted : entries_) {
-    if (installed.position.index < wanted.index) continue;
-    Lose(&copies_[{installed.node, wanted.index}], world_->scenario_now(),
-         "replaced");
+  const Nanos now = world_->scenario_now();
+  for (Tracked& entry : entries_) {
+    if (entry.group != group) continue;
+    if (installed.position.index < entry.position.index) continue;
+    Copy& copy = entry.copies[installed.node];
+    if (!entry.followed_by.contains(installed.position.term)) {
+      Lose(&copy, now, "replaced");
+    } else if (!copy.in_log || copy.durable_at < 0) {
+      copy = Copy{.in_log = true, .durable_at = now};
+    }
   }
 }
 
 void SecondLook::OnDeath(const sim::DeathNotice& death) {
-  lives_[death.node] = {.died_at = world_->scenario_now(),
-                        .wiped = death.disk_wiped};
+  died_at_[death.node] = world_->scenario_now();
   std::erase_if(begun_, [&death](const auto& work) {
     return work.first.first == death.node;
   });
-  for (const LogPosition& wanted : entries_) {
-    Copy& copy = copies_[{death.node, wanted.index}];
-    if (death.disk_wiped) Lose(&copy, world_->scenario_now(), "erased");
+  for (Tracked& entry : entries_) {
+    if (!death.disk_wiped || !entry.copies.contains(death.node)) continue;
+    Lose(&entry.copies[death.node], world_->scenario_now(), "erased");
   }
 }
 
 // Log entries that the disk lost in a crash are detected only after recovery,
 // when the replica starts to serve.
-void SecondLook::OnServing(const replica::ReplicaView& view) {
-  for (const LogPosition& wanted : entries_) {
-    if (view.log_last.index >= wanted.index) continue;
-    const Life& life = lives_[view.id];
-    Lose(&copies_[{view.id, wanted.index}],
-         life.died_at >= 0 ? life.died_at : world_->scenario_now(), "lost");
+void SecondLook::Serve(GroupId group, const replica::ReplicaView& view) {
+  Join(group, view.id);
+  const auto died = died_at_.find(view.id);
+  for (Tracked& entry : entries_) {
+    if (entry.group != group) continue;
+    if (view.log_last.index >= entry.position.index) continue;
+    Lose(&entry.copies[view.id],
+         died != died_at_.end() ? died->second : world_->scenario_now(),
+         "lost");
   }
 }
 
 void SecondLook::AfterEvent(const sim::EventRecord& event) {
   last_ = world_->scenario_now();
-  if (entries_.empty() || !IsReplica(event.node)) return;
-  for (const LogPosition& wanted : entries_) {
-    const auto it = copies_.find({event.node, wanted.index});
-    if (it == copies_.end()) continue;
+  for (Tracked& entry : entries_) {
+    const auto it = entry.copies.find(event.node);
+    if (it == entry.copies.end()) continue;
     Copy& copy = it->second;
     if (!copy.in_log || copy.durable_at >= 0) continue;
     const auto view = look_(event.node);
-    if (view && view->durable.log.index >= wanted.index) {
+    if (view && view->durable.log.index >= entry.position.index) {
       copy.durable_at = world_->scenario_now();
     }
   }
 }
 
-std::vector<reports::ReportCopy> SecondLook::CopiesOf(LogPosition entry) const {
+std::vector<reports::ReportCopy> SecondLook::CopiesOf(std::size_t story) const {
+  const auto entry = absl::c_find_if(
+      entries_, [story](const Entry& one) { return one.story == story; });
+  if (entry == entries_.end()) return {};
   std::vector<reports::ReportCopy> out;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    if (!IsReplica(nodes_[i])) continue;
+    const auto it = entry->copies.find(nodes_[i]);
+    if (it == entry->copies.end()) continue;
+    const auto first = first_group_.find(nodes_[i]);
+    if (first == first_group_.end() || first->second != entry->group) return {};
     reports::ReportCopy& copy = out.emplace_back();
     copy.node = static_cast<std::int32_t>(i);
-    const auto it = copies_.find({nodes_[i], entry.index});
-    if (it == copies_.end() || it->second.durable_at < 0) continue;
+    if (it->second.durable_at < 0) continue;
     copy.from_ns = it->second.durable_at;
     copy.to_ns = it->second.gone_at >= 0 ? it->second.gone_at : last_;
     copy.end = it->second.end;

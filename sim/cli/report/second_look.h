@@ -6,6 +6,8 @@
 #define WR_SIM_CLI_REPORT_SECOND_LOOK_H_
 
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,25 +23,28 @@ class SecondLook final : public sim::RunWitness {
  public:
   static constexpr std::size_t kWorksMost = 4'000;
 
-  // Tracks the copies of the log entries at `entries` on all of `nodes`.
-  SecondLook(std::vector<LogPosition> entries, std::vector<NodeId> nodes)
-      : entries_(std::move(entries)), nodes_(std::move(nodes)) {}
+  // The log entry of the write that the story with the index `story` explains.
+  struct Entry {
+    std::size_t story = 0;
+    GroupId group;
+    LogPosition position;
+  };
+
+  // Tracks the copies of `entries` on all of `nodes`.
+  SecondLook(const std::vector<Entry>& entries, std::vector<NodeId> nodes);
 
   // RunOptions::trace_sink must call this for every storage trace line.
   void OnTrace(const sim::TraceLine& line);
 
-  // Returns one copy for each node, in the order of `nodes`. Call this after
-  // the end of the run.
-  std::vector<reports::ReportCopy> CopiesOf(LogPosition entry) const;
+  // Returns one copy for each node of the entry's group, in the order of
+  // `nodes`; none if they are unknown. Call this after the end of the run.
+  std::vector<reports::ReportCopy> CopiesOf(std::size_t story) const;
   // Call this once, after the end of the run.
   std::vector<reports::ReportWork> TakeWorks() { return std::move(works_); }
 
   void Attach(const sim::World* world, LookAt look) override;
+  sim::Oracle* AttachGroup(const sim::FirstGroup& group) override;
   void AfterEvent(const sim::EventRecord& event) override;
-  void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnInstalling(const replica::SnapshotInstalling& installing) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
-  void OnServing(const replica::ReplicaView& view) override;
   void OnDeath(const sim::DeathNotice& death) override;
 
  private:
@@ -49,23 +54,30 @@ class SecondLook final : public sim::RunWitness {
     Nanos gone_at = -1;
     std::string end{};
   };
-  struct Life {
-    Nanos died_at = -1;
-    bool wiped = false;
+  struct Tracked : Entry {
+    std::map<NodeId, Copy> copies{};
+    // The terms whose entries came after this entry in some log.
+    std::set<Term> followed_by{};
   };
-  using Place = std::pair<NodeId, LogIndex>;
+  class GroupLook;
 
+  void Join(GroupId group, NodeId node);
+  void Append(GroupId group, const replica::EntriesAppended& appended);
+  void Install(GroupId group, const replica::SnapshotInstalledAt& installed);
+  void Serve(GroupId group, const replica::ReplicaView& view);
   void Lose(Copy* copy, Nanos at, std::string how);
   void Begin(NodeId node, reports::ReportWork::Kind kind);
   void End(NodeId node, reports::ReportWork::Kind kind, std::string detail);
 
-  const std::vector<LogPosition> entries_;
+  std::vector<Tracked> entries_;
   const std::vector<NodeId> nodes_;
   const sim::World* world_ = nullptr;  // valid only during the run
   Nanos last_ = 0;                     // time of the last event
   LookAt look_;
-  std::map<Place, Copy> copies_;
-  std::map<NodeId, Life> lives_;
+  std::vector<std::unique_ptr<sim::Oracle>> groups_;
+  // `look_` shows only the replica of a node's first group.
+  std::map<NodeId, GroupId> first_group_;
+  std::map<NodeId, Nanos> died_at_;
   std::map<std::pair<NodeId, reports::ReportWork::Kind>, Nanos> begun_;
   std::vector<reports::ReportWork> works_;
 };

@@ -429,7 +429,10 @@ const reports::Finding* MainFinding(const PrintedRun& run) {
   const reports::Finding* best = nullptr;
   int least = 0;
   for (const CheckResult& check : verdict.checks) {
-    if (!check.promised && verdict.expected.empty()) continue;
+    // The headline of a run that passes names lost writes that are allowed.
+    const bool in_headline = check.id == "lost-acks" && verdict.passed() &&
+                             run.result.stuck_because.empty();
+    if (!check.promised && verdict.expected.empty() && !in_headline) continue;
     for (const reports::Finding& finding : check.findings) {
       const int effort = EffortToFollow(run, finding);
       if (best != nullptr && effort >= least) continue;

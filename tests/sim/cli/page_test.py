@@ -85,6 +85,33 @@ class Page(unittest.TestCase):
         self.assertGreater(fates["n1"], 0)
         self.assertEqual(fates["n2"], -1)
 
+    def test_copies_are_those_of_the_group_of_the_write(self):
+        data = data_of(page_of(
+            "scenarios/gallery/raft-local-reads.toml", "--set", "cluster.nodes=6",
+            "--set", "cluster.groups=2", "--set", "workload.keys.count=8")[1])
+        for story in data["stories"]:
+            write = next(s for s in story["steps"] if s["weight"] == "subject")
+            since = {data["nodes"][node]: start
+                     for node, start, _, _ in story["copies"]}
+            self.assertEqual(len(since), 3)
+            self.assertLess(0, since[write["detail"][:2]])
+            self.assertLess(since[write["detail"][:2]], write["t"])
+
+    def test_a_preloaded_write_is_named(self):
+        page = page_of_text(RAFT + """workload.preload = true
+workload.mix = { get = 1, put = 0 }
+wal.sync = "none"
+expect.violation = "safety/lost-ack"
+faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", keep = "0%", for = "100ms" }]
+""")
+        self.assertRegex(data_of(page)["what"], "^The preload wrote")
+
+    def test_a_cause_comes_before_its_effect(self):
+        data = data_of(page_of(
+            "scenarios/controls/primary-backup-async-unfenced-reconfiguration.toml",
+            "--seed", "12")[1])
+        self.assertNotIn("had lost the write", data["why"])
+
     def test_the_decisive_part_can_be_played(self):
         _, page = page_of(STORIES[0])
         data = data_of(page)
@@ -115,6 +142,8 @@ class Page(unittest.TestCase):
     def test_the_headline_names_damage_that_is_allowed(self):
         data = data_of(page_of(STORIES[0], "--no-expect")[1])
         self.assertRegex(data["head"], r"lost \d+ of .* which is allowed")
+        self.assertEqual(data["stories"][0]["kind"], "lost-ack")
+        self.assertIn("never received the write", data["why"])
         data = data_of(page_of_text(WIPED))
         self.assertEqual(data["verdict"], "pass")
         self.assertIn("did not recover", data["head"])
@@ -159,8 +188,12 @@ class Page(unittest.TestCase):
         self.assertNotIn("undecided", [c["result"] for c in data["checks"]])
         page = page_of_text(
             RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
-        made = re.search(r"made (\S+) operations", page).group(1)
-        self.assertIn(f"All {made} operations were checked", page)
+        made, checked, large = (
+            int(re.search(words, page).group(1).replace(",", "")) for words in (
+                r"made (\S+) operations in 4 s", r"All (\S+) operations were checked",
+                r"Transactions and scans \((\S+)\) are counted, but not drawn"))
+        self.assertEqual(made + 1, large)  # the check after the run makes one
+        self.assertGreaterEqual(checked, large)
 
     def test_changes_of_the_load_are_in_the_data(self):
         self.assertEqual(data_of(page_of_text(RAFT))["pace"], [])

@@ -85,6 +85,7 @@ export interface FilmData {
   lost: number[];
   wrong: [number, number][];
   violations: [string, string, boolean][];
+  checks?: [id: string, name: string, status: string, violations: number, coverage: number][];
   works?: Work[];
   groups?: [number, string[]][];  // none if there is only one
   shards?: [number, number, [string, string, number][]][];
@@ -127,6 +128,8 @@ export class Film {
   private readonly highest: number;  // highest write id in any log
   readonly byKey: boolean;  // leaderless: nodes store values by key, no log
   readonly lost: Set<number>;
+  // How many of all acknowledged writes are lost. `lost` may name only some.
+  readonly losses: { count: number; of: number };
   readonly violations: { id: string; summary: string; excused: boolean }[];
   // A read that returned an old value, and the write that it missed.
   readonly wrong?: { read: Operation; missed: Operation };
@@ -184,6 +187,9 @@ export class Film {
       break;
     }
     this.costs = this.measure();
+    const check = data.checks?.find(([id]) => id === 'lost-acks');
+    this.losses = check && this.lost.size > 0 ? { count: check[3], of: check[4] }
+      : { count: this.lost.size, of: this.costs.confirmed };
   }
 
   private measure(): Costs {

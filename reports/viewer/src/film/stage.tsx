@@ -151,7 +151,7 @@ function labelOf(m: Message, film: Film, nodes: Map<string, NodeState>, picked: 
     }
     case Say.has: return label(`has ${log[m.first - 1] || '·'}`, log[m.first - 1] === picked, true);
     case Say.request: return op && label(op.writes ? String(op.id) : `${op.key}?`, op.id === picked);
-    case Say.answer: return op && label(op.writes ? 'OK' : op.seen ? `= ${op.seen}` : 'none', op.id === picked, true);
+    case Say.answer: return op && label(op.failed ? 'no' : op.writes ? 'OK' : op.seen ? `= ${op.seen}` : 'none', op.id === picked, true);
     case Say.refusal: return op && label('not me', op.id === picked, true);
     case Say.askVote: return label('vote?');
     case Say.vote: return label('yes', false, true);
