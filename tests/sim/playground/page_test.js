@@ -54,6 +54,19 @@ test('two failures must meet before a write is lost', async () => {
   await page.context().close();
 });
 
+test('the verdict has the count of the command line, and a cause that happened', async () => {
+  for (const [address, words] of [
+    ['majority,memory,wipe:all@1500+300', /(\d+) confirmed writes of \1 are lost.*empty disks?\./s],
+    ['clock,memory,power:n1@1500+700,power:n2@1500+700', /only in memory when the power failed/],
+    ['leader,disk,nodes1,slow:n1@1500+1000', /What was broken: the disk of n1/],
+    ['leader,disk,freeze:n1@1500+400', /What was broken: n1 is frozen/],
+  ]) {
+    const page = await open(address);
+    assert.match(await page.textContent('body'), words);
+    await page.context().close();
+  }
+});
+
 test('keys do what the mouse does', async () => {
   const page = await open(`leader,disk,${bothLinks},power:n1@1500+700`);
   await says(page, 'are lost');

@@ -39,7 +39,7 @@ export const Rivals = memo(({ runs, rivals: designs, design, film, choose }: {
 }) => {
   useNews(runs);
   const rivals: Rival[] = designs.map((rival) => ({ design: rival, film: runs.known(rival) }));
-  const lost = film.lost.size;
+  const lost = film.losses.count;
   return (
     <div>
       <h2>{lost > 0 ? `What would have saved ${lost === 1 ? 'this write' : `these ${lost} writes`}?`

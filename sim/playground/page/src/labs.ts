@@ -52,7 +52,7 @@ const cuts = ({ design }: Look) => design.faults.filter((f) => f.kind === 'link'
 const off = ({ design }: Look, node: string) => design.faults.some((f) => f.kind === 'power' && f.node === node);
 const has = ({ design }: Look, kind: string) => design.faults.some((f) => f.kind === kind);
 const lostOf = ({ film }: Look) => (film.lost.size === 0 ? 'No confirmed write is lost.'
-  : `${film.lost.size} of ${film.costs.confirmed} confirmed writes are lost.`);
+  : `${film.losses.count} of ${film.losses.of} confirmed writes are lost.`);
 const lostIn = ({ lost, confirmed }: Judged) => (lost === 0 ? 'no confirmed write is lost'
   : `${lost.toLocaleString('en')} of ${count(confirmed, 'confirmed write')} ${lost === 1 ? 'is' : 'are'} lost`);
 
@@ -145,13 +145,13 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut the power of n1.', go: { faults: [power('n1')] },
         done: (look) => off(look, 'n1') && cuts(look) === 0,
-        result: ({ film }) => film.lost.size > 0 ? `${film.lost.size} lost.` : 'Nothing is lost. Every copy had left before the power failed.',
+        result: ({ film }) => film.lost.size > 0 ? `${film.losses.count} lost.` : 'Nothing is lost. Every copy had left before the power failed.',
       },
       {
         text: 'Cut both links of n1 as well.', go: { rule: 'leader', faults: [...both, power('n1')] },
         done: (look) => off(look, 'n1') && cuts(look) === 2 && look.design.rule === 'leader',
         result: ({ film }) => (film.lost.size === 0 ? 'Nothing is lost yet: the copies had left before the links were cut.'
-          : `${count(film.lost.size, 'write')} lost: n1 went on confirming, alone.`),
+          : `${count(film.losses.count, 'write')} lost: n1 went on confirming, alone.`),
       },
       {
         text: 'Drag the power failure along the time line. When does it cost nothing?',
@@ -200,12 +200,12 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut the power of n1.', go: { store: 'memory', faults: [power('n1')] },
         done: (look) => off(look, 'n1') && look.design.store === 'memory',
-        result: ({ film }) => film.lost.size > 0 ? `${film.lost.size} lost.` : 'Nothing lost: the others still have it in memory.',
+        result: ({ film }) => film.lost.size > 0 ? `${film.losses.count} lost.` : 'Nothing lost: the others still have it in memory.',
       },
       {
         text: 'Cut all power.', go: { store: 'memory', faults: [power('all')] },
         done: (look) => off(look, 'all') && look.design.store === 'memory',
-        result: ({ film }) => `${count(film.lost.size, 'confirmed write')} lost, with three copies.`,
+        result: ({ film }) => `${count(film.losses.count, 'confirmed write')} lost, with three copies.`,
       },
       {
         text: 'Confirm only what is on disk, and do it again.', go: { store: 'disk', faults: [power('all')] },

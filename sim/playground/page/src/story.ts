@@ -91,7 +91,9 @@ export function lifeOf(film: Film, design: Setting, id: number): Step[] {
   if (write.lost && film.byKey) {
     for (const copy of copies.filter(({ to }) => to < Infinity)) {
       const other = film.stateAt(copy.to).get(copy.node)!.held.get(Number(write.key.slice(1)));
-      steps.push({ at: copy.to, text: `${copy.node} replaces it by ${other}, which has a later time`, sign: 'bad' });
+      const forgot = !other || (other < id && copy.off.length > 0);
+      const does = forgot ? 'no longer has it' : `replaces it by ${other}, which has a later time`;
+      steps.push({ at: copy.to, text: `${copy.node} ${does}`, sign: 'bad' });
     }
   }
   const home = copies.find((copy) => copy.node === write.node);
@@ -115,7 +117,7 @@ export function sentenceOf({ summary }: { summary: string }): string {
 }
 
 // Describes the harm in a few words; '' if there is none.
-export const harmOf = (film: Film) => (film.lost.size > 0 ? `${film.lost.size} lost` : film.wrong ? 'old answers'
+export const harmOf = (film: Film) => (film.lost.size > 0 ? `${film.losses.count} lost` : film.wrong ? 'old answers'
   : brokenIn(film).length > 0 ? 'a broken rule' : '');
 
 export function readTime(film: Film): number {
@@ -129,33 +131,51 @@ const kBroken: Record<string, string> = {
 };
 
 const kDiskLosses = ['wipe', 'backup', 'foreign', 'liar', 'forgets'];
+const kMemoryLosses = ['power', 'half', 'system'];
+const kClockFaults = ['clock', 'ahead', 'drift', 'still'];
 
+// Names a cause only if the run had a fault of that kind, and no other kind
+// explains the loss as well.
 function lossBecause(film: Film, design: Design): string {
-  const all = design.faults.some((fault) => fault.node === 'all');
-  const disk = design.faults.find((fault) => kDiskLosses.includes(fault.kind));
-  if (disk && (design.nodes === 1 || leaderless(design))) return `A disk lost them after this fault: ${titleOf(disk)}.`;
-  if (design.nodes === 1) return 'They were only in memory when the power failed, and memory forgets.';
-  if (design.store === 'memory' && all) {
-    return 'They were only in memory when the power failed, and memory forgets. More copies in memory do not help if all fail together.';
-  }
-  if (design.rule === 'asked') return 'All nodes that had them lost them.';
-  if (design.rule === 'clock') {
-    return 'An older write of the same key has a later time, from a clock that is ahead. All nodes keep that one.';
-  }
+  const among = (kinds: string[]) => design.faults.filter((fault) => kinds.includes(fault.kind));
+  const disks = among(kDiskLosses);
+  const offs = design.store === 'memory' || design.bug !== 'none' ? among(kMemoryLosses) : [];
+  const clocks = design.rule === 'clock' && leaderless(design) ? among(kClockFaults) : [];
+  const all = [...disks, ...offs].some((fault) => fault.node === 'all');
   const [id] = film.lost;
-  const holders = copiesOf(film, id).map((copy) => copy.node);
-  const next = film.leaders.find((leader) => leader.at >= film.goneAt && !holders.includes(leader.node))
-    ?? film.leaders.find((leader) => leader.at >= film.goneAt);
-  const who = holders.length > 0 ? `Only ${list([...new Set(holders)])} had them` : 'No log had them';
-  return `${who}, and ${next ? next.node : 'another node'} took over without them.`;
+  const holders = [...new Set(copiesOf(film, id).map((copy) => copy.node))];
+  const next = film.leaders.find((leader) => leader.at >= film.goneAt && !holders.includes(leader.node));
+  if (next && design.nodes > 1 && !all) {
+    return `${holders.length > 0 ? `Only ${list(holders)} had them` : 'No log had them'}, and ${next.node} took over without them.`;
+  }
+  if ([disks, offs, clocks].filter((faults) => faults.length > 0).length !== 1) return 'No node has them at the end.';
+  if (disks.length > 0) return `A disk lost them after this fault: ${titleOf(disks[0])}.`;
+  if (clocks.length > 0) return 'An older write of the same key has a later time, because the clocks differ. All nodes keep that one.';
+  const when = offs.every((fault) => fault.kind === 'system') ? 'the system crashed' : 'the power failed';
+  return `They were only in memory when ${when}, and memory forgets.${
+    design.nodes > 1 ? ' More copies in memory do not help if all fail together.' : ''}`;
+}
+
+// Completes the sentence "But for 2 s no client could write".
+function gapBecause(film: Film, design: Design): string {
+  const { gapFrom, gapTo } = film.costs;
+  const led = film.leaders.findLast((leader) => leader.at <= gapFrom);
+  const took = film.leaders.find((leader, i) => i > 0 && leader.at > gapFrom && leader.at <= gapTo);
+  if (took && design.nodes === 1) return ': n1 had to start again.';
+  if (took) return took.node === led?.node ? `: ${took.node} had to become leader again.` : ': a new leader had to take over.';
+  const active = design.faults.filter((fault) => fault.at < gapTo && fault.at + fault.for > gapFrom - kNoticed);
+  if (active.length === 0) return '.';
+  const elsewhere = active.every((fault) => fault.kind === 'link' || ![led?.node, 'all'].includes(fault.node));
+  if (led && elsewhere && design.rule !== 'leader' && design.groups === 1) return `: ${led.node} waited for copies.`;
+  return `. What was broken: ${list(shownFaults(active).map(titleOf))}.`;
 }
 
 export function answerOf(film: Film, design: Design): Answer {
-  const { costs, lost } = film;
-  if (lost.size > 0) {
+  const { costs, losses } = film;
+  if (losses.count > 0) {
     return {
-      bad: count(lost.size, 'confirmed write'),
-      rest: ` of ${costs.confirmed} ${lost.size === 1 ? 'is' : 'are'} lost.`,
+      bad: count(losses.count, 'confirmed write'),
+      rest: ` of ${losses.of} ${losses.count === 1 ? 'is' : 'are'} lost.`,
       because: lossBecause(film, design),
     };
   }
@@ -192,11 +212,5 @@ export function answerOf(film: Film, design: Design): Answer {
       : `Nothing is broken yet. A write takes ${short(costs.write)}.`;
     return { bad: '', rest, because };
   }
-  const took = film.leaders.find((leader, i) => i > 0 && leader.at > costs.gapFrom && leader.at <= costs.gapTo);
-  const [first] = film.leaders;
-  return {
-    bad: '', rest,
-    because: `But for ${short(costs.gap)} no client could write: ${design.nodes === 1 ? 'n1 had to start again.' : took ? 'a new leader had to take over.'
-      : `${first ? first.node : 'the cluster'} waited for copies that could not arrive.`}`,
-  };
+  return { bad: '', rest, because: `But for ${short(costs.gap)} no client could write${gapBecause(film, design)}` };
 }

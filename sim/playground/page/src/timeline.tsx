@@ -39,7 +39,7 @@ function Moments({ others: { runs, fault: chosen, designs }, width, move, x, y }
   others: Others; width: number; move: Props['move']; x: (t: number) => number; y: number;
 }) {
   useNews(runs);
-  const moments = designs.map(({ at, design }) => ({ at, lost: runs.known(design)?.lost.size }));
+  const moments = designs.map(({ at, design }) => ({ at, lost: runs.known(design)?.losses.count }));
   const height = 34;
   const top = Math.max(4, ...moments.map((m) => m.lost ?? 0));
   const bar = Math.min(x(moments[1].at) - x(moments[0].at), 40) - 3;
