@@ -465,6 +465,22 @@ std::vector<std::string> LeftOutOf(const ForeignHistory& history) {
   return notes;
 }
 
+// The check uses the order of the lines. Adds a note if :time says that an
+// operation returned before one of an earlier line was called.
+void HintAtTimes(const ForeignHistory& history, CheckResult* result) {
+  const ForeignOp* latest = nullptr;
+  for (const ForeignOp& op : history.ops) {
+    if (latest == nullptr || op.call_ns > latest->call_ns) latest = &op;
+    if (op.unknown || op.ret_ns < 0 || op.ret_ns >= latest->call_ns) continue;
+    result->notes.push_back(absl::StrCat(
+        "line ", op.ret_line, " has an earlier :time than line ",
+        latest->call_line,
+        "; the check uses the order of the lines, so sort them by :time if "
+        "that is the real order"));
+    return;
+  }
+}
+
 // If the first read returned a value that was never written, the register
 // probably did not start with the usual value of its model. Tries other
 // initial values and adds a note if one fits.
@@ -501,6 +517,7 @@ CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget) {
   CheckResult result = CheckForeign(history, budget);
   HintAtInitialValue(history, &result);
+  HintAtTimes(history, &result);
   for (std::string& note : LeftOutOf(history)) {
     result.notes.push_back(std::move(note));
   }

@@ -1,14 +1,17 @@
 #include "reports/history/edn_reader.h"
 
 #include <array>
+#include <charconv>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -218,7 +221,8 @@ class EdnStream::Parser {
   bool Dispatch(Edn* out, int depth) {
     Next();
     if (Peek() == '{') return Sequence(Edn::Type::kSet, '}', out, depth);
-    if (Peek() == '#') {  // ##NaN, ##Inf
+    if (Peek() == '"') return String(out, /*regex=*/true);
+    if (Peek() == '#' || Peek() == '\'') {  // ##NaN, ##Inf, #'name
       Next();
       return Token(out);
     }
@@ -228,7 +232,8 @@ class EdnStream::Parser {
     return Form(out, depth + 1);
   }
 
-  bool String(Edn* out) {
+  // A regular expression keeps its escapes.
+  bool String(Edn* out, bool regex = false) {
     out->type = Edn::Type::kString;
     out->items.clear();
     Next();
@@ -243,7 +248,9 @@ class EdnStream::Parser {
       const char escaped = Next();
       constexpr Slice kFrom = "ntrbf\"\\";
       constexpr Slice kTo = "\n\t\r\b\f\"\\";
-      if (const auto i = kFrom.find(escaped); i != Slice::npos) {
+      if (regex) {
+        out->text += {c, escaped};
+      } else if (const auto i = kFrom.find(escaped); i != Slice::npos) {
         out->text.push_back(kTo[i]);
       } else if (json_ && escaped == '/') {
         out->text.push_back('/');
@@ -322,7 +329,9 @@ class EdnStream::Parser {
   bool Number(Slice token, Edn* out) {
     const Slice digits =
         token.back() == 'N' ? token.substr(0, token.size() - 1) : token;
-    if (absl::SimpleAtoi(digits, &out->integer)) {
+    const bool hex = !json_ && absl::StartsWith(digits, "0x");
+    if (hex ? absl::SimpleHexAtoi(digits, &out->integer)
+            : absl::SimpleAtoi(digits, &out->integer)) {
       out->type = Edn::Type::kInteger;
       return true;
     }
@@ -368,6 +377,22 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
   return text;
 }
 
+// One spelling for a big integer with or without N, and for 1.5, 1.50 and
+// 15e-1.
+std::string NumberText(Slice text) {
+  text = absl::StripSuffix(absl::StripPrefix(text, "+"), "N");
+  double number = 0;
+  if (text.find_first_of(".eE") == Slice::npos ||
+      !absl::SimpleAtod(text, &number)) {
+    return std::string(text);
+  }
+  char digits[32];
+  const std::string shortest(
+      digits, std::to_chars(digits, std::end(digits), number).ptr);
+  const bool whole = shortest.find_first_of(".e") == std::string::npos;
+  return whole ? shortest + ".0" : shortest;
+}
+
 }  // namespace
 
 const Edn* Edn::Find(Slice name) const {
@@ -404,6 +429,8 @@ std::string EdnText(const Edn& value) {
       return "nil";
     case Edn::Type::kInteger:
       return absl::StrCat(value.integer);
+    case Edn::Type::kNumber:
+      return NumberText(value.text);
     case Edn::Type::kString:
       return absl::StrCat(
           "\"",

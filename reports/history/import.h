@@ -7,7 +7,7 @@
 //                 mutex, kv. Failed operations are dropped. The key of a
 //                 register or lock is in :key, or in :value [key value] as in
 //                 jepsen.independent. A read of nil with `:found false` saw
-//                 that there was no value.
+//                 that there was no value; in model kv, every read of nil did.
 //   jepsen-json   the same events as JSON objects, {"process": 0, "type":
 //                 "invoke", ...}, one after another or all in one array.
 //   jepsen-log    "INFO  jepsen.util - 3\t:invoke\t:cas\t[0 3]"; cas-register.

@@ -178,6 +178,12 @@ class EdnImporter {
       }
       call->value = op->value;
       call->txn = std::move(op->txn);
+    } else if (type == EventType::kOk && op->kind == ForeignKind::kWrite &&
+               call->value == kNilValue &&
+               options_.model == ForeignModel::kCasRegister) {
+      // The client may choose the value after the call, as Knossos allows.
+      const bool named = Arguments(event, false, op, &known).empty();
+      if (named && op->key == call->key) call->value = op->value;
     }
     return added;
   }
@@ -233,6 +239,10 @@ class EdnImporter {
       }
       op->key = history_.keys.Intern(Text(value->items[0]));
       value = &value->items[1];
+      if (options_.model == ForeignModel::kMutex && !value->IsNil()) {
+        return "this pair may name a lock or its holder; name the lock in "
+               ":key, or write :value [key nil]";
+      }
     } else {
       op->key =
           history_.keys.Intern(event.key == nullptr ? "" : Text(*event.key));

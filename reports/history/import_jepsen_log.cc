@@ -59,6 +59,15 @@ class LogImporter {
     return Event(type, absl::StrJoin(rest, " "), &op, line);
   }
 
+  // True if `text` is the beginning of a longer value of the file.
+  bool BeginsValue(Slice text) const {
+    for (ValueId i = 0; i < history_.values.size(); ++i) {
+      const Slice value = history_.values.Text(i);
+      if (value != text && absl::StartsWith(value, text)) return true;
+    }
+    return false;
+  }
+
   ForeignHistory Finish() {
     pairing_.Finish();
     return std::move(history_);
@@ -154,6 +163,12 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
     const absl::Status status =
         importer.Line(absl::StripAsciiWhitespace(line), number);
     if (!status.ok()) return status;
+  }
+  const Slice last_word = text.substr(text.find_last_of(" \t\r\n") + 1);
+  if (!last_word.empty() && importer.BeginsValue(last_word)) {
+    return LineError(number,
+                     "the file may be cut inside its last value; add a line "
+                     "break if the line is complete");
   }
   return importer.Finish();
 }

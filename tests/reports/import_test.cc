@@ -66,6 +66,44 @@ TEST(JepsenEdn, EqualValuesHaveOneSpelling) {
   EXPECT_EQ(text("{:b 1, :a (2 1)}"), "{:a [2 1] :b 1}");
   EXPECT_EQ(text("#{10 9 1}"), "#{1 9 10}");
   EXPECT_NE(text(R"(["a" "b"])"), text(R"(["a\" \"b"])"));
+  EXPECT_EQ(text("18446744073709551615N"), "18446744073709551615");
+  EXPECT_EQ(text("[1.50 15e-1 1e2 1/2]"), "[1.5 1.5 100.0 1/2]");
+}
+
+TEST(JepsenEdn, ReadsWhatClojurePrints) {
+  const auto forms =
+      ParseEdn(R"(#object[java.net.Socket 0x5e2a1b3c "x"] #"a\.\"b" #'a/b 1)");
+  ASSERT_TRUE(forms.ok()) << forms.status();
+  ASSERT_EQ(forms->size(), 4u);
+  EXPECT_EQ((*forms)[1].text, R"(a\.\"b)");
+}
+
+TEST(JepsenEdn, TheAnswerOfAWriteMayNameItsValue) {
+  EXPECT_EQ(OfEdn("{:process 0 :type :invoke :f :write :value nil}"
+                  "{:process 0 :type :ok :f :write :value 3}"
+                  "{:process 1 :type :invoke :f :read :value nil}"
+                  "{:process 1 :type :ok :f :read :value 3}"),
+            kLegal);
+}
+
+TEST(JepsenEdn, ALockWithAPairOfValuesIsRefused) {
+  EXPECT_FALSE(
+      ImportJepsenEdn("{:process 0 :type :invoke :f :acquire :value [:n1 1]}",
+                      {.model = ForeignModel::kMutex})
+          .ok());
+}
+
+TEST(JepsenEdn, ANoteSaysIfTimesContradictTheLines) {
+  const auto notes = [](int time) {
+    const std::string text = absl::StrCat(
+        "{:process 0 :type :invoke :f :write :value 1 :time 50}"
+        "{:process 1 :type :invoke :f :write :value 2 :time 30}"
+        "{:process 1 :type :ok :f :write :value 2 :time ",
+        time, "}");
+    return JudgeForeign(*ImportJepsenEdn(text, {})).notes.size();
+  };
+  EXPECT_EQ(notes(60), 0u);
+  EXPECT_EQ(notes(40), 1u);
 }
 
 TEST(JepsenEdn, AFailedCompareAndSetTellsNothing) {
@@ -368,6 +406,16 @@ TEST(JepsenLog, TimeoutsAreUnknownAndFailedReadsNothing) {
                 "1 :invoke :read nil\n1 :ok :read nil\n"
                 "1 :invoke :read nil\n1 :ok :read 1"),
             kLegal);
+}
+
+TEST(JepsenLog, ALastValueThatMayBeCutIsRefused) {
+  const std::string text =
+      "INFO  jepsen.util - 0 :invoke :write 12\n"
+      "INFO  jepsen.util - 1 :invoke :read nil\n"
+      "INFO  jepsen.util - 1 :ok :read 1";
+  EXPECT_FALSE(ImportJepsenLog(text, {}).ok());
+  EXPECT_EQ(Verdict(ImportJepsenLog(text + "\n", {})), kIllegal);
+  EXPECT_EQ(Verdict(ImportJepsenLog(text + "2", {})), kLegal);
 }
 
 TEST(JepsenLog, MistakesNameTheirLine) {
