@@ -1,6 +1,7 @@
 #include "reports/transactions/collections.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -8,7 +9,10 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/types/span.h"
 #include "reports/history/op_pairing.h"
 #include "reports/history/utf8.h"
 
@@ -26,10 +30,10 @@ std::string TextOf(const ForeignCall& call) {
                       ")");
 }
 
+// Checks the operations of one key.
 class CollectionChecker {
  public:
-  CollectionChecker(const std::vector<ForeignCall>& calls,
-                    Collection collection)
+  CollectionChecker(absl::Span<const ForeignCall> calls, Collection collection)
       : calls_(calls), collection_(collection) {
     result_.name = std::string(kNames[std::size_t(collection)]);
     result_.id = result_.name;
@@ -69,9 +73,19 @@ class CollectionChecker {
                                   " is not an operation of this model"));
   }
 
+  // nil counts as empty.
+  static absl::Status NeedElements(const ForeignCall& call) {
+    const Edn& value = call.value;
+    if (value.IsNil() || value.IsSequence() || value.type == Edn::Type::kSet) {
+      return absl::OkStatus();
+    }
+    return LineError(call.line,
+                     absl::StrCat("a ", call.f, " returns a set or a vector"));
+  }
+
   void Add(const char* kind, const ForeignCall* call, std::string what,
            const char* rule) {
-    Finding finding{.kind = kind};
+    Finding finding{.kind = kind, .key_text = PrintableText(calls_[0].key)};
     if (call != nullptr) {
       finding.at_ns = call->line;
       finding.Say(TextOf(*call), ".");
@@ -84,7 +98,7 @@ class CollectionChecker {
   // ---- bank ----
 
   absl::Status Bank() {
-    std::optional<std::int64_t> total;
+    std::optional<absl::int128> total;
     std::size_t reads = 0;
     for (const ForeignCall& call : calls_) {
       if (call.f != "read" && call.f != "transfer") return Unknown(call);
@@ -93,7 +107,7 @@ class CollectionChecker {
         return LineError(call.line, "a read returns {account balance, ...}");
       }
       ++reads;
-      std::int64_t sum = 0;
+      absl::int128 sum = 0;
       for (std::size_t i = 1; i < call.value.items.size(); i += 2) {
         const Edn& balance = call.value.items[i];
         if (balance.type != Edn::Type::kInteger) {
@@ -109,8 +123,8 @@ class CollectionChecker {
       if (!total) total = sum;
       if (sum == *total) continue;
       Add("changed-sum", &call,
-          absl::StrCat("Together they have ", sum, "; the first read found ",
-                       *total, "."),
+          absl::StrFormat("Together they have %d; the first read found %d.",
+                          sum, *total),
           "the sum of all accounts never changes");
     }
     result_.summary = absl::StrCat(reads, " reads of all accounts");
@@ -131,37 +145,67 @@ class CollectionChecker {
       } else if (call.f != "read") {
         return Unknown(call);
       } else if (call.outcome == Outcome::kOk) {
+        if (absl::Status read = NeedElements(call); !read.ok()) return read;
         last = &call;
       }
     }
+    std::set<std::string> found;
+    if (last != nullptr) {
+      for (const Edn& item : last->value.items) found.insert(EdnText(item));
+    }
+    NoteLateAdds(last == nullptr ? 0 : last->call, found);
     if (last == nullptr) {
       SetUntested("the set was never read", &result_);
       return absl::OkStatus();
     }
-    std::set<std::string> found;
-    for (const Edn& item : last->value.items) found.insert(EdnText(item));
     const auto sure = [last](const ForeignCall* add) {
       return add->outcome == Outcome::kOk && add->ret < last->call;
     };
-    bool tested = !found.empty();
+    std::set<std::string> reported;
     for (const auto& [element, adds] : added) {
-      const auto add = absl::c_find_if(adds, sure);
-      if (add == adds.end()) continue;
-      tested = true;
       if (found.contains(element)) continue;
-      Add("lost-ack", *add, "The last read of the set does not have it.",
-          "an element that was added stays");
+      if (const auto add = absl::c_find_if(adds, sure); add != adds.end()) {
+        reported.insert(element);
+        Add("lost-ack", *add, "The last read of the set does not have it.",
+            "an element that was added stays");
+      }
     }
-    FindPhantoms(added);
+    CheckElementsRead(added, *last, found, &reported);
     result_.summary = absl::StrCat(added.size(), " elements added, ",
                                    found.size(), " in the last read");
-    if (!tested) SetUntested("nothing was added before a read", &result_);
+    if (found.empty()) SetUntested("nothing was added before a read", &result_);
     return absl::OkStatus();
   }
 
-  // Reports each element once, at the first read that has it.
-  void FindPhantoms(const Adds& added) {
-    std::set<std::string> reported;
+  // Counts the adds that were answered too late for the last read, which was
+  // called at `last_call`. If a later read should have checked them and got no
+  // result, the check is inconclusive.
+  void NoteLateAdds(std::uint64_t last_call,
+                    const std::set<std::string>& found) {
+    std::size_t late = 0;
+    std::uint64_t first_return = ForeignCall::kNever;
+    bool read_failed = false;
+    for (const ForeignCall& call : calls_) {
+      if (call.f == "read") {
+        read_failed |= call.call > first_return;
+      } else if (call.outcome == Outcome::kOk && call.ret > last_call &&
+                 !found.contains(EdnText(call.value))) {
+        ++late;
+        first_return = std::min(first_return, call.ret);
+      }
+    }
+    if (late == 0) return;
+    if (read_failed) result_.status = CheckStatus::kInconclusive;
+    result_.notes.push_back(absl::StrCat(
+        "adds not checked, because no read after them succeeded: ", late));
+  }
+
+  // Finds the elements that were read but not added, and those that were read
+  // and then lost. `found` has the elements of the read `last`. Reports each
+  // element once, at the first read that has it.
+  void CheckElementsRead(const Adds& added, const ForeignCall& last,
+                         const std::set<std::string>& found,
+                         std::set<std::string>* reported) {
     for (const ForeignCall& read : calls_) {
       if (read.f != "read" || read.outcome != Outcome::kOk) continue;
       const auto possible = [&read](const ForeignCall* add) {
@@ -172,7 +216,15 @@ class CollectionChecker {
         const auto adds = added.find(element);
         const bool known =
             adds != added.end() && absl::c_any_of(adds->second, possible);
-        if (known || !reported.insert(element).second) continue;
+        const bool lost = read.ret < last.call && !found.contains(element);
+        if ((known && !lost) || !reported->insert(element).second) continue;
+        if (known) {
+          Add("lost-ack", &read,
+              absl::StrCat("The last read of the set no longer has ",
+                           PrintableText(element), "."),
+              "an element that was added stays");
+          continue;
+        }
         Add("phantom", &read,
             absl::StrCat("No client added ", PrintableText(element),
                          " before this read returned."),
@@ -206,8 +258,8 @@ class CollectionChecker {
     absl::c_stable_sort(
         events, [](const Event& a, const Event& b) { return a.at < b.at; });
     struct Sums {
-      std::int64_t up = 0;    // sum of the positive numbers
-      std::int64_t down = 0;  // sum of the negative numbers
+      absl::int128 up = 0;    // sum of the positive numbers
+      absl::int128 down = 0;  // sum of the negative numbers
     };
     Sums called;
     Sums returned;
@@ -225,11 +277,11 @@ class CollectionChecker {
         continue;
       }
       ++reads;
-      const std::int64_t low = returned_at_call[call].up + called.down;
-      const std::int64_t high = returned_at_call[call].down + called.up;
+      const absl::int128 low = returned_at_call[call].up + called.down;
+      const absl::int128 high = returned_at_call[call].down + called.up;
       if (number >= low && number <= high) continue;
       Add("stale-read", call,
-          absl::StrCat("It must be from ", low, " to ", high, "."),
+          absl::StrFormat("It must be from %d to %d.", low, high),
           "a read counts what was added before it, and nothing that came "
           "later");
     }
@@ -253,7 +305,9 @@ class CollectionChecker {
   absl::Status Queue() {
     const ForeignCall* drain = nullptr;  // the last one that was answered
     for (const ForeignCall& call : calls_) {
-      if (call.f == "drain" && call.outcome == Outcome::kOk) drain = &call;
+      if (call.f != "drain" || call.outcome != Outcome::kOk) continue;
+      if (absl::Status read = NeedElements(call); !read.ok()) return read;
+      drain = &call;
     }
     Elements elements;
     std::size_t out = 0;
@@ -345,10 +399,30 @@ class CollectionChecker {
     }
   }
 
-  const std::vector<ForeignCall>& calls_;
+  const absl::Span<const ForeignCall> calls_;
   const Collection collection_;
   CheckResult result_;
 };
+
+// Adds the result of one key to `*all`, which keeps the worst status.
+void Merge(Slice key, CheckResult one, CheckResult* all) {
+  constexpr CheckStatus kWorstFirst[] = {
+      CheckStatus::kViolated, CheckStatus::kInconclusive, CheckStatus::kHolds,
+      CheckStatus::kNotApplicable};
+  const bool worse = absl::c_find(kWorstFirst, one.status) <
+                     absl::c_find(kWorstFirst, all->status);
+  if (worse) all->status = one.status;
+  if (one.status == CheckStatus::kNotApplicable) one.notes = {one.summary};
+  // The first note says why a check is inconclusive.
+  auto at = worse ? all->notes.begin() : all->notes.end();
+  for (const std::string& note : one.notes) {
+    at = 1 + all->notes.insert(
+                 at, absl::StrCat("key ", PrintableText(key), ": ", note));
+  }
+  all->violations += one.violations;
+  absl::c_move(one.findings, std::back_inserter(all->findings));
+  Finish(all);
+}
 
 }  // namespace
 
@@ -362,7 +436,28 @@ bool ParseCollection(Slice name, Collection* out) {
 
 absl::StatusOr<CheckResult> CheckCollection(
     const std::vector<ForeignCall>& calls, Collection collection) {
-  return CollectionChecker(calls, collection).Run();
+  if (calls.empty() || calls[0].key.empty()) {
+    return CollectionChecker(calls, collection).Run();
+  }
+  const std::string name(kNames[std::size_t(collection)]);
+  CheckResult all{.name = name,
+                  .id = name,
+                  .status = CheckStatus::kNotApplicable,
+                  .coverage = calls.size(),
+                  .steps = calls.size(),
+                  .method = "counts"};
+  std::size_t keys = 0;
+  for (std::size_t begin = 0, end = 0; end < calls.size();
+       begin = end, ++keys) {
+    while (end < calls.size() && calls[end].key == calls[begin].key) ++end;
+    absl::StatusOr<CheckResult> one =
+        CollectionChecker({&calls[begin], end - begin}, collection).Run();
+    if (!one.ok()) return one;
+    Merge(calls[begin].key, *std::move(one), &all);
+  }
+  all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
+                             calls.size(), " operations");
+  return all;
 }
 
 }  // namespace wringer::reports

@@ -3,8 +3,8 @@
 //   bank     :read returns all balances: their sum never changes, and none is
 //            below 0
 //   set      :add one element, :read the whole set: the last read has every
-//            element whose :add was answered, and all reads have only added
-//            elements
+//            element whose :add was answered or that an earlier read had, and
+//            all reads have only added elements
 //   counter  :add a number, :read the sum: it counts every :add that was
 //            answered before the read, and none that began after it
 //   queue    :enqueue, :dequeue, :drain: every dequeued element was enqueued,
@@ -27,8 +27,9 @@ enum class Collection : std::uint8_t { kBank, kSet, kCounter, kQueue };
 // and leaves `*out` unchanged.
 bool ParseCollection(Slice name, Collection* out);
 
-// Returns InvalidArgument "line N: ..." if an operation does not belong to the
-// model.
+// Checks each key separately. Returns InvalidArgument "line N: ..." if an
+// operation does not belong to the model. REQUIRES: `calls` is sorted as
+// ImportCalls does it.
 absl::StatusOr<CheckResult> CheckCollection(
     const std::vector<ForeignCall>& calls, Collection collection);
 

@@ -20,14 +20,18 @@ struct ForeignCall {
       std::numeric_limits<std::uint64_t>::max();
   std::string process{};
   std::string f{};
+  std::string key{};  // "": the file has only one object
   Outcome outcome = Outcome::kUnknown;
   std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
   std::uint32_t line = 0;  // line of the answer, else of the call
-  Edn value{};             // from the answer if it is ok, else from the call
+  // From the answer if it is ok, else from the call. An answer of nil does not
+  // replace an argument.
+  Edn value{};
 };
 
-// Returns the operations in order of their calls. An answer without a call
+// Returns the operations sorted by key, and then by call. The key is in :key,
+// or in :value [key value] as in jepsen.independent. An answer without a call
 // counts as an operation that took no time. Returns InvalidArgument "line N:
 // ..." if `text` is malformed.
 absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
