@@ -11,6 +11,8 @@ wringer_library(
     levels.cc
     serial_order.cc
     transactions.cc
+  HEADERS
+    writes_in_time.h
   DEPS
     reports_check
     reports_history)

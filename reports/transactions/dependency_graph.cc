@@ -58,11 +58,15 @@ void DependencyGraph::AddTimes() {
     return std::tuple(txns_[a].process, txns_[a].call, a) <
            std::tuple(txns_[b].process, txns_[b].call, b);
   });
-  for (std::size_t i = 1; i < count; ++i) {
-    const TxnTimes& before = txns_[order[i - 1]];
+  // No edge leaves a transaction that never returned, because it may take
+  // effect at any later time.
+  for (std::size_t last = 0, i = 1; i < count; ++i) {
+    const TxnTimes& before = txns_[order[last]];
     const TxnTimes& after = txns_[order[i]];
-    if (before.process != after.process || before.ret > after.call) continue;
-    edges_.push_back({order[i - 1], order[i], 0, EdgeKind::kProcess});
+    if (before.process == after.process && before.ret <= after.call) {
+      edges_.push_back({order[last], order[i], 0, EdgeKind::kProcess});
+    }
+    if (after.ret != kNeverReturned) last = i;
   }
 }
 

@@ -17,6 +17,7 @@
 #include "reports/transactions/dependency_graph.h"
 #include "reports/transactions/explain_cycle.h"
 #include "reports/transactions/serial_order.h"
+#include "reports/transactions/writes_in_time.h"
 
 namespace wringer::reports {
 namespace {
@@ -42,74 +43,6 @@ std::uint64_t PairOf(std::uint32_t key, std::uint32_t value) {
 }
 
 using Txns = absl::Span<const std::uint32_t>;
-
-// The writes of a register, sorted by time. A write is "done" when its
-// transaction has returned, or when a read that saw the write has returned.
-class WritesInTime {
- public:
-  void Add(std::uint32_t txn, std::uint64_t call, std::uint64_t done) {
-    by_call_.push_back({txn, call, done});
-  }
-
-  // Call this after the last Add.
-  void Sort() {
-    by_done_ = by_call_;
-    absl::c_stable_sort(by_call_, [](const Write& a, const Write& b) {
-      return a.call < b.call;
-    });
-    absl::c_stable_sort(by_done_, [](const Write& a, const Write& b) {
-      return a.done < b.done;
-    });
-    for (const Write& write : by_call_) txns_by_call_.push_back(write.txn);
-    for (const Write& write : by_done_) txns_by_done_.push_back(write.txn);
-    for (std::size_t i = by_call_.size(); i-- > 1;) {
-      by_call_[i - 1].done = std::min(by_call_[i - 1].done, by_call_[i].done);
-    }
-    for (std::size_t i = 1; i < by_done_.size(); ++i) {
-      by_done_[i].call = std::max(by_done_[i].call, by_done_[i - 1].call);
-    }
-  }
-
-  // Returns the writes called after `time`. Omits a write if another such write
-  // was done before its call, because the graph already has a path to it.
-  Txns FirstAfter(std::uint64_t time) const {
-    const std::size_t begin = CalledUntil(time);
-    if (begin == by_call_.size()) return {};
-    const std::size_t end = std::max(begin, CalledUntil(by_call_[begin].done));
-    return Txns(txns_by_call_).subspan(begin, end - begin);
-  }
-  // Returns the writes done before `time`. Omits a write if another such write
-  // was called after it was done, because the graph already has a path from it.
-  Txns LastBefore(std::uint64_t time) const {
-    const std::size_t end = DoneBefore(time);
-    if (end == 0) return {};
-    const std::size_t begin = std::min(end, DoneBefore(by_done_[end - 1].call));
-    return Txns(txns_by_done_).subspan(begin, end - begin);
-  }
-
- private:
-  struct Write {
-    std::uint32_t txn = 0;
-    std::uint64_t call = 0;
-    std::uint64_t done = 0;
-  };
-
-  std::size_t CalledUntil(std::uint64_t time) const {
-    const auto called = [time](const Write& one) { return one.call <= time; };
-    return std::size_t(absl::c_partition_point(by_call_, called) -
-                       by_call_.begin());
-  }
-  std::size_t DoneBefore(std::uint64_t time) const {
-    const auto done = [time](const Write& one) { return one.done < time; };
-    return std::size_t(absl::c_partition_point(by_done_, done) -
-                       by_done_.begin());
-  }
-
-  std::vector<Write> by_call_;  // `done`: the earliest from here to the end
-  std::vector<Write> by_done_;  // `call`: the latest from the start to here
-  std::vector<std::uint32_t> txns_by_call_;
-  std::vector<std::uint32_t> txns_by_done_;
-};
 
 class ForeignTxnChecker {
  public:
@@ -141,7 +74,7 @@ class ForeignTxnChecker {
     history_.lists ? LinkLists(&graph) : LinkRegisters(&graph);
     const bool dependent = graph.edges() > 0;
     AddCycles(&graph);
-    if (!history_.lists) SearchOrders(times);
+    SearchOrders(times);
     result_.steps = graph.edges();
     Summarise(dependent);
     return std::move(result_);
@@ -210,6 +143,10 @@ class ForeignTxnChecker {
   Writer WriterOf(std::uint32_t key, std::uint32_t value) const {
     const auto found = writers_.find(PairOf(key, value));
     return found == writers_.end() ? Writer() : found->second;
+  }
+  std::uint32_t SourceOf(const Read& read) const {
+    const bool empty = history_.lists && read.count == 0;
+    return empty ? kNobody : WriterOf(read.key, read.value).txn;
   }
   bool Aborted(std::uint32_t txn) const {
     return history_.txns[txn].outcome == Outcome::kFail;
@@ -323,10 +260,10 @@ class ForeignTxnChecker {
     }
   }
 
-  // Keeps the longest list of each key, and reports duplicate elements. Returns
-  // the length of the prefix that an earlier list already had, so that the
-  // caller does not check this prefix again. Most lists add only a few elements
-  // to the previous one.
+  // Keeps the longest list of each key, and reports duplicate elements and
+  // incompatible orders. Returns the length of the prefix that an earlier list
+  // already had, so that the caller does not check this prefix again. Most
+  // lists add only a few elements to the previous one.
   std::uint32_t NoteList(std::uint32_t txn, const TxnStep& step) {
     Read& longest = longest_[step.key];
     const auto list = history_.elements.begin();
@@ -347,6 +284,11 @@ class ForeignTxnChecker {
       twice = absl::c_adjacent_find(sorted) != sorted.end();
     }
     if (twice) AddRead(Anomaly::kDuplicate, txn, step, "");
+    if (!continues) {
+      AddRead(Anomaly::kIncompatibleOrder, txn, step,
+              absl::StrCat("Another read, ", TextOf(longest.txn),
+                           ", does not continue that list."));
+    }
     if (step.count > longest.count && !continues) {
       for (std::uint32_t i = 0; i < longest.count; ++i) {
         place_.erase(PairOf(step.key, list[longest.first + i]));
@@ -529,14 +471,9 @@ class ForeignTxnChecker {
     const auto list = history_.elements.begin();
     if (!std::equal(list + read.first, list + read.first + read.count,
                     list + longest.first)) {
-      AddRead(Anomaly::kIncompatibleOrder, read.txn,
-              {.key = read.key, .first = read.first, .count = read.count},
-              absl::StrCat("Another read, ", TextOf(longest.txn),
-                           ", does not continue that list."));
-      return;
+      return;  // NoteList has reported it
     }
-    const std::uint32_t writer =
-        read.count == 0 ? kNobody : WriterOf(read.key, read.value).txn;
+    const std::uint32_t writer = SourceOf(read);
     if (writer != kNobody) {
       graph->Add(writer, read.txn, EdgeKind::kWr, read.key);
     }
@@ -561,6 +498,7 @@ class ForeignTxnChecker {
     std::vector<WritesInTime> in_time(history_.keys.size());
     const std::vector<std::uint64_t> done = DoneTimes();
     absl::flat_hash_map<std::uint64_t, std::uint32_t> read_by;  // txn, key
+    absl::flat_hash_set<std::uint64_t> written;                 // txn, key
     for (const Read& read : reads_) {
       if (!read.internal) read_by[PairOf(read.txn, read.key)] = read.value;
     }
@@ -574,6 +512,7 @@ class ForeignTxnChecker {
           continue;
         }
         in_time[step.key].Add(i, txn.call, done[i]);
+        written.insert(PairOf(i, step.key));
         // If the transaction did not read the key, only nil is known to be
         // older.
         const auto read = read_by.find(PairOf(i, step.key));
@@ -594,6 +533,35 @@ class ForeignTxnChecker {
     }
     for (WritesInTime& of_key : in_time) of_key.Sort();
     LinkByTime(in_time, done, graph);
+    FindFracturedRead(written);
+  }
+
+  // Two transactions both wrote two keys, and a third read one key from each.
+  // The graph has no cycle for this, because the order of the writers is not
+  // known. Compares only reads that are close; the search finds the others.
+  void FindFracturedRead(const absl::flat_hash_set<std::uint64_t>& written) {
+    for (std::size_t i = 0; i < reads_.size(); ++i) {
+      const Read& one = reads_[i];
+      const std::uint32_t first = SourceOf(one);
+      for (const Read& other :
+           absl::MakeConstSpan(reads_).subspan(i + 1, kFewEdges)) {
+        if (other.txn != one.txn) break;
+        if (one.internal || other.internal ||
+            !written.contains(PairOf(first, other.key))) {
+          continue;
+        }
+        const std::uint32_t second = SourceOf(other);
+        if (second == first || !written.contains(PairOf(second, one.key))) {
+          continue;
+        }
+        return AddRead(
+            Anomaly::kGSingle, one.txn, {.key = one.key},
+            absl::StrCat("It read one key from ", TextOf(first),
+                         ", and another from ", TextOf(second),
+                         ". Both wrote both keys, so T1 missed a write of the "
+                         "later one."));
+      }
+    }
   }
 
   // Returns for each transaction the earliest time at which it, or a reader of
@@ -647,7 +615,7 @@ class ForeignTxnChecker {
 
   // Converts the transactions for FindSerialOrder. Those that were not
   // committed get no reads and writes, but stay, so that indexes do not change.
-  // REQUIRES: no anomaly that serializability forbids was found.
+  // REQUIRES: no anomaly that snapshot isolation forbids was found.
   std::vector<RegisterTxn> RegisterTxns(
       const std::vector<TxnTimes>& times) const {
     std::vector<RegisterTxn> txns;
@@ -664,25 +632,39 @@ class ForeignTxnChecker {
     }
     static_assert(kNobody == RegisterTxn::kInitial);
     for (const Read& read : reads_) {
-      txns[read.txn].reads.push_back(
-          {read.key, WriterOf(read.key, read.value).txn});
+      txns[read.txn].reads.push_back({read.key, SourceOf(read)});
+    }
+    // An append whose place in the list is known counts as a read of the
+    // version before it.
+    for (const auto& [key, read] : SortedLongest()) {
+      std::uint32_t before = kNobody;
+      for (std::uint32_t i = 0; i < read.count; ++i) {
+        const std::uint32_t writer =
+            WriterOf(key, history_.elements[read.first + i]).txn;
+        if (writer != before) txns[writer].reads.push_back({key, before});
+        before = writer;
+      }
     }
     return txns;
   }
 
-  // Searches for a serial order at each serializable level that no anomaly has
-  // violated yet. The strongest level comes first, because its search is the
-  // fastest, and an order for it is valid for the weaker levels too.
+  // Searches for an order at each level from snapshot isolation up that no
+  // anomaly has violated yet. The strongest level comes first, because its
+  // search is the fastest, and an order for it is valid for the weaker levels
+  // too.
   void SearchOrders(const std::vector<TxnTimes>& times) {
-    constexpr std::pair<TxnLevel, Anomaly> kSerial[] = {
+    constexpr std::pair<TxnLevel, Anomaly> kSearched[] = {
         {TxnLevel::kStrict, Anomaly::kG2Realtime},
         {TxnLevel::kStrongSession, Anomaly::kG2Process},
-        {TxnLevel::kSerializable, Anomaly::kG2}};
+        {TxnLevel::kSerializable, Anomaly::kG2},
+        {TxnLevel::kSnapshot, Anomaly::kGNonadjacent}};
     const std::vector<TxnLevel> open = LevelsThatHold(found_);
-    if (!absl::c_linear_search(open, TxnLevel::kSerializable)) return;
+    if (!absl::c_linear_search(open, TxnLevel::kSnapshot)) return;
+    // For lists, a graph without a cycle proves that a serial order exists.
+    if (history_.lists && open.back() != TxnLevel::kSnapshot) return;
     const std::vector<RegisterTxn> txns = RegisterTxns(times);
     std::optional<std::pair<Anomaly, SerialOrder>> weakest;
-    for (const auto& [level, anomaly] : kSerial) {
+    for (const auto& [level, anomaly] : kSearched) {
       if (!absl::c_linear_search(open, level)) continue;
       SerialOrder order = FindSerialOrder(
           txns, history_.keys.size(), level,
@@ -690,29 +672,32 @@ class ForeignTxnChecker {
       if (order.result == SerialOrder::Result::kFound) break;
       if (order.result == SerialOrder::Result::kNone) {
         weakest = {anomaly, std::move(order)};
-      } else {
-        unproven_.push_back(level);
+        continue;
+      }
+      unproven_.push_back(level);
+      // Without predicates, these two levels forbid the same anomalies.
+      if (level == TxnLevel::kSerializable) {
+        unproven_.push_back(TxnLevel::kRepeatableRead);
       }
     }
-    if (!weakest) return;
-    AddNoOrder(weakest->first, weakest->second);
-    if (weakest->first != Anomaly::kG2) return;
-    AddDoubt(TxnLevel::kSnapshot,
-             "no serial order exists, and the check cannot tell whether "
-             "write skew is the only reason");
+    if (weakest) AddNoOrder(weakest->first, weakest->second);
   }
 
   // ---- findings ----
 
   void AddNoOrder(Anomaly anomaly, const SerialOrder& order) {
     Finding finding{.kind = std::string(AnomalyName(anomaly))};
+    constexpr std::size_t kShown = 8;
     finding.Say(
-        "The search found no order of the transactions. It came furthest with "
-        "these left:");
-    for (const std::uint32_t txn : order.left) {
+        "The search found no order of the transactions. In its last try, these "
+        "had to wait for each other:");
+    for (const std::uint32_t txn : Txns(order.stuck).subspan(0, kShown)) {
       finding.Say(TextOf(txn), ".");
       finding.at_ns =
           std::max<std::int64_t>(finding.at_ns, history_.txns[txn].line);
+    }
+    if (order.stuck.size() > kShown) {
+      finding.Say("... and ", order.stuck.size() - kShown, " more.");
     }
     finding.Say("So each order of the writes gives a cycle: ",
                 AnomalyName(anomaly), ", or a worse one.");
@@ -785,14 +770,10 @@ class ForeignTxnChecker {
   void NoteLevels() {
     std::vector<Slice> hold;
     std::vector<Slice> undecided;
-    std::vector<Slice> unproven;
     for (const TxnLevel one : LevelsThatHold(found_)) {
-      const bool sure = !doubt_ || one < doubt_->from;
-      const bool proven = !absl::c_linear_search(unproven_, one);
-      (!sure    ? undecided
-       : proven ? hold
-                : unproven)
-          .push_back(TxnLevelName(one));
+      const bool sure = (!doubt_ || one < doubt_->from) &&
+                        !absl::c_linear_search(unproven_, one);
+      (sure ? hold : undecided).push_back(TxnLevelName(one));
       if (!sure && one == level_) result_.status = CheckStatus::kInconclusive;
     }
     std::vector<std::string>& notes = result_.notes;
@@ -801,16 +782,14 @@ class ForeignTxnChecker {
       notes.push_back(
           absl::StrCat("levels that hold: ", absl::StrJoin(hold, ", ")));
     }
-    if (!unproven.empty()) {
-      notes.push_back(absl::StrCat(
-          "no cycle, but not proven, because the search for an order of the "
-          "writes ended early: ",
-          absl::StrJoin(unproven, ", ")));
-    }
     if (undecided.empty()) return;
     notes.push_back(
         absl::StrCat("levels not decided: ", absl::StrJoin(undecided, ", ")));
-    notes.emplace(notes.begin(), doubt_->why);  // the first note says why
+    // The first note says why.
+    notes.emplace(notes.begin(),
+                  doubt_ ? doubt_->why
+                         : "not proven: the search for an order of the writes "
+                           "ended early");
   }
 
   void Summarise(bool dependent) {

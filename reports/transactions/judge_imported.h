@@ -5,7 +5,8 @@
 // rw-register, nil is the first version, and a transaction that reads a version
 // and writes another one orders the two. Other writes are ordered by real time,
 // which counts only for strict serializability. If that shows no cycle, a
-// search tries the remaining orders (serial_order.h).
+// search tries the remaining orders (serial_order.h). For lists, only snapshot
+// isolation needs the search, and only if there is a write skew.
 //
 // The names of the anomalies, and the levels that they violate, follow Elle
 // (Kingsbury and Alvaro, "Elle: inferring isolation anomalies from experimental

@@ -3,207 +3,312 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/types/span.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
-// How many transactions Choose() tests with IsFree() before it gives up.
-constexpr std::size_t kLookAhead = 64;
-constexpr std::size_t kMostFailed = 2'000'000;  // limits the memory
-constexpr std::size_t kMostLeft = 6;
+constexpr std::size_t kMostDeadEnds = 1'000'000;  // limits the memory
 
-// SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-std::uint64_t Mix(std::uint64_t x) {
-  x *= 0x9e3779b97f4a7c15;
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
-  return x ^ (x >> 31);
+using Txns = absl::Span<const std::uint32_t>;
+
+void SortUnique(std::vector<std::uint32_t>* txns) {
+  absl::c_sort(*txns);
+  txns->erase(std::unique(txns->begin(), txns->end()), txns->end());
 }
 
 class Search {
  public:
-  Search(const std::vector<RegisterTxn>& txns, std::size_t keys, TxnLevel level)
+  // `in_time`: the order must follow real time.
+  Search(const std::vector<RegisterTxn>& txns, std::size_t keys, TxnLevel level,
+         bool in_time)
       : txns_(txns),
-        strict_(level == TxnLevel::kStrict),
-        end_(std::uint32_t(txns.size())),
-        nodes_(txns.size() + 1),
-        unread_(keys) {
-    std::vector<std::uint32_t> by_call(end_);
-    std::iota(by_call.begin(), by_call.end(), 0);
-    absl::c_stable_sort(by_call, [&](std::uint32_t a, std::uint32_t b) {
-      return txns[a].times.call < txns[b].times.call;
-    });
+        in_time_(in_time),
+        nodes_(txns.size()),
+        versions_(keys),
+        newest_(keys),
+        by_return_(txns.size()) {
+    std::iota(newest_.begin(), newest_.end(), 0);
+    std::iota(by_return_.begin(), by_return_.end(), 0);
+    SortBy(by_return_,
+           [&](std::uint32_t i) { return std::pair(txns[i].times.ret, i); });
     absl::flat_hash_map<std::uint32_t, std::uint32_t> last_of_process;
-    nodes_[end_].next = nodes_[end_].previous = end_;
-    for (const std::uint32_t i : by_call) {
-      nodes_[i].hash = {Mix(2 * i + 1ull), Mix(2 * i + 2ull)};
-      nodes_[i].previous = nodes_[end_].previous;
-      nodes_[i].next = end_;
-      nodes_[nodes_[i].previous].next = nodes_[end_].previous = i;
-      for (const std::uint32_t key : txns[i].writes) {
-        nodes_[i].writes.push_back({.key = key});
-      }
-      if (level == TxnLevel::kSerializable) continue;
-      const TxnTimes& times = txns[i].times;
-      const auto [last, is_first] =
-          last_of_process.try_emplace(times.process, i);
-      const std::uint32_t before = std::exchange(last->second, i);
-      if (!is_first && txns[before].times.ret <= times.call) Order(before, i);
+    for (std::uint32_t rank = 0; rank < txns.size(); ++rank) {
+      nodes_[by_return_[rank]].rank = rank;
     }
-    for (const std::uint32_t i : by_call) AddReads(i);
+    for (std::uint32_t i = 0; i < txns.size(); ++i) {
+      const TxnTimes& times = txns[i].times;
+      const auto last = last_of_process.find(times.process);
+      if (level >= TxnLevel::kStrongSession && last != last_of_process.end()) {
+        nodes_[i].earlier.push_back(last->second);
+      }
+      if (times.ret != kNever) last_of_process[times.process] = i;
+    }
+    AddVersions();
   }
 
+  // Places the transactions in the order of their returns. If one has to wait,
+  // first places those that it waits for.
   SerialOrder Run(std::uint64_t budget) {
-    SerialOrder found{.result = SerialOrder::Result::kNone};
-    std::uint32_t after = end_;  // the last choice that was tried in this state
-    while (order_.size() < end_) {
-      if (looks_ > budget || failed_.size() > kMostFailed) {
+    while (order_.size() < nodes_.size()) {
+      if (steps_ > budget || dead_ends_.size() > kMostDeadEnds) {
         return {.result = SerialOrder::Result::kOutOfBudget};
       }
-      const Choice choice = Choose(after);
-      if (choice.txn != end_) {
-        order_.push_back(choice);
-        Apply(choice.txn, +1);
-        after = end_;
-        if (!failed_.contains(hash_)) continue;
-      }
-      if (order_.size() >= found.longest) Describe(&found);
-      for (bool free = true; free; order_.pop_back()) {
-        if (order_.empty()) return found;
-        failed_.insert(hash_);
-        after = order_.back().txn;
-        free = order_.back().free;
-        Apply(after, -1);
+      while (Placed(by_return_[first_])) ++first_;
+      while (!path_.empty() && Placed(path_.back())) Pop();
+      if (path_.empty()) Push(by_return_[first_]);
+      const Txns awaited = WaitOf(path_.back()).any_of;
+      const auto next = absl::c_find_if(
+          awaited, [this](std::uint32_t txn) { return !nodes_[txn].on_path; });
+      DeadEnd end;
+      if (awaited.empty()) {
+        Place(path_.back());
+      } else if (next != awaited.end()) {
+        Push(*next);
+      } else if (const auto ready = FindReady(path_.back(), &end)) {
+        Place(*ready);
+      } else if (end.causes.empty()) {
+        return {SerialOrder::Result::kNone, Involved(end)};
+      } else {
+        GoBack(std::move(end));
       }
     }
     return {};
   }
 
  private:
-  using Hash = std::pair<std::uint64_t, std::uint64_t>;
+  struct Version {
+    std::uint32_t writer = RegisterTxn::kInitial;
+    std::vector<std::uint32_t> readers{};
+    std::size_t done = 0;  // the readers before this index are placed
+  };
   struct Write {
     std::uint32_t key = 0;
-    int readers = 0;     // of the new version
-    bool reads = false;  // the transaction has read the version before
+    // Its own version. While the transaction is placed: the replaced version.
+    std::uint32_t version = 0;
   };
   struct Node {
-    std::uint32_t previous = 0;  // in the list of transactions that are left
-    std::uint32_t next = 0;
-    int awaited = 0;  // unplaced transactions that must come before it
-    std::vector<std::uint32_t> later{};
+    std::vector<std::uint32_t> earlier{};  // they come before it in every order
+    std::vector<std::uint32_t> reads{};    // indexes in `versions_`
     std::vector<Write> writes{};
-    Hash hash{};
+    std::vector<std::uint32_t> dead_ends{};  // those that it is a cause of
+    std::uint32_t rank = 0;                  // index in `by_return_`
+    bool placed = false;
+    bool on_path = false;
   };
-  struct Choice {
-    std::uint32_t txn = 0;
-    bool free = false;  // no other choice can be better
+  // An order cannot be completed if it has all `causes` and none of `blocked`.
+  struct DeadEnd {
+    std::vector<std::uint32_t> causes{};
+    std::vector<std::uint32_t> blocked{};
+    std::vector<std::uint32_t> stuck{};  // `blocked` and those that they await
+  };
+  // Why a transaction cannot come next: one of `any_of` must come first.
+  struct Wait {
+    Txns any_of{};  // empty: it can come next
+    Txns causes{};  // it waits because these are placed; empty: it always waits
+    Txns stuck{};   // for the explanation
   };
 
-  void Order(std::uint32_t first, std::uint32_t second) {
-    nodes_[first].later.push_back(second);
-    ++nodes_[second].awaited;
-  }
-
-  void AddReads(std::uint32_t txn) {
-    for (const RegisterTxn::Read& read : txns_[txn].reads) {
-      for (Write& own : nodes_[txn].writes) own.reads |= own.key == read.key;
-      if (read.writer == RegisterTxn::kInitial) {
-        ++unread_[read.key];
-        continue;
+  void AddVersions() {
+    // Maps (writer, key) to the index in `versions_`.
+    absl::flat_hash_map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t>
+        written;
+    for (std::uint32_t i = 0; i < txns_.size(); ++i) {
+      for (const std::uint32_t key : txns_[i].writes) {
+        written[{i, key}] = std::uint32_t(versions_.size());
+        nodes_[i].writes.push_back({key, std::uint32_t(versions_.size())});
+        versions_.push_back({.writer = i});
       }
-      Order(read.writer, txn);
-      for (Write& write : nodes_[read.writer].writes) {
-        write.readers += write.key == read.key;
+    }
+    for (const std::uint32_t i : by_return_) {
+      for (const auto& [key, writer] : txns_[i].reads) {
+        const bool initial = writer == RegisterTxn::kInitial;
+        if (!initial) nodes_[i].earlier.push_back(writer);
+        nodes_[i].reads.push_back(initial ? key : written.at({writer, key}));
+        versions_[nodes_[i].reads.back()].readers.push_back(i);
       }
     }
   }
 
-  bool MayComeNext(const Node& node) const {
-    return node.awaited == 0 &&
-           absl::c_all_of(node.writes, [this](const Write& write) {
-             return unread_[write.key] == int{write.reads};
-           });
-  }
+  bool Placed(std::uint32_t txn) const { return nodes_[txn].placed; }
 
-  // A transaction is "free" if placing it next excludes no valid order. After
-  // its write, other writes of the key must wait until the new version has been
-  // read. That does no harm if the version has no readers, or if the
-  // transaction also reads the key: then the other writes had to wait for it
-  // anyway.
-  static bool IsFree(const Node& node) {
-    return absl::c_all_of(node.writes, [](const Write& write) {
-      return write.readers == 0 || write.reads;
-    });
-  }
-
-  // Returns a free transaction, or else the first possible one that follows
-  // `after` in the list; `end_` if there is none.
-  Choice Choose(std::uint32_t after) {
-    Choice choice{.txn = end_};
-    const bool is_new = after == end_;
-    bool passed = is_new;
-    std::uint64_t first_return = kNever;
-    std::size_t seen = 0;
-    for (std::uint32_t i = nodes_[end_].next; i != end_; i = nodes_[i].next) {
-      if (strict_ && txns_[i].times.call > first_return) break;
-      first_return = std::min(first_return, txns_[i].times.ret);
-      ++looks_;
-      if (passed && MayComeNext(nodes_[i])) {
-        if (IsFree(nodes_[i])) return {.txn = i, .free = true};
-        if (choice.txn == end_) choice.txn = i;
-      }
-      passed |= i == after;
-      if (choice.txn != end_ && (!is_new || ++seen > kLookAhead)) break;
-    }
-    return choice;
-  }
-
-  // Appends the transaction to the order (+1), or takes it back (-1).
-  void Apply(std::uint32_t txn, int sign) {
+  Wait WaitOf(std::uint32_t txn) {
+    ++steps_;
     const Node& node = nodes_[txn];
-    nodes_[node.previous].next = sign > 0 ? node.next : txn;
-    nodes_[node.next].previous = sign > 0 ? node.previous : txn;
-    for (const std::uint32_t later : node.later) nodes_[later].awaited -= sign;
-    for (const auto& read : txns_[txn].reads) unread_[read.key] -= sign;
-    for (const Write& write : node.writes) {
-      unread_[write.key] += sign * write.readers;
+    const std::uint32_t& first = by_return_[first_];
+    if (in_time_ && txns_[first].times.ret < txns_[txn].times.call) {
+      return {.any_of = {&first, 1}};
     }
-    hash_ = {hash_.first ^ node.hash.first, hash_.second ^ node.hash.second};
+    for (const std::uint32_t& earlier : node.earlier) {
+      if (!Placed(earlier)) return {.any_of = {&earlier, 1}};
+    }
+    for (const Write& write : node.writes) {
+      Version& old = versions_[newest_[write.key]];
+      const bool initial = old.writer == RegisterTxn::kInitial;
+      for (std::size_t i = old.done; i < old.readers.size(); ++i, ++steps_) {
+        if (Placed(old.readers[i])) {
+          old.done += old.done == i;
+        } else if (old.readers[i] != txn) {
+          return {{&old.readers[i], 1}, {&old.writer, initial ? 0u : 1u}};
+        }
+      }
+    }
+    for (const std::uint32_t i : node.dead_ends) {
+      const DeadEnd& end = dead_ends_[i];
+      const auto placed = [&](std::uint32_t other) {
+        ++steps_;
+        return other == txn || Placed(other);
+      };
+      if (absl::c_none_of(end.blocked, placed) &&
+          absl::c_all_of(end.causes, placed)) {
+        return {end.blocked, end.causes, end.stuck};
+      }
+    }
+    return {};
   }
 
-  void Describe(SerialOrder* found) const {
-    found->longest = order_.size();
-    found->left.clear();
-    for (std::uint32_t i = nodes_[end_].next;
-         i != end_ && found->left.size() < kMostLeft; i = nodes_[i].next) {
-      found->left.push_back(i);
+  // Returns a transaction that can come next and that `from` waits for,
+  // directly or not. If there is none, describes the dead end in `*end`.
+  std::optional<std::uint32_t> FindReady(std::uint32_t from, DeadEnd* end) {
+    absl::flat_hash_set<std::uint32_t> seen = {from};
+    end->stuck = {from};
+    for (std::size_t i = 0; i < end->stuck.size(); ++i) {
+      const std::uint32_t txn = end->stuck[i];
+      const Wait wait = WaitOf(txn);
+      if (wait.any_of.empty()) return txn;
+      for (const std::uint32_t other : wait.any_of) {
+        if (seen.insert(other).second) end->stuck.push_back(other);
+      }
+      if (!wait.causes.empty()) end->blocked.push_back(txn);
+      for (const std::uint32_t cause : wait.causes) {
+        if (cause != txn) end->causes.push_back(cause);
+      }
     }
+    SortUnique(&end->causes);
+    return std::nullopt;
+  }
+
+  // The transactions of `end`, and of the dead ends that they wait because of.
+  std::vector<std::uint32_t> Involved(const DeadEnd& end) {
+    std::vector<std::uint32_t> txns = end.stuck;
+    for (const std::uint32_t txn : end.blocked) {
+      const Txns more = WaitOf(txn).stuck;
+      txns.insert(txns.end(), more.begin(), more.end());
+    }
+    SortUnique(&txns);
+    return txns;
+  }
+
+  // Takes transactions back until one cause of `end` is gone.
+  void GoBack(DeadEnd end) {
+    while (!path_.empty()) Pop();
+    for (bool gone = false; !gone; order_.pop_back()) {
+      Node& node = nodes_[order_.back()];
+      Toggle(&node);
+      for (const std::uint32_t read : node.reads) versions_[read].done = 0;
+      first_ = std::min(first_, node.rank);
+      gone = absl::c_binary_search(end.causes, order_.back());
+    }
+    for (const std::uint32_t cause : end.causes) {
+      nodes_[cause].dead_ends.push_back(std::uint32_t(dead_ends_.size()));
+    }
+    dead_ends_.push_back(std::move(end));
+  }
+
+  void Place(std::uint32_t txn) {
+    order_.push_back(txn);
+    Toggle(&nodes_[txn]);
+  }
+  void Toggle(Node* node) {
+    node->placed = !node->placed;
+    for (Write& write : node->writes) {
+      std::swap(newest_[write.key], write.version);
+    }
+  }
+
+  void Push(std::uint32_t txn) {
+    path_.push_back(txn);
+    nodes_[txn].on_path = true;
+  }
+  void Pop() {
+    nodes_[path_.back()].on_path = false;
+    path_.pop_back();
   }
 
   const std::vector<RegisterTxn>& txns_;
-  const bool strict_;
-  const std::uint32_t end_;  // the head of the list, which is sorted by call
+  const bool in_time_;
   std::vector<Node> nodes_;
-  // For each key: how many transactions must still read its newest version.
-  std::vector<int> unread_;
-  std::vector<Choice> order_;
-  Hash hash_{};  // of the set of transactions in `order_`
-  absl::flat_hash_set<Hash> failed_;
-  std::uint64_t looks_ = 0;
+  std::vector<Version> versions_;      // the initial ones come first, by key
+  std::vector<std::uint32_t> newest_;  // for each key: index in `versions_`
+  std::vector<std::uint32_t> by_return_;
+  std::uint32_t first_ = 0;  // in `by_return_`: the first that is not placed
+  std::vector<std::uint32_t> order_;
+  std::vector<std::uint32_t> path_;  // each one waited for the next
+  std::vector<DeadEnd> dead_ends_;
+  std::uint64_t steps_ = 0;
 };
+
+// Splits transaction i into its reads (2 * i) and its writes (2 * i + 1). Two
+// writers of a key must not overlap, so each key gets a second register as a
+// lock: the first half writes it, and the second half must still read that.
+std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
+                                std::uint32_t keys) {
+  std::vector<RegisterTxn> halves;
+  for (std::uint32_t i = 0; i < txns.size(); ++i) {
+    RegisterTxn first{.times = txns[i].times, .reads = txns[i].reads};
+    RegisterTxn second{.times = txns[i].times, .writes = txns[i].writes};
+    first.times.call = 0;  // the snapshot may be older than the call
+    for (RegisterTxn::Read& read : first.reads) {
+      if (read.writer != RegisterTxn::kInitial) {
+        read.writer = 2 * read.writer + 1;
+      }
+    }
+    for (const std::uint32_t key : second.writes) {
+      first.writes.push_back(keys + key);
+      second.reads.push_back({keys + key, 2 * i});
+    }
+    halves.push_back(std::move(first));
+    halves.push_back(std::move(second));
+  }
+  return halves;
+}
+
+// Most databases commit writes in real time, even if their reads are stale.
+// Such an order is much easier to find, so the first search tries only these.
+SerialOrder SearchTwice(std::vector<RegisterTxn> txns, std::size_t keys,
+                        TxnLevel level, std::uint64_t budget) {
+  for (RegisterTxn& txn : txns) {
+    if (txn.writes.empty()) txn.times.call = 0;
+  }
+  const SerialOrder order =
+      Search(txns, keys, level, /*in_time=*/true).Run(budget);
+  if (order.result == SerialOrder::Result::kFound) return order;
+  return Search(txns, keys, level, /*in_time=*/false).Run(budget);
+}
 
 }  // namespace
 
 SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
                             std::size_t keys, TxnLevel level,
                             std::uint64_t budget) {
-  return Search(txns, keys, level).Run(budget);
+  if (level == TxnLevel::kStrict) {
+    return Search(txns, keys, level, /*in_time=*/true).Run(budget);
+  }
+  if (level != TxnLevel::kSnapshot)
+    return SearchTwice(txns, keys, level, budget);
+  SerialOrder order =
+      SearchTwice(Halves(txns, std::uint32_t(keys)), 2 * keys, level, budget);
+  for (std::uint32_t& half : order.stuck) half /= 2;
+  SortUnique(&order.stuck);
+  return order;
 }
 
 }  // namespace wringer::reports

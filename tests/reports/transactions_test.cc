@@ -120,7 +120,7 @@ TEST(ForeignTransactions, SearchesForTheOrderOfWrites) {
   const auto with = [&writes](const std::string& read) {
     return Registers({writes[0], writes[1], read}, TxnLevel::kSerializable);
   };
-  EXPECT_EQ(with("[:r x 1] [:r y 2]"), "G2-item");
+  EXPECT_EQ(with("[:r x 1] [:r y 2]"), "G-single");
   EXPECT_EQ(with("[:r x 1] [:r y 1]"), "");
   // The first choice, the first write, is the wrong one here.
   EXPECT_EQ(Registers({writes[0], "[:w x 2] [:w z 2]", "[:r x 1] [:r z 2]",
@@ -254,6 +254,122 @@ TEST(ForeignTransactions, ASpentBudgetIsInconclusive) {
   const std::string text = Many(2100, "[:r x nil]") + Many(2100, "[:w x #]");
   EXPECT_EQ(Judge(text, /*lists=*/false).status, CheckStatus::kInconclusive);
   EXPECT_TRUE(Judge(text, false, TxnLevel::kReadCommitted).holds());
+}
+
+TEST(ForeignTransactions, OtherTransactionsHideNoWrongOrderOfWrites) {
+  const std::string others = Many(200, "[:w # 1]") + Many(200, "[:r # 1]");
+  const std::string fractured =
+      Events({"[:w x 1] [:w y 1]", "[:w x 2] [:w y 2]", "[:r x 1] [:r y 2]"});
+  // Only the search finds this one.
+  const std::string crossed =
+      Events({"[:w z 1] [:w a 1]", "[:w z 2] [:w b 1]", "[:r z 1] [:r b 1]",
+              "[:r z 2] [:r a 1]"});
+  for (const TxnLevel level : {TxnLevel::kRepeatableRead, TxnLevel::kSnapshot,
+                               TxnLevel::kSerializable}) {
+    EXPECT_EQ(KindsOf(Judge(others + fractured, false, level)), "G-single");
+    EXPECT_EQ(KindsOf(Judge(others + crossed, false, level)), "G-nonadjacent");
+  }
+  EXPECT_TRUE(
+      Judge(others + fractured + crossed, false, TxnLevel::kReadCommitted)
+          .holds());
+}
+
+// In each round, 20 concurrent writes commit in the reverse order of their
+// answers, and the reads come one round too late.
+TEST(ForeignTransactions, StaleReadsLeaveSerializabilityDecided) {
+  std::string text;
+  for (int round = 1; round <= 50; ++round) {
+    std::vector<std::string> txns;
+    for (int i = 0; i < 20; ++i) {
+      txns.push_back(absl::StrCat("[:w ", i, " ", 2 * round, "] [:w ", i + 1,
+                                  " ", 2 * round + 1, "]"));
+      if (round == 1 || i == 0) continue;
+      txns.push_back(absl::StrCat("[:r ", i, " ", 2 * round - 1, "]"));
+    }
+    text += Events(txns);
+    if (round > 1) text += Done(absl::StrCat("[:r 1 ", 2 * round - 1, "]"));
+  }
+  EXPECT_TRUE(Judge(text, /*lists=*/false, TxnLevel::kSerializable).holds());
+}
+
+TEST(ForeignTransactions, ASearchThatEndsEarlyIsInconclusive) {
+  const auto history = ImportTxns(Many(9, "[:w x #]") + Done("[:r x 9]"),
+                                  EdnDialect::kEdn, /*lists=*/false);
+  for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
+    const auto level = TxnLevel(i);
+    EXPECT_EQ(CheckForeignTxns(*history, level, /*budget=*/1)->status,
+              level <= TxnLevel::kReadCommitted ? CheckStatus::kHolds
+                                                : CheckStatus::kInconclusive);
+  }
+}
+
+// A write skew, but both transactions also write z.
+TEST(ForeignTransactions, WritersOfOneKeyDoNotOverlapInSnapshotIsolation) {
+  EXPECT_EQ(Lists({"[:r y []] [:append x 1] [:append z 1]",
+                   "[:r x []] [:append y 2] [:append z 2]"},
+                  TxnLevel::kSnapshot),
+            "G-nonadjacent");
+  EXPECT_EQ(Registers({"[:r y nil] [:w x 1] [:w z 1]",
+                       "[:r x nil] [:w y 2] [:w z 2]"},
+                      TxnLevel::kSnapshot),
+            "G-nonadjacent");
+  EXPECT_TRUE(Judge(Events({"[:r y nil] [:w x 1] [:w z 1]",
+                            "[:r x nil] [:w y 2]", "[:w z 2]"}),
+                    /*lists=*/false, TxnLevel::kSnapshot)
+                  .holds());
+}
+
+TEST(ForeignTransactions, ReadsOfOwnAppendsNeedOneOrderToo) {
+  EXPECT_EQ(Lists({"[:append x 1] [:r x [1]]", "[:append x 2] [:r x [2]]"},
+                  TxnLevel::kReadCommitted),
+            "incompatible-order");
+}
+
+std::string Event(int process, Slice type, Slice steps) {
+  return absl::StrCat("{:process ", process, " :type :", type, " :value [",
+                      steps, "]}\n");
+}
+
+// Each cycle needs the order of two transactions: the first is of process 0,
+// and the second of the same process or of another one.
+TEST(ForeignTransactions, NamesTheOrderThatACycleNeeds) {
+  for (const int second : {0, 1}) {
+    const auto expect = [second](Slice name, const std::string& text) {
+      EXPECT_EQ(KindsOf(Judge(text, /*lists=*/true)),
+                absl::StrCat(name, second == 0 ? "-process" : "-realtime"));
+      EXPECT_EQ(Judge(text, true, TxnLevel::kStrongSession).holds(),
+                second != 0);
+      EXPECT_TRUE(Judge(text, true, TxnLevel::kSerializable).holds());
+    };
+    expect("G0", Event(2, "invoke", "") + Event(0, "ok", "[:append x 1]") +
+                     Event(second, "ok", "[:append x 2]") +
+                     Event(2, "ok", "[:r x [2 1]]"));
+    expect("G1c",
+           Event(0, "ok", "[:r x [1]]") + Event(second, "ok", "[:append x 1]"));
+    const std::string both = Event(2, "invoke", "") + Event(3, "invoke", "") +
+                             Event(0, "ok", "[:append y 1]") +
+                             Event(second, "ok", "[:r x []]");
+    expect("G2-item", both + Event(2, "ok", "[:r y []] [:append x 1]"));
+    expect("G-nonadjacent", both + Event(2, "ok", "[:append x 1]") +
+                                Event(3, "ok", "[:r x [1]] [:r y []]"));
+  }
+}
+
+TEST(ForeignTransactions, ATimeoutDoesNotEndTheOrderOfAClient) {
+  const TxnLevel level = TxnLevel::kStrongSession;
+  EXPECT_EQ(
+      KindsOf(Judge(
+          Event(0, "ok", "[:append x 1]") + Event(0, "info", "[:append y 1]") +
+              Event(0, "ok", "[:r x []]") + Event(1, "ok", "[:r y [1]]"),
+          /*lists=*/true, level)),
+      "G-single-process");
+  // Only the search knows that 1 is older than 2.
+  EXPECT_EQ(
+      KindsOf(Judge(Event(0, "ok", "[:w x 1]") + Event(0, "ok", "[:w x 2]") +
+                        Event(0, "info", "[:w y 1]") +
+                        Event(0, "ok", "[:r x 1]") + Event(1, "ok", "[:r y 1]"),
+                    /*lists=*/false, level)),
+      "G2-item-process");
 }
 
 TEST(ForeignTransactions, ManyLostUpdatesNeedFewEdges) {
@@ -409,6 +525,75 @@ TEST(Collections, AMissingElementIsNotAlwaysLost) {
   const auto calls =
       ImportCalls(one + Op("info", "drain", "nil") + drain, EdnDialect::kEdn);
   EXPECT_EQ(CheckCollection(*calls, queue)->status, CheckStatus::kInconclusive);
+}
+
+// The call of an operation and its ok answer.
+std::string Answered(Slice f, Slice argument, Slice answer) {
+  return Op("invoke", f, argument) + Op("ok", f, answer);
+}
+
+absl::StatusOr<CheckResult> ResultOf(Collection collection, Slice text) {
+  const auto calls = ImportCalls(text, EdnDialect::kEdn);
+  if (!calls.ok()) return calls.status();
+  return CheckCollection(*calls, collection);
+}
+
+TEST(Collections, EachKeyIsCheckedSeparately) {
+  const Collection set = Collection::kSet;
+  const std::string adds = Op("ok", "add", "[7 1]") + Op("ok", "add", "[8 2]") +
+                           Answered("read", "[8 nil]", "[8 #{2}]");
+  EXPECT_TRUE(
+      ResultOf(set, adds + Answered("read", "[7 nil]", "[7 #{1}]"))->holds());
+  EXPECT_EQ(Collect(set, adds + Answered("read", "[7 nil]", "[7 #{2}]")),
+            "lost-ack phantom");
+  EXPECT_EQ(ResultOf(set, adds + Op("info", "read", "[7 nil]"))->status,
+            CheckStatus::kInconclusive);
+  EXPECT_TRUE(
+      ResultOf(Collection::kQueue, Op("ok", "enqueue", "[7 1]") +
+                                       Answered("drain", "[7 nil]", "[7 [1]]"))
+          ->holds());
+  const std::string add = Op("ok", "add", "1 :key 1");
+  EXPECT_EQ(Collect(Collection::kCounter, add + Op("ok", "read", "1 :key 2")),
+            "stale-read");
+  EXPECT_FALSE(
+      ResultOf(Collection::kCounter, add + Op("ok", "read", "1")).ok());
+  // Here the pair is an element.
+  EXPECT_TRUE(ResultOf(set, Op("ok", "add", "[7 1]") +
+                                Answered("read", "nil", "#{[7 1]}"))
+                  ->holds());
+}
+
+TEST(Collections, AScalarIsNoEmptyCollection) {
+  EXPECT_FALSE(ResultOf(Collection::kSet, Op("ok", "read", "1")).ok());
+  EXPECT_FALSE(ResultOf(Collection::kQueue, Op("ok", "drain", "1")).ok());
+}
+
+TEST(Collections, AnAnswerOfNilKeepsTheArgument) {
+  EXPECT_EQ(Collect(Collection::kSet,
+                    Answered("add", "1", "nil") + Op("ok", "read", "#{1}")),
+            "");
+}
+
+TEST(Collections, ASetNeedsItsFinalRead) {
+  const std::string text =
+      Op("ok", "add", "1") + Op("ok", "read", "#{1}") + Op("ok", "add", "2");
+  EXPECT_EQ(ResultOf(Collection::kSet, text)->notes.size(), 1u);
+  EXPECT_EQ(
+      ResultOf(Collection::kSet, text + Op("info", "read", "nil"))->status,
+      CheckStatus::kInconclusive);
+}
+
+TEST(Collections, AnElementThatWasReadStays) {
+  EXPECT_EQ(Collect(Collection::kSet, Op("info", "add", "1") +
+                                          Op("ok", "read", "#{1}") +
+                                          Op("ok", "read", "#{}")),
+            "lost-ack");
+}
+
+TEST(Collections, SumsDoNotOverflow) {
+  const std::string add = Op("info", "add", "4611686018427387904");
+  EXPECT_EQ(Collect(Collection::kCounter, add + add + Op("ok", "read", "0")),
+            "");
 }
 
 // ---- our own histories ----
