@@ -31,6 +31,7 @@ wringer_library(
     witness_order.cc
     zones.cc
   HEADERS
+    facts/scan_keys.h
     facts/value_match.h
     facts/version_order.h
     search/breadth_first.h
@@ -39,4 +40,6 @@ wringer_library(
     search/model.h
   DEPS
     reports_history
-    absl::span)
+    absl::span
+  PRIVATE_DEPS
+    absl::function_ref)

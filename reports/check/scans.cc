@@ -11,7 +11,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/value_match.h"
 #include "reports/history/describe.h"
 
@@ -19,6 +21,9 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::uint64_t kForEver = std::numeric_limits<std::uint64_t>::max();
+constexpr char kFreshRule[] =
+    "Rule broken: a scan sees every write that was acknowledged before it "
+    "began.";
 
 // One version of a key, in the order of the log.
 struct Version {
@@ -30,7 +35,7 @@ struct Version {
 
 struct KeyFacts {
   std::vector<Version> versions;
-  bool maybe_deleted = false;  // a delete of the key has an unknown outcome
+  std::vector<OpIndex> unplaced;  // writes whose place in the log is unknown
   // The order in the log contradicts the order of the answers. Other checks
   // report that; this check ignores the key.
   bool disordered = false;
@@ -57,7 +62,10 @@ bool ClaimsLess(ReadLevel level) {
 class ScanChecker {
  public:
   ScanChecker(const HistoryIndex& index, bool only_claimed)
-      : index_(index), history_(index.history()), only_claimed_(only_claimed) {
+      : index_(index),
+        history_(index.history()),
+        keys_(history_),
+        only_claimed_(only_claimed) {
     result_.name = "scans see one point in time";
     result_.id = "scans";
     result_.method = "log order";
@@ -87,11 +95,6 @@ class ScanChecker {
 
  private:
   void LearnKeys() {
-    by_name_.resize(history_.key_count());
-    for (KeyId key = 0; key < by_name_.size(); ++key) by_name_[key] = key;
-    absl::c_sort(by_name_, [this](KeyId a, KeyId b) {
-      return history_.key_name(a) < history_.key_name(b);
-    });
     facts_.resize(history_.key_count());
     for (const KeyId key : index_.keys()) LearnKey(key);
   }
@@ -106,7 +109,7 @@ class ScanChecker {
         facts.versions.push_back({.place = op.witness, .op = i});
         epochs_.insert(op.witness.epoch());
       } else {
-        facts.maybe_deleted |= op.kind == OpKind::kDelete;
+        facts.unplaced.push_back(i);
       }
     }
     std::sort(facts.versions.begin() + 1, facts.versions.end(),
@@ -133,7 +136,9 @@ class ScanChecker {
       rows.emplace(row.key, &row);
       if (!WasWritten(row)) return AddPhantom(scan, row);
     }
+    if (scan.request && !(RowsAreValid(scan) && PartsCover(scan))) return;
     const bool fresh = !only_claimed_ || !ClaimsLess(scan.read_given);
+    if (scan.count) return JudgeCount(scan, fresh);
     for (const ScanPart& part : scan.parts) {
       const std::vector<Fit> fits = FitsOf(scan, part, rows, fresh);
       rows_ += fits.size();
@@ -142,6 +147,106 @@ class ScanChecker {
       const bool stale = fresh && Common(FitsOf(scan, part, rows, false));
       return Add(scan, part, fits, stale);
     }
+  }
+
+  // Adds a finding if it returns false.
+  bool RowsAreValid(const Scan& scan) {
+    const ScanRequest& request = *scan.request;
+    const std::uint64_t rows = scan.rows.size() + scan.other_rows;
+    if (rows > request.limit) {
+      return AddMalformed(
+          scan, absl::StrCat("returned ", rows, " rows, but its limit is ",
+                             request.limit));
+    }
+    if (rows == 0 && scan.has_cursor) {
+      return AddMalformed(scan, "returned a cursor, but no row");
+    }
+    std::optional<Slice> last;
+    for (const ScanRow& row : scan.rows) {
+      const Slice key = history_.key_name(row.key);
+      Slice flaw;
+      if (key < request.begin || (!request.end.empty() && key >= request.end)) {
+        flaw = ", which is outside its range or beyond its cursor";
+      } else if (last && (request.descending ? key >= *last : key <= *last)) {
+        flaw = key == *last ? " twice" : " out of order";
+      } else if (!Matches(history_, scan, index_.WriterOf(row.key, row.tag))) {
+        flaw = ", which does not match its filter";
+      }
+      last = key;
+      if (flaw.empty()) continue;
+      return AddMalformed(
+          scan, absl::StrCat("returned ", KeyText(history_, row.key), flaw));
+    }
+    return true;
+  }
+
+  // True if each requested key is in exactly one part; else adds a finding.
+  // With hash placement, the parts list only keys that clients have used.
+  bool PartsCover(const Scan& scan) {
+    absl::flat_hash_map<KeyId, int> reads;
+    for (const ScanPart& part : scan.parts) {
+      for (const ScannedKeys& keys : part.keys) {
+        for (const KeyId key : keys_.In(keys.begin, keys.end)) ++reads[key];
+      }
+    }
+    for (const KeyId key : keys_.In(scan.request->begin, scan.request->end)) {
+      const bool used = absl::c_any_of(index_.OnKey(key), [&](OpIndex i) {
+        return history_.op(i).call_seq < scan.return_seq;
+      });
+      if (!used || reads[key] == 1) continue;
+      return AddMalformed(scan,
+                          absl::StrCat("read ", KeyText(history_, key), " in ",
+                                       reads[key], " shards instead of one"));
+    }
+    return true;
+  }
+
+  void JudgeCount(const Scan& scan, bool fresh) {
+    std::uint64_t least = 0;
+    std::uint64_t most = 0;
+    for (const ScanPart& part : scan.parts) {
+      for (const ScannedKeys& keys : part.keys) {
+        for (const KeyId key : keys_.In(keys.begin, keys.end)) {
+          const bool in = MayBe(true, scan, key, keys.since, part.at, fresh);
+          const bool out = MayBe(false, scan, key, keys.since, part.at, fresh);
+          if (!in && !out) {
+            return AddAbout(scan, {.kind = "stale-scan"},
+                            absl::StrCat("counted ", KeyText(history_, key),
+                                         " in an old state"),
+                            kFreshRule);
+          }
+          least += out ? 0 : 1;
+          most += in ? 1 : 0;
+          tested_ |= facts_[key].versions.size() > 1;
+          ++rows_;
+        }
+      }
+    }
+    if (least <= *scan.count && *scan.count <= most) return;
+    const bool low = *scan.count < least;
+    AddAbout(scan, {.kind = "wrong-count"},
+             absl::StrCat("counted ", *scan.count, " keys, but at ",
+                          low ? "least " : "most ", low ? least : most,
+                          " matched in the states that its groups read"),
+             "Rule broken: a count includes each matching key once.");
+  }
+
+  // True if the key may have been counted (or not counted) after entry `at`. A
+  // lagging replica may have owned the key in an earlier epoch than `since`:
+  // see FitsBeforeMove. That epoch has writes, or follows one that has writes.
+  bool MayBe(bool counted, const Scan& scan, KeyId key, std::uint64_t since,
+             std::uint64_t at, bool fresh) const {
+    const auto fits = [&](std::uint64_t epoch) {
+      return FitsAt({FitOf(scan, key, epoch, fresh,
+                           [&](OpIndex write) {
+                             return Matches(history_, scan, write) == counted;
+                           })},
+                    at);
+    };
+    const auto fits_before = [&](std::uint64_t epoch) {
+      return epoch < since && (fits(epoch) || fits(epoch + 1));
+    };
+    return fits(since) || (!fresh && absl::c_any_of(epochs_, fits_before));
   }
 
   // A range can move away from a group and back. If the client accepts stale
@@ -168,41 +273,35 @@ class ScanChecker {
       const absl::flat_hash_map<KeyId, const ScanRow*>& rows, bool fresh) {
     std::vector<Fit> fits;
     for (const ScannedKeys& keys : part.keys) {
-      auto at = absl::c_lower_bound(
-          by_name_, Slice(keys.begin),
-          [this](KeyId key, Slice k) { return history_.key_name(key) < k; });
-      for (; at != by_name_.end(); ++at) {
-        if (!keys.end.empty() && history_.key_name(*at) >= keys.end) break;
-        const auto row = rows.find(*at);
-        fits.push_back(FitOf(*at, row == rows.end() ? nullptr : row->second,
-                             keys.since, fresh ? scan.call_seq : 0));
-        tested_ |= facts_[*at].versions.size() > 1;
+      for (const KeyId key : keys_.In(keys.begin, keys.end)) {
+        const auto row = rows.find(key);
+        const auto seen = [&](OpIndex write) {
+          if (row == rows.end()) return !Matches(history_, scan, write);
+          return write != kNoOp && history_.op(write).op_id == row->second->tag;
+        };
+        fits.push_back(FitOf(scan, key, keys.since, fresh, seen));
+        tested_ |= facts_[key].versions.size() > 1;
         ++result_.steps;
       }
     }
     return fits;
   }
 
-  // Finds the entries after which the key had the version of `row` (null: no
-  // value). Skips a version if a newer write was answered before `called`.
-  Fit FitOf(KeyId key, const ScanRow* row, std::uint64_t since,
-            std::uint64_t called) const {
+  // Finds the entries after which the key had a version for whose write `seen`
+  // is true. If `fresh`, skips a version if a newer write was answered before
+  // the scan began.
+  Fit FitOf(const Scan& scan, KeyId key, std::uint64_t since, bool fresh,
+            absl::FunctionRef<bool(OpIndex)> seen) const {
     const KeyFacts& facts = facts_[key];
-    Fit fit{.key = key, .any = facts.disordered || facts.versions.empty()};
-    if (row == nullptr) {
-      fit.any |= facts.maybe_deleted;
-    } else {
-      const Operation& writer = history_.op(index_.WriterOf(key, row->tag));
-      fit.any |= !writer.WriteAcknowledged() || !writer.witness.present();
+    if (facts.versions.empty()) return {.key = key, .any = seen(kNoOp)};
+    Fit fit{.key = key, .any = facts.disordered};
+    for (const OpIndex write : facts.unplaced) {
+      fit.any |= history_.op(write).call_seq <= scan.return_seq && seen(write);
     }
     for (std::size_t i = 0; i < facts.versions.size() && !fit.any; ++i) {
       const Version& version = facts.versions[i];
-      const bool found = version.op != kNoOp &&
-                         history_.op(version.op).kind != OpKind::kDelete;
-      const bool seen =
-          row == nullptr ? !found
-                         : found && history_.op(version.op).op_id == row->tag;
-      if (!seen || version.replaced_by < called) continue;
+      if (fresh && version.replaced_by < scan.call_seq) continue;
+      if (!seen(version.op)) continue;
       const Span span = SpanOf(facts, i, since);
       if (span.from <= span.to) fit.spans.push_back(span);
     }
@@ -287,7 +386,9 @@ class ScanChecker {
       if (row.key != key) continue;
       return absl::StrCat(VersionText(row.tag), " of ", KeyText(history_, key));
     }
-    return absl::StrCat("no value of ", KeyText(history_, key));
+    return absl::StrCat("no ", history_.name(scan.color),
+                        scan.color == 0 ? "" : " ", "value of ",
+                        KeyText(history_, key));
   }
 
   // Adds the write of the version that the scan returned, and the write that
@@ -334,8 +435,7 @@ class ScanChecker {
                   ", which is not from the same time as the other keys.");
     }
     finding.Say(
-        stale ? "Rule broken: a scan sees every write that was acknowledged "
-                "before it began."
+        stale ? kFreshRule
               : "Rule broken: a scan shows each group at one point in time.");
     result_.Add(std::move(finding));
   }
@@ -346,6 +446,22 @@ class ScanChecker {
       if (!FitsAt({fit}, at)) return &fit;
     }
     return nullptr;
+  }
+
+  // Adds a finding about the answer as a whole.
+  void AddAbout(const Scan& scan, Finding finding, Slice what, Slice rule) {
+    finding.at_ns = scan.return_ns;
+    finding.Say(CallerOf(scan), " ", what, ".");
+    finding.Say(rule);
+    result_.AddOfMany(std::move(finding));
+  }
+
+  // Always returns false.
+  bool AddMalformed(const Scan& scan, Slice what) {
+    AddAbout(scan, {.kind = "malformed-scan"}, what,
+             "Rule broken: a scan reads each key of its range once, and "
+             "returns the matching rows in order, up to its limit.");
+    return false;
   }
 
   void AddPhantom(const Scan& scan, const ScanRow& row) {
@@ -362,8 +478,8 @@ class ScanChecker {
 
   const HistoryIndex& index_;
   const History& history_;
+  const ScanKeys keys_;
   const bool only_claimed_;
-  std::vector<KeyId> by_name_;
   std::vector<KeyFacts> facts_;           // by key
   std::set<std::uint64_t> epochs_ = {0};  // of acknowledged writes
   std::uint64_t rows_ = 0;

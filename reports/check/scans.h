@@ -5,7 +5,7 @@
 // the group is the result of all log entries up to some entry. A scan passes if
 // there is an entry after which
 //   - every scanned key of the group had the version that the scan returned,
-//     and
+//     or no value that matches the scan's filter if there is no row, and
 //   - every write that was acknowledged before the scan began had taken effect.
 //     (This is not needed if the scan was answered at a weaker read level.)
 // The check first tries the entry that the group reports in its answer, and
@@ -14,6 +14,12 @@
 // A write of unknown outcome may have taken effect at any entry. If such a
 // write can explain the version that the scan returned for a key, the check
 // ignores this key.
+//
+// A count must be the number of matching keys after the entries that the groups
+// report.
+//
+// The form of an answer is checked, too: its rows are in the requested order,
+// range and limit, and match the filter. Exactly one group has read each key.
 #ifndef WR_REPORTS_CHECK_SCANS_H_
 #define WR_REPORTS_CHECK_SCANS_H_
 

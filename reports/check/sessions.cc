@@ -10,6 +10,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/newer_versions.h"
+#include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/version_order.h"
 #include "reports/history/describe.h"
 
@@ -52,7 +53,8 @@ constexpr std::array<Words, kGuarantees> kWords = {{
 struct Step {
   std::uint32_t place = 0;  // index among the session's reads, or its writes
   OpIndex version = kNoOp;  // the write that made the version
-  OpIndex op = kNoOp;       // the operation itself
+  OpIndex op = kNoOp;       // the operation itself; kNoOp for a scan
+  const Scan* scan = nullptr;
 };
 using StepMap =
     absl::flat_hash_map<std::pair<std::uint32_t, KeyId>, std::vector<Step>>;
@@ -60,7 +62,10 @@ using StepMap =
 class SessionChecker {
  public:
   explicit SessionChecker(const HistoryIndex& index)
-      : index_(index), history_(index.history()), newer_(index) {
+      : index_(index),
+        history_(index.history()),
+        newer_(index),
+        keys_(history_) {
     last_violation_.fill(kNoOp);
     for (std::size_t g = 0; g < kGuarantees; ++g) {
       results_[g].name = kWords[g].name;
@@ -72,7 +77,9 @@ class SessionChecker {
   std::vector<CheckResult> Run() {
     Sessions();
     Log();
+    LogScans();
     for (const OpIndex i : by_return_) Judge(i);
+    for (const Scan& scan : history_.scans()) JudgeScan(scan);
     for (std::size_t g = 0; g < kGuarantees; ++g) {
       CheckResult& result = results_[g];
       const std::uint64_t reads = result.coverage;
@@ -89,21 +96,25 @@ class SessionChecker {
   }
 
  private:
+  using Rows = absl::flat_hash_map<KeyId, Tag>;
+
+  std::uint32_t SessionOf(std::uint32_t client) {
+    const auto next = static_cast<std::uint32_t>(numbers_.size());
+    return numbers_.emplace(client, next).first->second;
+  }
+
   // Numbers the clients and finds those that never have two operations open at
   // once.
   void Sessions() {
     session_of_.resize(history_.size());
-    absl::flat_hash_map<std::uint32_t, std::uint32_t> numbers;
     std::vector<std::uint64_t> busy_until;
     for (OpIndex i = 0; i < history_.size(); ++i) {
       const Operation& op = history_.op(i);
-      const auto next = static_cast<std::uint32_t>(numbers.size());
-      const auto [it, added] = numbers.emplace(op.client, next);
-      if (added) {
+      const std::uint32_t s = SessionOf(op.client);
+      if (s == busy_until.size()) {
         busy_until.push_back(0);
         sequential_.push_back(true);
       }
-      const std::uint32_t s = it->second;
       session_of_[i] = s;
       if (op.outcome == Outcome::kUnknown) continue;
       if (busy_until[s] > op.call_seq) sequential_[s] = false;
@@ -137,6 +148,18 @@ class SessionChecker {
     }
   }
 
+  void LogScans() {
+    for (const Scan& scan : history_.scans()) {
+      if (scan.outcome != Outcome::kOk) continue;
+      for (const ScanRow& row : scan.rows) {
+        const OpIndex seen = index_.WriterOf(row.key, row.tag);
+        if (seen == kNoOp) continue;
+        scanned_[{SessionOf(scan.client), row.key}].push_back(
+            {.version = seen, .scan = &scan});
+      }
+    }
+  }
+
   void Judge(OpIndex i) {
     const Operation& op = history_.op(i);
     if (!op.Observes() || !op.tag_known) return;
@@ -151,6 +174,7 @@ class SessionChecker {
     }
     if (suspect || !tested_[kMonotonicReads]) {
       Own(kMonotonicReads, reads_, i, seen);
+      Own(kMonotonicReads, scanned_, i, seen);
     }
     ++results_[kReadYourWrites].coverage;
     ++results_[kMonotonicReads].coverage;
@@ -174,24 +198,83 @@ class SessionChecker {
     places.reads = std::max(places.reads, before_[seen].reads);
   }
 
-  // Compares the read with the session's own earlier steps on the key.
-  void Own(Guarantee g, const StepMap& steps, OpIndex read, OpIndex seen) {
-    const Operation& op = history_.op(read);
-    const auto it = steps.find({session_of_[read], op.key});
-    if (it == steps.end()) return;
+  // Returns the last step of session `s` on the key that had returned before
+  // event `called`; null if there is none.
+  const Step* LastBefore(const StepMap& steps, std::uint32_t s, KeyId key,
+                         std::uint64_t called) const {
+    const auto it = steps.find({s, key});
+    if (it == steps.end()) return nullptr;
     const std::vector<Step>& mine = it->second;
     auto at = absl::c_partition_point(mine, [&](const Step& step) {
-      return history_.op(step.op).call_seq < op.call_seq;
+      return (step.scan != nullptr ? step.scan->call_seq
+                                   : history_.op(step.op).call_seq) < called;
     });
     while (at != mine.begin()) {
       --at;
-      if (history_.op(at->op).return_seq >= op.call_seq) continue;
-      tested_[g] = true;
-      if (OlderVersion(history_, seen, at->version)) {
-        Violation(g, read, *at, kNoOp);
-      }
-      return;
+      const std::uint64_t returned = at->scan != nullptr
+                                         ? at->scan->return_seq
+                                         : history_.op(at->op).return_seq;
+      if (returned < called) return &*at;
     }
+    return nullptr;
+  }
+
+  // Compares the read with the session's own earlier steps on the key.
+  void Own(Guarantee g, const StepMap& steps, OpIndex read, OpIndex seen) {
+    const Operation& op = history_.op(read);
+    const Step* step =
+        LastBefore(steps, session_of_[read], op.key, op.call_seq);
+    if (step == nullptr) return;
+    tested_[g] = true;
+    if (OlderVersion(history_, seen, step->version)) {
+      Violation(g, read, *step, kNoOp);
+    }
+  }
+
+  void JudgeScan(const Scan& scan) {
+    if (scan.outcome != Outcome::kOk || scan.count) return;
+    Rows rows;
+    for (const ScanRow& row : scan.rows) rows.emplace(row.key, row.tag);
+    ++results_[kReadYourWrites].coverage;
+    ++results_[kMonotonicReads].coverage;
+    Keeps(kReadYourWrites, writes_, scan, rows);
+    if (Keeps(kMonotonicReads, reads_, scan, rows)) {
+      Keeps(kMonotonicReads, scanned_, scan, rows);
+    }
+  }
+
+  // Like Own, for all keys of a scan. Returns false after the first violation.
+  bool Keeps(Guarantee g, const StepMap& steps, const Scan& scan,
+             const Rows& rows) {
+    const std::uint32_t s = SessionOf(scan.client);
+    for (const ScanPart& part : scan.parts) {
+      for (const ScannedKeys& keys : part.keys) {
+        for (const KeyId key : keys_.In(keys.begin, keys.end)) {
+          const Step* step = LastBefore(steps, s, key, scan.call_seq);
+          if (step == nullptr) continue;
+          tested_[g] = true;
+          if (!ShowsOlder(scan, rows, key, step->version)) continue;
+          ScanViolation(g, scan, *step);
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  // True if the scan certainly saw an older version of the key than `version`.
+  bool ShowsOlder(const Scan& scan, const Rows& rows, KeyId key,
+                  OpIndex version) const {
+    if (const auto row = rows.find(key); row != rows.end()) {
+      const OpIndex seen = index_.WriterOf(key, row->second);
+      return seen != kNoOp && OlderVersion(history_, seen, version);
+    }
+    if (!Matches(history_, scan, version)) return false;
+    return absl::c_none_of(index_.OnKey(key), [&](OpIndex i) {
+      const Operation& op = history_.op(i);
+      return op.Writes() && op.call_seq <= scan.return_seq &&
+             !Matches(history_, scan, i) && !OlderVersion(history_, i, version);
+    });
   }
 
   // Compares the read with the steps of session `t` on the key whose number is
@@ -223,22 +306,46 @@ class SessionChecker {
       return;
     }
     const Operation& op = history_.op(read);
-    const Operation& had = history_.op(step.op);
     Finding finding{.kind = kWords[g].kind, .key = op.key};
-    finding.ops = {step.op, read, step.version};
+    finding.ops = {read};
     finding.witness_op = read;
-    finding.victim_op = step.version;
-    Complete(history_, &finding);
-    finding.Say(AnsweredText(history_, had));
+    Tell(step, &finding);
     if (other != kNoOp) {
       finding.Say(ClientText(op), " had seen a later write of ",
-                  ClientText(had), " since.");
+                  ClientText(history_.op(step.op)), " since.");
     }
     finding.Say("Yet ", ClientText(op), " called ", ActionText(history_, op),
                 " at ", MomentText(op.call_ns), ", ", OutcomeText(history_, op),
                 ": an older version.");
     finding.Say(kWords[g].rule);
     result.Add(std::move(finding));
+  }
+
+  void ScanViolation(Guarantee g, const Scan& scan, const Step& step) {
+    Finding finding{.kind = kWords[g].kind,
+                    .key = history_.op(step.version).key};
+    Tell(step, &finding);
+    finding.at_ns = scan.return_ns;
+    finding.Say("Yet the same client called scan ", scan.op_id, " at ",
+                MomentText(scan.call_ns), ", which showed an older state of ",
+                finding.key_text, ".");
+    finding.Say(kWords[g].rule);
+    results_[g].AddOfMany(std::move(finding));
+  }
+
+  // Completes the finding, and begins its explanation with the earlier step.
+  void Tell(const Step& step, Finding* finding) const {
+    finding->victim_op = step.version;
+    finding->ops.push_back(step.version);
+    if (step.scan == nullptr) finding->ops.push_back(step.op);
+    Complete(history_, finding);
+    if (step.scan == nullptr) {
+      return finding->Say(AnsweredText(history_, history_.op(step.op)));
+    }
+    finding->Say("client ", step.scan->client, "'s scan ", step.scan->op_id,
+                 " returned ", VersionText(history_.op(step.version).op_id),
+                 " of ", finding->key_text, " at ",
+                 MomentText(step.scan->return_ns), ".");
   }
 
   struct Places {
@@ -249,6 +356,8 @@ class SessionChecker {
   const HistoryIndex& index_;
   const History& history_;
   const NewerVersions newer_;
+  const ScanKeys keys_;
+  absl::flat_hash_map<std::uint32_t, std::uint32_t> numbers_;  // by client
   std::array<CheckResult, kGuarantees> results_;
   // True if some read could have violated the guarantee.
   std::array<bool, kGuarantees> tested_{};
@@ -261,6 +370,7 @@ class SessionChecker {
   std::vector<std::vector<Places>> seen_of_;  // [observer][observed]
   StepMap writes_;
   StepMap reads_;
+  StepMap scanned_;  // the rows of scans
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/facts/classify.h"
+#include "reports/check/facts/scan_keys.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 
@@ -24,7 +25,7 @@ class Writes {
     for (const OpIndex i : ops) {
       const Operation& op = history.op(i);
       if (op.WriteAcknowledged()) by_call_.push_back(i);
-      if (op.Writes() && op.kind == OpKind::kDelete) deletions_.push_back(i);
+      if (op.Writes()) possible_.push_back(i);
     }
     absl::c_sort(by_call_, [&](OpIndex a, OpIndex b) {
       return std::tie(history.op(a).call_seq, a) <
@@ -57,14 +58,14 @@ class Writes {
     return age;
   }
 
-  // Among the deletions called before event `seq`, returns the one that
-  // returned last. A deletion that never returned counts as last. kNoOp if
-  // there is none.
-  OpIndex LastDeletion(std::uint64_t seq) const {
+  // Among the writes that can explain why `scan` has no row for the key,
+  // returns the one that returned last. A write that never returned counts as
+  // last. kNoOp if there is none.
+  OpIndex LastHiding(const Scan& scan) const {
     OpIndex last = kNoOp;
-    for (const OpIndex i : deletions_) {
+    for (const OpIndex i : possible_) {
       const Operation& op = history_.op(i);
-      if (op.call_seq > seq) continue;
+      if (op.call_seq > scan.return_seq || Matches(history_, scan, i)) continue;
       if (last == kNoOp || op.return_seq > history_.op(last).return_seq) {
         last = i;
       }
@@ -97,7 +98,7 @@ class Writes {
   }
 
   const History& history_;
-  std::vector<OpIndex> deletions_;
+  std::vector<OpIndex> possible_;  // all writes that may have taken effect
   std::vector<OpIndex> by_call_;
   std::vector<OpIndex> first_return_;
 };
@@ -127,12 +128,11 @@ ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
   for (const ScanRow& row : scan.rows) rows.emplace(row.key, row.tag);
   ReadAge oldest;
   const auto measure = [&](KeyId key, const Writes& writes) {
-    // If the key is missing, the scan does not say which deletion it saw.
+    // If the key is missing, the scan does not say which version it saw.
     // Assume the last one, so that the age is never too high.
     const auto row = rows.find(key);
-    const OpIndex writer = row == rows.end()
-                               ? writes.LastDeletion(scan.return_seq)
-                               : index.WriterOf(key, row->second);
+    const OpIndex writer = row == rows.end() ? writes.LastHiding(scan)
+                                             : index.WriterOf(key, row->second);
     if (writer == kNoOp && row != rows.end()) return;
     const ReadAge age = writes.AgeOf(writer, scan.call_seq, scan.call_ns);
     oldest.could_be_stale |= age.could_be_stale;
@@ -251,7 +251,7 @@ std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index) {
                         Writes(history, index.OnKey(key)));
   }
   for (const Scan& scan : history.scans()) {
-    if (scan.outcome != Outcome::kOk) continue;
+    if (scan.outcome != Outcome::kOk || scan.count) continue;
     ages.push_back(MeasureScan(index, by_name, scan));
   }
   return ages;

@@ -131,6 +131,11 @@ void History::CompleteTxn(std::size_t index, Outcome outcome, Moment now) {
   End(outcome, now, &transactions_[index]);
 }
 
+void History::SetColor(OpIndex put, Slice color) {
+  colors_.resize(ops_.size());
+  colors_[put] = InternName(color);
+}
+
 void History::CountTimesFrom(std::int64_t ns) {
   ShiftTimes(ns, &ops_);
   ShiftTimes(ns, &scans_);

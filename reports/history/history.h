@@ -201,7 +201,18 @@ struct ScanRow {
   std::uint64_t digest = 0;
 };
 
-// A read of many keys at once. A key in `parts` that has no row had no value.
+// What a scan asked for.
+struct ScanRequest {
+  // The keys that the answer must cover, as in ScannedKeys. If the answer has a
+  // cursor, the keys beyond the cursor are left out.
+  std::string begin{};
+  std::string end{};
+  std::uint64_t limit = 0;  // maximum number of rows
+  bool descending = false;
+};
+
+// A read of many keys at once. A key in `parts` that has no row had no value,
+// or a value of another color.
 struct Scan {
   Tag op_id = 0;  // shares one id space with Operation::op_id
   std::uint32_t client = 0;
@@ -213,7 +224,13 @@ struct Scan {
   std::int64_t call_ns = 0;
   std::int64_t return_ns = kNeverNs;
   std::vector<ScanPart> parts{};
-  std::vector<ScanRow> rows{};
+  std::vector<ScanRow> rows{};           // in the order of the answer
+  std::uint64_t other_rows = 0;          // rows that are left out of `rows`
+  std::optional<ScanRequest> request{};  // not set in files of earlier builds
+  NameId color = 0;         // only records of this color match; 0: all values
+  bool has_cursor = false;  // the answer says that there are more rows
+  // Set if the scan returned the number of matching keys instead of rows.
+  std::optional<std::uint64_t> count{};
 };
 
 // A read of one key, or a write, or both.
@@ -370,6 +387,8 @@ class History {
   KeyId InternKey(Slice key) { return keys_.Intern(key); }
   // REQUIRES: fewer than 65,536 distinct names; further names get the last id.
   NameId InternName(Slice name);
+  // Records the field "color" of the record that a put writes.
+  void SetColor(OpIndex put, Slice color);
 
   void AddFault(FaultWindow window) { faults_.push_back(std::move(window)); }
   void AddNodeEvent(NodeEvent event) {
@@ -395,6 +414,7 @@ class History {
   const Operation& op(OpIndex index) const { return ops_[index]; }
   const std::vector<Operation>& ops() const { return ops_; }
   std::size_t size() const { return ops_.size(); }
+  NameId color(OpIndex i) const { return i < colors_.size() ? colors_[i] : 0; }
   Scan& scan(std::size_t index) { return scans_[index]; }
   const std::vector<Scan>& scans() const { return scans_; }
   Transaction& transaction(std::size_t index) { return transactions_[index]; }
@@ -411,6 +431,7 @@ class History {
 
  private:
   std::vector<Operation> ops_;
+  std::vector<NameId> colors_;  // by operation; empty if there are no records
   std::vector<Scan> scans_;
   std::vector<Transaction> transactions_;
   Interner keys_;

@@ -256,6 +256,9 @@ class Reader {
     Values(outcome, fields, &op);
     Details(fields, &op);
     const OpIndex index = history_.Call(op, call);
+    if (op.kind == OpKind::kPut && fields->Take("color") != nullptr) {
+      history_.SetColor(index, fields->Printable("color", true));
+    }
     End(fields, outcome, call,
         [&](Moment at) { history_.Complete(index, outcome, at); });
   }
@@ -313,6 +316,18 @@ class Reader {
          !ParseReadLevel(level->items[1].text, &scan.read_given))) {
       fields->Wrong("level", "[asked, given]");
     }
+    if (fields->Take("limit") != nullptr) {
+      scan.request = {.begin = Bytes(fields, "from"),
+                      .end = Bytes(fields, "to"),
+                      .limit = fields->Uint("limit", kAny64),
+                      .descending = fields->Bool("descending", true, false)};
+    }
+    scan.color = history_.InternName(fields->Printable("color", false));
+    scan.has_cursor = fields->Bool("cursor", false, false);
+    if (fields->Take("count") != nullptr) {
+      scan.count = fields->Uint("count", kAny64);
+    }
+    scan.other_rows = fields->Uint("other_rows", kAny64, false);
     Each(fields, "parts", [&](Fields* part) { Part(part, &scan); });
     Each(fields, "rows", [&](Fields* row) {
       scan.rows.push_back({.key = Key(row),

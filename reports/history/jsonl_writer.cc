@@ -12,7 +12,7 @@ class LineWriter {
   explicit LineWriter(const History& history) : history_(history) {}
 
   std::string Write() {
-    for (const Operation& op : history_.ops()) Op(op);
+    for (OpIndex i = 0; i < history_.size(); ++i) Op(i);
     for (const Scan& scan : history_.scans()) Scanned(scan);
     for (const Transaction& txn : history_.transactions()) Txn(txn);
     for (const FaultWindow& fault : history_.faults()) Fault(fault);
@@ -61,7 +61,12 @@ class LineWriter {
     json_.Key(name).Array().Uint(seq).Int(ns).End();
   }
 
-  void Op(const Operation& op) {
+  void Color(NameId color) {
+    if (color != 0) json_.Field("color", history_.name(color));
+  }
+
+  void Op(OpIndex index) {
+    const Operation& op = history_.op(index);
     Line().Field("op", op.op_id);
     json_.Field("client", std::uint64_t{op.client});
     json_.Field("kind", OpKindName(op.kind));
@@ -69,6 +74,7 @@ class LineWriter {
     CallAndReturn(op);
     if (op.kind == OpKind::kPut || op.kind == OpKind::kCas) {
       json_.Key("value").Hex(op.written_digest);
+      Color(history_.color(index));
     }
     if (op.kind == OpKind::kCas) {
       json_.Field("expected", op.expected_tag);
@@ -164,6 +170,11 @@ class LineWriter {
     CallAndReturn(scan);
     Level(true, std::string(ReadLevelName(scan.read_asked)),
           std::string(ReadLevelName(scan.read_given)));
+    if (scan.request) Request(*scan.request);
+    Color(scan.color);
+    if (scan.has_cursor) json_.Field("cursor", true);
+    if (scan.count) json_.Field("count", *scan.count);
+    if (scan.other_rows > 0) json_.Field("other_rows", scan.other_rows);
     json_.Key("parts").Array();
     for (const ScanPart& part : scan.parts) Part(part);
     json_.End().Key("rows").Array();
@@ -174,6 +185,12 @@ class LineWriter {
     }
     json_.End();
     EndLine();
+  }
+
+  void Request(const ScanRequest& request) {
+    json_.Field("limit", request.limit).Field("descending", request.descending);
+    BytesField("from", request.begin);
+    BytesField("to", request.end);
   }
 
   void Part(const ScanPart& part) {

@@ -190,6 +190,8 @@ const std::vector<Slice>& KnownViolations() {
        "safety/reordered-writes",    // writes seen in another order than made
        "safety/torn-scan",           // a scan shows several points in time
        "safety/stale-scan",     // a scan misses an earlier acknowledged write
+       "safety/malformed-scan",  // wrong order, range, limit or filter
+       "safety/wrong-count",     // not the number of the matching keys
        "safety/changed-sum",    // transfers made or lost money
        "safety/early-expiry",   // a value expired before its time
        "safety/revived-value",  // a value was read again after it had expired

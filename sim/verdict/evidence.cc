@@ -78,9 +78,9 @@ bool AnsweredDuringLoad(const RunResult& result, const auto& op) {
 // had no such read; empty if it had one, or needs none.
 std::string WhyNoReads(const RunResult& result, const std::string& id) {
   const bool of_age = id == "regular" || id == "staleness";
-  const bool of_session = id == "read-your-writes" || id == "monotonic-reads" ||
-                          id == "monotonic-writes" ||
-                          id == "writes-follow-reads";
+  const bool of_own = id == "read-your-writes" || id == "monotonic-reads";
+  const bool of_session =
+      of_own || id == "monotonic-writes" || id == "writes-follow-reads";
   if (!of_age && !of_session) return "";
   const bool gets =
       absl::c_any_of(result.history.ops(), [&](const Operation& op) {
@@ -89,9 +89,10 @@ std::string WhyNoReads(const RunResult& result, const std::string& id) {
       });
   const bool scans =
       absl::c_any_of(result.history.scans(), [&](const reports::Scan& scan) {
-        return AnsweredDuringLoad(result, scan);
+        return AnsweredDuringLoad(result, scan) &&
+               (of_age ? !scan.count : of_own && !scan.rows.empty());
       });
-  if (gets || (scans && of_age)) return "";
+  if (gets || scans) return "";
   return CountLoad(result).reads.ok == 0
              ? "nothing was read during the load"
              : "no get was answered during the load";

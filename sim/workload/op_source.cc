@@ -48,6 +48,7 @@ OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon)
   for (const ScriptedOp& op : spec.script) {
     WR_CHECK(op.client <= spec.clients);
     scripts_[op.client].push_back(op);
+    has_transactions_ |= IsTransaction(op.kind);
   }
   for (std::vector<ScriptedOp>& ops : scripts_) {
     absl::c_stable_sort(ops, [](const ScriptedOp& a, const ScriptedOp& b) {
@@ -132,14 +133,19 @@ std::string OpSource::FillRecord(OpId id, std::size_t size, RandomDraw* draw) {
   return txn::EncodeRecord(fields);
 }
 
-// Derives the sizes of a scan from its id, so that scripts need not contain
-// them.
+// Derives the kind and sizes of a scan from its id, so that scripts need not
+// contain them.
 void OpSource::ShapeScan(PlannedOp* op) const {
   const std::uint64_t bits = Mix64(op->id.value());
   op->rows = 1 + std::uint32_t(bits % 64);
   op->examine = 2 + std::uint32_t((bits >> 32) % 15);
   const bool by_color = spec_.index_at > 0 && (bits >> 40) % 2 == 0;
   if (by_color) op->color = std::string(kColors[(bits >> 48) % kColors.size()]);
+  const std::uint64_t kind = (bits >> 56) % 8;
+  op->descending = kind < 2;
+  // A count without a color would include the keys of transactions, and the
+  // check of scans does not know their versions.
+  op->counts = kind == 2 && (by_color || !has_transactions_);
 }
 
 void OpSource::ShapeMerge(PlannedOp* op) {

@@ -37,7 +37,10 @@ struct PlannedOp {
   std::size_t size = 0;    // put, cas: see ScriptedOp::value
   bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
-  // kQuery: a scan from `key` on.
+  // kQuery: a scan from `key` on, or a count of the keys that begin like `key`
+  // without its last digit.
+  bool counts = false;
+  bool descending = false;
   std::uint32_t rows = 0;     // maximum number of keys to return
   std::uint32_t examine = 0;  // keys examined per page of the answer
   std::string color{};        // if set: only records of this color
@@ -114,6 +117,7 @@ class OpSource {
   TxnSource transactions_;
   KeyPicker keys_;
   std::uint32_t weight_total_ = 0;
+  bool has_transactions_ = spec_.mix.has_transactions();  // or in the script
   // The script, by client and time; empty if operations are drawn.
   std::vector<std::vector<ScriptedOp>> scripts_;
   const LoadCurve curve_;

@@ -4,6 +4,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
+#include "engine/txn/record.h"
 
 namespace wringer::sim {
 namespace {
@@ -126,6 +127,11 @@ std::uint64_t PlaceOf(const wire::ClientReply& reply) {
          reply.position.index.value();
 }
 
+// Returns the lower of two upper bounds. An empty one means no bound.
+std::string EarlierEnd(const std::string& a, const std::string& b) {
+  return a.empty() || b.empty() ? std::max(a, b) : std::min(a, b);
+}
+
 }  // namespace
 
 reports::Moment Recorder::Now() {
@@ -152,6 +158,9 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
     first_delete_.try_emplace(record.key, world_->now());
   }
   const reports::OpIndex index = history_->Call(record, Now());
+  if (op.is_record) {
+    history_->SetColor(index, txn::FindField(op.value, "color").value_or(""));
+  }
   WR_CHECK(open_.emplace(op.id.value(), Open{index, op.value.size()}).second);
   ++counts_.called;
 }
@@ -307,39 +316,46 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
 // ---- scans ----
 
 void Recorder::ScanCalled(std::uint32_t client, const PlannedOp& op,
-                          wire::ReadLevel level) {
-  const std::size_t index = history_->CallScan(
-      {.op_id = op.id.value(), .client = client, .read_asked = LevelOf(level)},
-      Now());
+                          const query::Query& query, wire::ReadLevel level) {
+  const reports::ScanRequest request{.begin = query.keys.begin,
+                                     .end = query.keys.end,
+                                     .limit = query.select.limit,
+                                     .descending = query.select.descending};
+  const std::size_t index =
+      history_->CallScan({.op_id = op.id.value(),
+                          .client = client,
+                          .read_asked = LevelOf(level),
+                          .request = request,
+                          .color = history_->InternName(op.color)},
+                         Now());
   WR_CHECK(open_scans_.emplace(op.id.value(), index).second);
   ++counts_.called;
 }
 
 // If the scan ended at its limit of rows, the answer says nothing about the
 // keys after the last row. So these keys are left out.
-void Recorder::FillAnswer(const query::Answer& answer, bool filtered,
-                          reports::Scan* scan) {
+void Recorder::FillAnswer(const query::Answer& answer, reports::Scan* scan) {
+  reports::ScanRequest& request = *scan->request;
+  scan->has_cursor = answer.next.has_value();
+  if (answer.next && request.descending) {
+    request.begin = std::max(request.begin, *answer.next);
+  } else if (answer.next) {
+    request.end = EarlierEnd(request.end, *answer.next + '\0');
+  }
   for (const query::GroupAnswer& group : answer.groups) {
     reports::ScanPart& part = scan->parts.emplace_back();
     part.node = history_->InternName(NodeName(group.node));
     part.at = group.at.index.value();
-    if (filtered) {
-      ListRows(answer, group, &part);
-      continue;
-    }
     if (answer.placement == shard::Placement::kHash) {
-      ListKeys(answer, group, &part);
+      ListKeys(group, {request.begin, request.end}, &part);
       continue;
     }
     for (const shard::Row& shard : group.shards) {
-      reports::ScannedKeys keys{.begin = shard.keys.begin,
-                                .end = shard.keys.end,
-                                .since = shard.since.value()};
-      if (answer.next) {
-        const std::string end = *answer.next + '\0';
-        if (keys.begin >= end) continue;
-        if (keys.end.empty() || keys.end > end) keys.end = end;
-      }
+      reports::ScannedKeys keys{
+          .begin = std::max(shard.keys.begin, request.begin),
+          .end = EarlierEnd(shard.keys.end, request.end),
+          .since = shard.since.value()};
+      if (!keys.end.empty() && keys.begin >= keys.end) continue;
       part.keys.push_back(std::move(keys));
     }
   }
@@ -349,43 +365,26 @@ void Recorder::FillAnswer(const query::Answer& answer, bool filtered,
                           .tag = row.tag.value(),
                           .digest = Hash64(row.value)});
   }
+  scan->other_rows = answer.rows.size() - scan->rows.size();
 }
 
 // With hash placement, the keys of a shard do not form a range. So this lists
 // each key that any operation has used so far. Other keys have no value yet.
-void Recorder::ListKeys(const query::Answer& answer,
-                        const query::GroupAnswer& group,
+void Recorder::ListKeys(const query::GroupAnswer& group,
+                        const shard::KeyRange& wanted,
                         reports::ScanPart* part) {
   while (by_name_.size() < history_->key_count()) {
     const Slice key = history_->key_name(reports::KeyId(by_name_.size()));
-    by_name_.emplace(key, shard::RoutingKey(answer.placement, key));
+    by_name_.emplace(key, shard::RoutingKey(shard::Placement::kHash, key));
   }
-  for (auto at = by_name_.lower_bound(answer.keys.begin); at != by_name_.end();
+  for (auto at = by_name_.lower_bound(wanted.begin); at != by_name_.end();
        ++at) {
     const auto& [key, routing_key] = *at;
-    if (!answer.keys.Contains(key) || (answer.next && key > *answer.next)) {
-      return;
-    }
+    if (!wanted.Contains(key)) return;
     for (const shard::Row& shard : group.shards) {
       if (!shard.keys.Contains(routing_key)) continue;
       part->keys.push_back(
           {.begin = key, .end = key + '\0', .since = shard.since.value()});
-    }
-  }
-}
-
-// The history does not know the fields of records. So a scan for one color says
-// nothing about keys that it did not return.
-void Recorder::ListRows(const query::Answer& answer,
-                        const query::GroupAnswer& group,
-                        reports::ScanPart* part) {
-  for (const query::Row& row : answer.rows) {
-    const std::string key = shard::RoutingKey(answer.placement, row.key);
-    for (const shard::Row& shard : group.shards) {
-      if (!shard.keys.Contains(key)) continue;
-      part->keys.push_back({.begin = row.key,
-                            .end = row.key + '\0',
-                            .since = shard.since.value()});
     }
   }
 }
@@ -398,8 +397,13 @@ void Recorder::ScanReturned(const PlannedOp& op,
   const std::size_t index = it->second;
   open_scans_.erase(it);
   if (answer.ok()) {
-    history_->scan(index).read_given = LevelOf(given);
-    FillAnswer(*answer, !op.color.empty(), &history_->scan(index));
+    reports::Scan& scan = history_->scan(index);
+    scan.read_given = LevelOf(given);
+    FillAnswer(*answer, &scan);
+    if (op.counts) {
+      WR_CHECK(answer->totals.size() == 1);
+      scan.count = answer->totals.front().count;
+    }
     if (listener_ != nullptr) listener_->OnScanned(*answer);
   }
   ++(answer.ok() ? counts_.ok : counts_.failed);

@@ -59,7 +59,7 @@ class Recorder {
   void Returned(const client::Completion& completion);
   // Like Called and Returned, for a scan. REQUIRES: PlannedOp::kind is kQuery.
   void ScanCalled(std::uint32_t client, const PlannedOp& op,
-                  wire::ReadLevel level);
+                  const query::Query& query, wire::ReadLevel level);
   void ScanReturned(const PlannedOp& op,
                     const absl::StatusOr<query::Answer>& answer,
                     wire::ReadLevel given);
@@ -87,12 +87,8 @@ class Recorder {
                         reports::Operation* op);
   // True if the read may have found nothing because a tombstone was removed.
   bool MayHaveMissedTombstone(const reports::Operation& op) const;
-  void FillAnswer(const query::Answer& answer, bool filtered,
-                  reports::Scan* scan);
-  static void ListRows(const query::Answer& answer,
-                       const query::GroupAnswer& group,
-                       reports::ScanPart* part);
-  void ListKeys(const query::Answer& answer, const query::GroupAnswer& group,
+  void FillAnswer(const query::Answer& answer, reports::Scan* scan);
+  void ListKeys(const query::GroupAnswer& group, const shard::KeyRange& wanted,
                 reports::ScanPart* part);
 
   const World* world_;

@@ -29,6 +29,7 @@ constexpr std::uint64_t kCreateIndex = 1;
 
 // The id of all operations that create the index.
 constexpr OpId kIndexOp{std::uint64_t{1} << 60};
+constexpr char kIndexPrefix[] = "k";
 
 client::ShardedOptions GroupsOf(const SimClientOptions& options) {
   return {.client = options.client,
@@ -214,14 +215,26 @@ void SimClient::Ask(const query::Query& query, OpId op,
 
 void SimClient::CallScan(const PlannedOp& op) {
   query::Query scan;
-  scan.keys.begin = op.key;
-  scan.select.limit = op.rows;
+  if (op.counts) {
+    scan.select.verb = query::Verb::kCount;
+    scan.keys = shard::RangeOfPrefix(op.key.substr(0, op.key.size() - 1));
+  } else {
+    scan.select.limit = op.rows;
+    scan.select.descending = op.descending;
+    // A query uses the index only if all its keys have the index's prefix.
+    if (!op.color.empty()) scan.keys = shard::RangeOfPrefix(kIndexPrefix);
+    if (op.descending) {
+      scan.keys.end = op.key + '\0';
+    } else {
+      scan.keys.begin = op.key;
+    }
+  }
   if (!op.color.empty()) {
     scan.select.where = {.kind = query::Condition::Kind::kEqual,
                          .left = {.field = "color"},
                          .literals = {{.text = op.color}}};
   }
-  recorder_->ScanCalled(options_.number, op, options_.read_level);
+  recorder_->ScanCalled(options_.number, op, scan, options_.read_level);
   ++in_flight_;
   StartQuery(scan, op.id, op.examine,
              [this, op](const absl::StatusOr<query::Answer>& answer,
@@ -237,7 +250,7 @@ void SimClient::CreateIndex() {
   client::QueryGroups* const groups = this;
   const query::IndexOrder order{
       .kind = query::IndexOrder::Kind::kCreate,
-      .spec = {.name = "by_color", .prefix = "k", .field = "color"}};
+      .spec = {.name = "by_color", .prefix = kIndexPrefix, .field = "color"}};
   index_ = std::make_unique<client::IndexRunner>(
       order, options_.client.register_level, groups);
   index_->Start(kIndexOp, [this](const auto&) {

@@ -1,11 +1,14 @@
 // Scans that show one point in time, and scans that do not.
 #include "reports/check/scans.h"
 
+#include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
 #include "reports/check/check_history.h"
+#include "reports/check/sessions.h"
 #include "reports/history/jsonl.h"
 #include "tests/reports/sketch.h"
 
@@ -34,14 +37,33 @@ struct Written {
             ReadLevel level = ReadLevel::kStrong, std::uint64_t call = 5) {
     reports::Scan scan{.op_id = 900, .client = 7, .read_asked = level};
     scan.read_given = level;
+    scan.request = {.begin = "a", .limit = 2};
     scan.parts = {{.node = s.history.InternName("n1"),
                    .at = at,
                    .keys = {{.begin = "a", .end = ""}}}};
     for (const OpIndex op : saw) {
       scan.rows.push_back({s[op].key, s[op].op_id, s[op].written_digest});
     }
-    s.history.CompleteScan(s.history.CallScan(scan, {call, 0}), Outcome::kOk,
-                           {20, 20 * Sketch::kMs});
+    s.history.CompleteScan(
+        s.history.CallScan(scan, {call, 0}), Outcome::kOk,
+        {std::max<std::uint64_t>(20, call + 1), 20 * Sketch::kMs});
+  }
+  reports::Scan& last() { return s.history.scan(s.history.scans().size() - 1); }
+
+  // Only b2 is blue; the last scan asks for red.
+  void AskForRed() {
+    for (const OpIndex op : {a1, b1, a2}) s.history.SetColor(op, "red");
+    s.history.SetColor(b2, "blue");
+    last().color = s.history.InternName("red");
+  }
+
+  // The kinds of the broken session guarantees.
+  std::string Sessions() {
+    std::string kinds;
+    for (const CheckResult& result : CheckSessions(HistoryIndex(s.history))) {
+      if (!result.findings.empty()) kinds += result.findings[0].kind;
+    }
+    return kinds;
   }
 
   CheckResult Judge() {
@@ -180,6 +202,132 @@ TEST(Scans, AReplicaThatIsBehindAnswersAsBeforeTheMoves) {
   EXPECT_EQ(scan(8, ReadLevel::kLocal), "");
   EXPECT_EQ(scan(6, ReadLevel::kLocal), "torn-scan");  // b2 came later
   EXPECT_NE(scan(8, ReadLevel::kStrong), "");
+}
+
+TEST(Scans, AFilterHidesOnlyRowsOfOtherColors) {
+  const auto scan = [](bool with_a, bool with_b) {
+    Written w;
+    std::vector<OpIndex> saw;
+    if (with_a) saw.push_back(w.a2);
+    if (with_b) saw.push_back(w.b2);
+    w.Scan(saw, 4);
+    w.AskForRed();
+    return KindOf(w.Judge());
+  };
+  EXPECT_EQ(scan(true, false), "");
+  EXPECT_EQ(scan(false, false), "stale-scan");
+  EXPECT_EQ(scan(true, true), "malformed-scan");
+}
+
+TEST(Scans, AnOpenWriteExplainsAMissingRowOnlyIfItCanHideIt) {
+  const auto scan = [](Slice color, std::uint64_t call) {
+    Written w;
+    w.s.history.SetColor(w.s.Put("a", call, 0), color);
+    w.Scan({}, 4);
+    w.AskForRed();
+    return w.Judge().holds();
+  };
+  EXPECT_TRUE(scan("blue", 14));
+  EXPECT_FALSE(scan("red", 14));
+  EXPECT_FALSE(scan("blue", 21));  // after the answer
+}
+
+TEST(Scans, ARowOfAnotherColorIsNotOld) {
+  Written w;
+  w.Scan({w.a2}, 4, ReadLevel::kLocal, 16);
+  w.AskForRed();
+  EXPECT_TRUE(Checked(&w, Check::kRegular, {}).holds());
+}
+
+TEST(Scans, AnAnswerHasTheRequestedForm) {
+  const std::pair<const char*, void (*)(Scan&)> flaws[] = {
+      {"out of order", [](Scan& s) { std::swap(s.rows[0], s.rows[1]); }},
+      {"out of order", [](Scan& s) { s.request->descending = true; }},
+      {"twice", [](Scan& s) { s.rows[1] = s.rows[0]; }},
+      {"its limit", [](Scan& s) { s.request->limit = 1; }},
+      {"its limit", [](Scan& s) { s.other_rows = 1; }},
+      {"outside", [](Scan& s) { s.request->begin = "b"; }},
+      {"outside", [](Scan& s) { s.request->end = "b"; }},
+      {"but no row",
+       [](Scan& s) {
+         s.rows.clear();
+         s.has_cursor = true;
+       }},
+      {"in 0 shards", [](Scan& s) { s.parts[0].keys[0].end = "b"; }},
+      {"in 2 shards", [](Scan& s) { s.parts.push_back(s.parts[0]); }}};
+  for (const auto& [words, spoil] : flaws) {
+    Written w;
+    w.Scan({w.a2, w.b2}, 4);
+    spoil(w.last());
+    const CheckResult result = w.Judge();
+    ASSERT_EQ(KindOf(result), "malformed-scan") << words;
+    EXPECT_NE(result.findings[0].explanation[0].find(words), std::string::npos);
+  }
+  Written down;
+  down.Scan({down.b2, down.a2}, 4);
+  down.last().request->descending = true;
+  EXPECT_EQ(KindOf(down.Judge()), "");
+}
+
+TEST(Scans, AShortAnswerNeedsACursor) {
+  for (const bool cursor : {true, false}) {
+    Written w;
+    w.Scan({w.a2}, 4);
+    w.last().has_cursor = cursor;
+    if (cursor) w.last().request->end = w.last().parts[0].keys[0].end = "b";
+    EXPECT_EQ(w.Judge().holds(), cursor);
+  }
+}
+
+TEST(Scans, ACountIsThatOfTheEntryThatWasRead) {
+  const auto count = [](std::uint64_t red, std::uint64_t at, bool open_write) {
+    Written w;
+    if (open_write) w.s.Delete("a", 14, 0);
+    w.Scan({}, at);
+    w.AskForRed();
+    w.last().count = red;
+    return KindOf(w.Judge());
+  };
+  EXPECT_EQ(count(2, 2, false), "");
+  EXPECT_EQ(count(1, 3, false), "");
+  EXPECT_EQ(count(2, 3, false), "wrong-count");
+  EXPECT_EQ(count(0, 3, false), "wrong-count");
+  EXPECT_EQ(count(0, 3, true), "");
+  EXPECT_EQ(count(1, 1, false), "stale-scan");
+}
+
+TEST(Scans, AScanSeesTheWritesOfItsClient) {
+  const auto scan = [](std::uint32_t writer, bool with_b, bool red) {
+    Written w;
+    w.s[w.b2].client = writer;
+    std::vector<OpIndex> saw = {w.a1};
+    if (with_b) saw.push_back(w.b1);
+    w.Scan(saw, 2, ReadLevel::kSession, 16);
+    if (red) w.AskForRed();
+    return w.Sessions();
+  };
+  EXPECT_EQ(scan(8, true, false), "");
+  EXPECT_EQ(scan(7, true, false), "read-your-writes");
+  EXPECT_EQ(scan(7, false, false), "read-your-writes");
+  EXPECT_EQ(scan(7, false, true), "");  // b2 is blue
+}
+
+TEST(Scans, ScansAndGetsOfAClientNeverGoBack) {
+  for (const bool first_scans : {true, false}) {
+    for (const bool second_scans : {true, false}) {
+      for (const bool back : {true, false}) {
+        Written w;
+        w.s.client = 7;
+        const auto read = [&w](bool scans, OpIndex b, std::uint64_t call) {
+          if (scans) return w.Scan({w.a1, b}, 3, ReadLevel::kSession, call);
+          w.s.Get("b", w.s.TagOf(b), call, call + 1);
+        };
+        read(first_scans, back ? w.b2 : w.b1, 21);
+        read(second_scans, back ? w.b1 : w.b2, 23);
+        EXPECT_EQ(w.Sessions(), back ? "non-monotonic-read" : "");
+      }
+    }
+  }
 }
 
 }  // namespace
