@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/planted.h"
 
 namespace wringer::query {
 namespace {
@@ -64,7 +65,7 @@ std::vector<GroupKeys> Divide(const shard::KeyRange& keys,
         [&row](const GroupKeys& one) { return one.group == row.group; });
     if (same == groups.end()) {
       groups.push_back({.group = row.group, .shards = {std::move(shard)}});
-    } else {
+    } else if (!WR_PLANTED(kQuerySkipsShard)) {
       same->shards.push_back(std::move(shard));
     }
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/page_scan.h"
@@ -123,6 +124,7 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
   examined_ += result.examined;
   AddRows(&result, &*part);
   if (!result.totals.empty()) {
+    if (WR_PLANTED(kQueryCountsLastPage)) part->totals.clear();
     Totals totals(query_.select);
     for (const Total& total : part->totals) totals.Add(total);
     for (const Total& total : result.totals) totals.Add(total);
@@ -212,6 +214,9 @@ void Run::MergeRows(Answer* answer) {
   const bool more = border.has_value() || kept < rows.size();
   rows.erase(rows.begin() + std::ptrdiff_t(kept), rows.end());
   if (more) answer->next = rows.back().key;
+  if (descending && WR_PLANTED(kQueryRowsUnsorted)) {
+    std::reverse(rows.begin(), rows.end());
+  }
 }
 
 absl::Status Run::MergeTotals(Answer* answer) {

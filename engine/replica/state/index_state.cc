@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
@@ -178,7 +179,8 @@ absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
   const auto use = query::ChooseIndex(indexes, page, at);
   if (!use) return std::nullopt;
   std::vector<std::string> keys;
-  const auto it = engine->NewIterator(view);
+  const auto now = WR_PLANTED(kIndexReadsNow) ? engine->NewReadView() : nullptr;
+  const auto it = engine->NewIterator(now != nullptr ? now.get() : view);
   std::string begin;
   std::string end;
   MakePlaceKey(use->name, Slice(), &begin);
