@@ -1,5 +1,6 @@
 #include "engine/client/sharded_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/base/check.h"
@@ -78,6 +79,24 @@ std::vector<GroupId> ShardedClient::Groups() const {
   return groups;
 }
 
+namespace {
+
+// A session read of many keys must not use a replica that has missed the move
+// of any of them. So it gets the epoch of the group's newest shard.
+void CoverAllShards(const shard::Table& table, GroupId group,
+                    Operation* operation) {
+  if (!wire::IsRead(operation->kind) ||
+      operation->read_level.kind != wire::ReadLevelKind::kSession) {
+    return;
+  }
+  for (const shard::Row& row : table.rows()) {
+    if (row.group != group) continue;
+    operation->since = std::max(operation->since, row.since);
+  }
+}
+
+}  // namespace
+
 void ShardedClient::Submit(Operation operation) {
   if (!sharded()) return lanes_.begin()->second->Submit(std::move(operation));
   ToRoutingKeys(Table().placement(), &operation);
@@ -88,6 +107,7 @@ void ShardedClient::Route(Operation operation) {
   operation.epoch = Table().epoch();
   const shard::Row& row = Table().Find(operation.key);
   operation.since = row.since;
+  if (operation.several_keys) CoverAllShards(Table(), row.group, &operation);
   LaneOf(row.group).Submit(std::move(operation));
 }
 
@@ -98,6 +118,7 @@ void ShardedClient::Return(Completion& completion) {
 
 void ShardedClient::SubmitTo(GroupId group, Operation operation) {
   operation.to_group = true;
+  CoverAllShards(Table(), group, &operation);
   LaneOf(group).Submit(std::move(operation));
 }
 
