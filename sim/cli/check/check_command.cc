@@ -127,6 +127,9 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
   if (options.budget > 0) check.search.steps = options.budget;
   if (options.level != "all") {
     check.checks = {reports::Check::kLinearizable};
+  } else if (!history->scans().empty()) {
+    check.checks.push_back(reports::Check::kScans);
+    check.promised.push_back(reports::Check::kScans);
   }
   const auto txn_level = TxnLevelOf(options);
   if (!txn_level.ok()) return Complain(txn_level.status().message());

@@ -408,6 +408,15 @@ class Files(unittest.TestCase):
                            "--history", os.path.join(folder, "h.edn"))
         self.assertRegex(done.stderr, r"leaves out \d+ transactions and 0 scans")
 
+    def test_level_all_checks_the_scans_of_a_history(self):
+        with tempfile.TemporaryDirectory() as folder:
+            path = os.path.join(folder, "h.jsonl")
+            wringer("run", "scenarios/mutants/query_counts_last_page.toml",
+                    "--history", path)
+            done = wringer("check", path, "--level", "all")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("a count includes each matching key once", done.stdout)
+
     def test_a_history_that_was_cut_is_refused(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "h.jsonl")
