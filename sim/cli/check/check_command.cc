@@ -235,8 +235,10 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   std::vector<Slice> used = {"--model", "--level", "--budget"};
   if (model != ForeignModel::kMutex) {
     used.push_back("--initial");
-    // In the other formats, nil always means that there was no value.
-    if (events || options.nil_reads == "absent") used.push_back("--nil-reads");
+    // In the other formats and in kv, nil always means that there was no value.
+    const bool may_be_unknown = events && model != ForeignModel::kKv;
+    if (may_be_unknown || options.nil_reads == "absent")
+      used.push_back("--nil-reads");
   }
   const std::string subject =
       absl::StrCat(reports::ForeignModelName(model), " in ", format);
