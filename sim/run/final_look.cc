@@ -109,7 +109,7 @@ void FinalLook::Write(Nanos healed, std::optional<Nanos> converged_after,
     replica.authoritative = dump.node == speaker;
     for (const SimNode::StoredItem& item : dump.items) {
       replica.entries.push_back({.key = history_->InternKey(item.key),
-                                 .tag = item.tag.value(),
+                                 .tag = wire::TagBeforeExpiry(item.tag).value(),
                                  .digest = item.digest,
                                  .found = item.found});
     }
@@ -117,7 +117,8 @@ void FinalLook::Write(Nanos healed, std::optional<Nanos> converged_after,
   }
 }
 
-std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions() const {
+std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions(
+    std::set<reports::KeyId>* expired) const {
   std::map<reports::KeyId, reports::Tag> versions;
   if (history_->transactions().empty()) return versions;
   for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
@@ -126,8 +127,10 @@ std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions() const {
     const GroupId group = cluster_->table().FindUserKey(name).group;
     if (!state_->groups_read.contains(group)) continue;
     const auto held = state_->txn_versions.find(std::string(name));
-    versions[key] = held == state_->txn_versions.end() ? reports::kInitialTag
-                                                       : held->second;
+    const OpId tag(held == state_->txn_versions.end() ? reports::kInitialTag
+                                                      : held->second);
+    versions[key] = wire::TagBeforeExpiry(tag).value();
+    if (versions[key] != tag.value()) expired->insert(key);
   }
   return versions;
 }

@@ -54,8 +54,10 @@ class FinalLook {
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
   // Returns the final version of each key that transactions use. A key is
-  // missing if none of its replicas could be read.
-  std::map<reports::KeyId, reports::Tag> TxnVersions() const;
+  // missing if none of its replicas could be read. Adds the keys whose version
+  // has expired to `*expired`.
+  std::map<reports::KeyId, reports::Tag> TxnVersions(
+      std::set<reports::KeyId>* expired) const;
 
  private:
   void StartDump(SimNode* node, GroupId group, std::size_t place);

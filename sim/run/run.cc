@@ -589,7 +589,9 @@ void Runner::LastLook() {
              scenario_.expect.converges, ReferenceReplica(core));
   const bool log = cluster_->capabilities().has_log;
   if (result_.converged_after && !oracles_.empty()) CountLost(core);
-  if (result_.converged_after) result_.txn_versions = look.TxnVersions();
+  if (result_.converged_after) {
+    result_.txn_versions = look.TxnVersions(&result_.txn_expired);
+  }
   // In a stuck run, differing dumps are not used as proof of data loss in two
   // cases. With a log, StateOracle has already compared the replicas entry by
   // entry. And an unanswered test write may be on some replicas only.

@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -197,6 +198,7 @@ struct RunResult {
   std::optional<LogForks> forks;
   // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
+  std::set<reports::KeyId> txn_expired;  // those whose last version has expired
   // Set only for leaderless models.
   std::optional<CopyCoverage> copies;
   // Statistics of write conflicts, if several leaders accept writes.

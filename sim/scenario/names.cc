@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "engine/settings/enum_names.h"
 
 namespace wringer::settings {
@@ -159,102 +160,124 @@ const FlagNames<SessionGuarantees>& FlagsOf<SessionGuarantees>() {
 namespace wringer::sim {
 namespace {
 
-// Returns `names` plus the transaction anomalies of reports/transactions.
-std::vector<Slice> WithTransactions(std::vector<Slice> names) {
-  names.insert(
-      names.end(),
-      {"safety/G0", "safety/G1a", "safety/G1c", "safety/G-single",
-       "safety/G0-process", "safety/G1c-process", "safety/G-single-process",
-       "safety/G-nonadjacent-process", "safety/G2-item-process",
-       "safety/G-nonadjacent", "safety/G2-item", "safety/G0-realtime",
-       "safety/G1c-realtime", "safety/G-single-realtime",
-       "safety/G-nonadjacent-realtime", "safety/G2-item-realtime"});
-  return names;
-}
+// Checks find these violations in the history.
+constexpr Slice kOfHistories[] = {
+    "safety/lost-ack",            // an acknowledged write is lost
+    "safety/stale-read",          // a value older than the read level allows
+    "safety/dirty-read",          // a value whose write failed
+    "safety/phantom",             // a value that no client wrote
+    "safety/split-brain",         // two nodes answered as leaders at once
+    "safety/lost-update",         // a compare-and-set overwrote a newer value
+    "safety/wrong-refusal",       // a valid compare-and-set was refused
+    "safety/non-linearizable",    // no order explains the history
+    "safety/duplicate-apply",     // one request took effect twice
+    "safety/read-your-writes",    // a session does not see its own writes
+    "safety/non-monotonic-read",  // a session goes back to an older value
+    "safety/reordered-writes",    // writes seen in another order than made
+    "safety/torn-scan",           // a scan shows several points in time
+    "safety/stale-scan",          // a scan misses an earlier acknowledged write
+    "safety/malformed-scan",      // wrong order, range, limit or filter
+    "safety/wrong-count",         // not the number of the matching keys
+    "safety/changed-sum",         // transfers made or lost money
+    "safety/early-expiry",        // a value expired before its time
+    "safety/revived-value",       // a value was read again after it had expired
+    "safety/no-expiry",           // a value outlived its time to live
+    "safety/stale-holder",        // a former holder of a lock had an effect
+    "safety/conflict",            // regions dropped a write that they must keep
+    "safety/divergence",          // replicas differ at the end
+    "safety/late-convergence",    // replicas converged later than allowed
+};
+// Oracles find these while the run goes on.
+constexpr Slice kOfOracles[] = {
+    "safety/promise",       // a node promised data that is not durable
+    "safety/state",         // same log, but different data
+    "safety/decision",      // one group committed what another aborted
+    "safety/log",           // committed entries differ
+    "safety/log-matching",  // one index and term, two entries
+    "safety/one-leader",    // two leaders of one term or epoch
+    "safety/election",      // a leader without a majority of valid votes
+    "safety/commit",        // committed, but an election could lose it
+    "safety/majority",      // committed, but never held by a majority
+    "safety/amnesia",       // a vote by a node that lost acknowledged data
+    "safety/version",       // a version below one the coordinator knew
+    "safety/fence",         // a deposed leader still acknowledges
+    "safety/grant",         // a leader in an epoch of another node
+    "safety/lease",         // two leases at the same time
+    "safety/view",          // an invalid change from one epoch to the next
+    "safety/quorum",        // two majorities without a common node
+    "safety/hint",          // acknowledged with fewer copies than reported
+    "safety/claim",         // like safety/hint, for models with a log
+    "safety/damage",        // a replica damaged its own data
+    "safety/snapshot",      // a replica sent a snapshot that is damaged
+    "safety/scrub",         // a scrub did not report damage that it read
+    "safety/overlap",       // a read missed a copy in its quorum
+    "safety/store",         // a store lost a version or went back
+    "safety/one-owner",     // two groups own a key, or wrong directory
+    "safety/shard-move",    // a range's data changed during its move
+    "safety/served",        // a group answered for a key that it did not own
+    "safety/rebuild",       // answered before its lost disk was rebuilt
+    "safety/voters",        // uses voters that its log does not name
+    "safety/departure",     // a member of a group deleted its replica
+    "safety/once",          // one request changed the data twice
+    "safety/admission",     // joined the in-sync set, lacking a write
+    "safety/recovery",      // a truncated log cannot be read back
+};
+// These concern the run as a whole.
+constexpr Slice kOfRuns[] = {
+    "engine/defect",        // a call by a node after its death
+    "engine/crash",         // an assertion of the engine
+    "engine/hang",          // a run that does not end
+    "engine/memory",        // a run that grows without bounds
+    "liveness/no-answer",   // no operation was ever answered
+    "liveness/stuck",       // replicas never converged
+    "liveness/dead",        // no longer serves: faults exceeded the design
+    "liveness/metastable",  // an overload continued after its fault ended
+    "liveness/unserved",    // nothing was answered long after the last fault
+    "liveness/slow-convergence",  // replicas converged later than allowed
+    "liveness/detector",          // healthy nodes stay suspected
+    "expectation/availability",
+    "expectation/latency",
+    "expectation/throughput",
+    "expectation/lag",
+    "expectation/space",
+    "expectation/marks",
+};
+// The anomalies of reports/transactions.
+constexpr Slice kOfTransactions[] = {
+    "safety/G0",
+    "safety/G1a",
+    "safety/G1c",
+    "safety/G-single",
+    "safety/G0-process",
+    "safety/G1c-process",
+    "safety/G-single-process",
+    "safety/G-nonadjacent-process",
+    "safety/G2-item-process",
+    "safety/G-nonadjacent",
+    "safety/G2-item",
+    "safety/G0-realtime",
+    "safety/G1c-realtime",
+    "safety/G-single-realtime",
+    "safety/G-nonadjacent-realtime",
+    "safety/G2-item-realtime",
+};
 
 }  // namespace
 
 const std::vector<Slice>& KnownViolations() {
-  static const std::vector<Slice> kAll = WithTransactions(
-      {"safety/lost-ack",          // an acknowledged write is lost
-       "safety/stale-read",        // a value older than the read level allows
-       "safety/dirty-read",        // a value whose write failed
-       "safety/phantom",           // a value that no client wrote
-       "safety/split-brain",       // two nodes answered as leaders at once
-       "safety/lost-update",       // a compare-and-set overwrote a newer value
-       "safety/wrong-refusal",     // a valid compare-and-set was refused
-       "safety/non-linearizable",  // no order explains the history
-       "safety/duplicate-apply",   // one request took effect twice
-       "safety/read-your-writes",  // a session does not see its own writes
-       "safety/non-monotonic-read",  // a session goes back to an older value
-       "safety/reordered-writes",    // writes seen in another order than made
-       "safety/torn-scan",           // a scan shows several points in time
-       "safety/stale-scan",     // a scan misses an earlier acknowledged write
-       "safety/malformed-scan",  // wrong order, range, limit or filter
-       "safety/wrong-count",     // not the number of the matching keys
-       "safety/changed-sum",    // transfers made or lost money
-       "safety/early-expiry",   // a value expired before its time
-       "safety/revived-value",  // a value was read again after it had expired
-       "safety/no-expiry",      // a value outlived its time to live
-       "safety/stale-holder",   // a former holder of a lock had an effect
-       "safety/conflict",       // regions dropped a write that they must keep
-       "safety/divergence",     // replicas differ at the end
-       "safety/late-convergence",  // replicas converged later than allowed
-       // Oracles find the violations from here to safety/recovery.
-       "safety/promise",       // a node promised data that is not durable
-       "safety/state",         // same log, but different data
-       "safety/decision",      // one group committed what another aborted
-       "safety/log",           // committed entries differ
-       "safety/log-matching",  // one index and term, two entries
-       "safety/one-leader",    // two leaders of one term or epoch
-       "safety/election",      // a leader without a majority of valid votes
-       "safety/commit",        // committed, but an election could lose it
-       "safety/majority",      // committed, but never held by a majority
-       "safety/amnesia",       // a vote by a node that lost acknowledged data
-       "safety/version",       // a version below one the coordinator knew
-       "safety/fence",         // a deposed leader still acknowledges
-       "safety/grant",         // a leader in an epoch of another node
-       "safety/lease",         // two leases at the same time
-       "safety/view",          // an invalid change from one epoch to the next
-       "safety/quorum",        // two majorities without a common node
-       "safety/hint",          // acknowledged with fewer copies than reported
-       "safety/claim",         // like safety/hint, for models with a log
-       "safety/damage",        // a replica damaged its own data
-       "safety/snapshot",      // a replica sent a snapshot that is damaged
-       "safety/scrub",         // a scrub did not report damage that it read
-       "safety/overlap",       // a read missed a copy in its quorum
-       "safety/store",         // a store lost a version or went back
-       "safety/one-owner",     // two groups own a key, or wrong directory
-       "safety/shard-move",    // a range's data changed during its move
-       "safety/served",        // a group answered for a key that it did not own
-       "safety/rebuild",       // answered before its lost disk was rebuilt
-       "safety/voters",        // uses voters that its log does not name
-       "safety/departure",     // a member of a group deleted its replica
-       "safety/once",          // one request changed the data twice
-       "safety/admission",     // joined the in-sync set, lacking a write
-       "safety/recovery",      // a truncated log cannot be read back
-       "engine/defect",        // a call by a node after its death
-       "engine/crash",         // an assertion of the engine
-       "engine/hang",          // a run that does not end
-       "engine/memory",        // a run that grows without bounds
-       "liveness/no-answer",   // no operation was ever answered
-       "liveness/stuck",       // replicas never converged
-       "liveness/dead",        // no longer serves: faults exceeded the design
-       "liveness/metastable",  // an overload continued after its fault ended
-       "liveness/unserved",    // nothing was answered long after the last fault
-       "liveness/slow-convergence",  // replicas converged later than allowed
-       "liveness/detector",          // healthy nodes stay suspected
-       "expectation/availability", "expectation/latency",
-       "expectation/throughput", "expectation/lag", "expectation/space",
-       "expectation/marks"});
+  static const std::vector<Slice> kAll = [] {
+    std::vector<Slice> all;
+    for (const auto part : std::initializer_list<absl::Span<const Slice>>{
+             kOfHistories, kOfOracles, kOfRuns, kOfTransactions}) {
+      all.insert(all.end(), part.begin(), part.end());
+    }
+    return all;
+  }();
   return kAll;
 }
 
 bool IsFoundByOracle(Slice violation) {
-  const std::vector<Slice>& all = KnownViolations();
-  const auto at = absl::c_find(all, violation);
-  return at >= absl::c_find(all, "safety/promise") &&
-         at <= absl::c_find(all, "safety/recovery");
+  return absl::c_linear_search(kOfOracles, violation);
 }
 
 std::optional<Target> ParseTarget(Slice text) {

@@ -7,7 +7,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
-#include "engine/wire/messages.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
 #include "sim/run/settling.h"
@@ -84,7 +83,7 @@ class ExpiryChecker {
     const bool early =
         timed_ && by + clock_error_ < writer.call_ns + writer.ttl_ns;
     if (writer.ttl_ns != 0 && !early) return;
-    Add("early-expiry", key, writer, by,
+    Add({.kind = "early-expiry", .key = key}, writer, by,
         absl::StrCat("At ", MomentText(by), " it had expired."),
         "a value does not expire before its time.");
   }
@@ -95,7 +94,8 @@ class ExpiryChecker {
         !writers_.contains(read.seen)) {
       return;
     }
-    Add("revived-value", read.key, *writers_[read.seen], txn.return_ns,
+    Add({.kind = "revived-value", .key = read.key}, *writers_[read.seen],
+        txn.return_ns,
         absl::StrCat("At ", MomentText(first->second->return_ns), " client ",
                      first->second->client, " found it expired. Client ",
                      txn.client, " began at ", MomentText(txn.call_ns),
@@ -105,10 +105,9 @@ class ExpiryChecker {
 
   // The run has waited for all values to expire (ExpiryTimeOf). A write without
   // an answer may have been executed during that time, so it is not checked.
-  void CheckAtEnd(KeyId key, Tag last) {
-    const Tag tag = wire::TagBeforeExpiry(OpId(last)).value();
+  void CheckAtEnd(KeyId key, Tag tag) {
     const Nanos end = run_.ended - run_.load_began;
-    if (tag != last) {
+    if (run_.txn_expired.contains(key)) {
       if (!expired_.contains({key, tag})) CheckNotEarly(key, tag, end);
       return;
     }
@@ -117,14 +116,13 @@ class ExpiryChecker {
     if (!timed_ || !waited || found == writers_.end()) return;
     const Transaction& writer = *found->second;
     if (writer.ttl_ns == 0 || writer.outcome != reports::Outcome::kOk) return;
-    Add("no-expiry", key, writer, end,
+    Add({.kind = "no-expiry", .key = key}, writer, end,
         absl::StrCat("At ", MomentText(end), " the value still exists."),
         "a healthy group deletes a value when its time has passed.");
   }
 
-  void Add(std::string kind, KeyId key, const Transaction& writer, Nanos at,
+  void Add(reports::Finding finding, const Transaction& writer, Nanos at,
            std::string seen, Slice rule) {
-    reports::Finding finding{.kind = std::move(kind), .key = key};
     Complete(history_, &finding);
     finding.at_ns = at;
     finding.Say("client ", writer.client, " began to write ",

@@ -102,7 +102,6 @@ std::set<KeyVersion> KeptVersions(const Scenario& scenario,
   }
   std::set<KeyVersion> kept;
   for (KeyVersion version : result.txn_versions) {
-    version.second = wire::TagBeforeExpiry(OpId(version.second)).value();
     while (kept.insert(version).second && previous.contains(version)) {
       version.second = previous[version];
     }

@@ -21,7 +21,7 @@ WHOLE_FOLDERS = ("sim/cli", "sim/explore", "sim/verdict")
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
 # `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
-KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/oracle")
+KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/oracle", "sim/verdict")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')
@@ -33,12 +33,8 @@ EXPECTATION = re.compile(r'AddLine\(\s*"([a-z]+)"')
 def listed(root):
     """name -> line of the list."""
     text = house.strip_comments(house.read(root / NAMES))
-    start = text.find("KnownViolations()")
-    if start < 0:
-        return {}
-    text = text[:text.find("return kAll", start)]
     return {match[1]: house.line_of(text, match.start())
-            for match in LISTED.finditer(text, start)}
+            for match in LISTED.finditer(text)}
 
 
 def produced(root):

@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include "engine/wire/messages.h"
 #include "gtest/gtest.h"
 
 namespace wringer::sim {
@@ -14,10 +13,12 @@ class Expiry : public testing::Test {
   Expiry() { run_.ended = 10 * kSecond; }
 
   void Write(Nanos ttl, reports::Outcome outcome = reports::Outcome::kOk) {
-    Add({.accesses = {{.key = key_, .writes = true}}, .ttl_ns = ttl}, 0, outcome);
+    Add({.accesses = {{.key = key_, .writes = true}}, .ttl_ns = ttl}, 0,
+        outcome);
   }
   void Read(Nanos at, bool expired) {
-    Add({.accesses = {{.key = key_, .reads = true, .expired = expired, .seen = 1}}},
+    Add({.accesses =
+             {{.key = key_, .reads = true, .expired = expired, .seen = 1}}},
         at, reports::Outcome::kOk);
   }
   // The kind of the first finding; empty if there is none.
@@ -67,7 +68,7 @@ TEST_F(Expiry, AValueHasExpiredAtTheEnd) {
   Write(kSecond);
   run_.txn_versions[key_] = 1;
   EXPECT_EQ(Found(), "no-expiry");
-  run_.txn_versions[key_] = wire::ExpiredTag(OpId(1)).value();
+  run_.txn_expired.insert(key_);
   EXPECT_EQ(Found(), "");
 }
 
