@@ -382,7 +382,10 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
 std::string NumberText(Slice text) {
   text = absl::StripSuffix(absl::StripPrefix(text, "+"), "N");
   double number = 0;
-  if (text.find_first_of(".eE") == Slice::npos ||
+  // A double would round a longer number, and so make different values equal.
+  const bool fits = absl::c_count_if(text.substr(0, text.find_first_of("eE")),
+                                     absl::ascii_isdigit) <= 15;
+  if (!fits || text.find_first_of(".eE") == Slice::npos ||
       !absl::SimpleAtod(text, &number)) {
     return std::string(text);
   }

@@ -183,7 +183,9 @@ class EdnImporter {
                options_.model == ForeignModel::kCasRegister) {
       // The client may choose the value after the call, as Knossos allows.
       const bool named = Arguments(event, false, op, &known).empty();
-      if (named && op->key == call->key) call->value = op->value;
+      const Slice text = history_.values.Text(op->value);
+      const bool status = text == "true" || text == ":ok";
+      if (named && !status && op->key == call->key) call->value = op->value;
     }
     return added;
   }

@@ -149,6 +149,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
   }
   LogImporter importer(options);
   std::uint32_t number = 0;
+  std::uint32_t last_event = 0;  // its line
   for (Slice line : absl::StrSplit(text, '\n')) {
     ++number;
     const auto at = line.find(kPrefix);
@@ -160,12 +161,14 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
       return LineError(number, "not a line of a Jepsen log");
     }
     line.remove_prefix(at + kPrefix.size());
+    last_event = number;
     const absl::Status status =
         importer.Line(absl::StripAsciiWhitespace(line), number);
     if (!status.ok()) return status;
   }
   const Slice last_word = text.substr(text.find_last_of(" \t\r\n") + 1);
-  if (!last_word.empty() && importer.BeginsValue(last_word)) {
+  if (last_event == number && !last_word.empty() &&
+      importer.BeginsValue(last_word)) {
     return LineError(number,
                      "the file may be cut inside its last value; add a line "
                      "break if the line is complete");

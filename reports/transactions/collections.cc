@@ -455,6 +455,11 @@ absl::StatusOr<CheckResult> CheckCollection(
     if (!one.ok()) return one;
     Merge(calls[begin].key, *std::move(one), &all);
   }
+  constexpr std::size_t kMostNotes = 8;
+  if (const std::size_t count = all.notes.size(); count > kMostNotes + 1) {
+    all.notes.resize(kMostNotes);
+    all.notes.push_back(absl::StrCat(count - kMostNotes, " more notes"));
+  }
   all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
                              calls.size(), " operations");
   return all;

@@ -282,15 +282,21 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
 }
 
 // Most databases commit writes in real time, even if their reads are stale.
-// Such an order is much easier to find, so the first search tries only these.
-SerialOrder SearchTwice(std::vector<RegisterTxn> txns, std::size_t keys,
-                        TxnLevel level, std::uint64_t budget) {
+// Such an order is much easier to find, so the first searches try only these.
+// They allow more and more slack, in lines, because clocks of clients differ.
+SerialOrder SearchNearTimeFirst(std::vector<RegisterTxn> txns, std::size_t keys,
+                                TxnLevel level, std::uint64_t budget) {
   for (RegisterTxn& txn : txns) {
     if (txn.writes.empty()) txn.times.call = 0;
   }
-  const SerialOrder order =
-      Search(txns, keys, level, /*in_time=*/true).Run(budget);
-  if (order.result == SerialOrder::Result::kFound) return order;
+  for (const std::uint64_t slack : {0u, 16u, 48u}) {
+    for (RegisterTxn& txn : txns) {
+      txn.times.call -= std::min(txn.times.call, slack);
+    }
+    const SerialOrder order =
+        Search(txns, keys, level, /*in_time=*/true).Run(budget);
+    if (order.result == SerialOrder::Result::kFound) return order;
+  }
   return Search(txns, keys, level, /*in_time=*/false).Run(budget);
 }
 
@@ -303,9 +309,9 @@ SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
     return Search(txns, keys, level, /*in_time=*/true).Run(budget);
   }
   if (level != TxnLevel::kSnapshot)
-    return SearchTwice(txns, keys, level, budget);
-  SerialOrder order =
-      SearchTwice(Halves(txns, std::uint32_t(keys)), 2 * keys, level, budget);
+    return SearchNearTimeFirst(txns, keys, level, budget);
+  SerialOrder order = SearchNearTimeFirst(Halves(txns, std::uint32_t(keys)),
+                                          2 * keys, level, budget);
   for (std::uint32_t& half : order.stuck) half /= 2;
   SortUnique(&order.stuck);
   return order;

@@ -41,7 +41,7 @@ struct SerialOrder {
 };
 
 // `level` is kSnapshot or a higher one. At kSnapshot, a transaction may read at
-// an earlier moment than it writes. Runs up to two searches of `budget` steps.
+// an earlier moment than it writes. Runs up to four searches of `budget` steps.
 // REQUIRES: all keys are below `keys`, and the transactions of each process are
 // in the order of their calls.
 SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,

@@ -68,6 +68,7 @@ TEST(JepsenEdn, EqualValuesHaveOneSpelling) {
   EXPECT_NE(text(R"(["a" "b"])"), text(R"(["a\" \"b"])"));
   EXPECT_EQ(text("18446744073709551615N"), "18446744073709551615");
   EXPECT_EQ(text("[1.50 15e-1 1e2 1/2]"), "[1.5 1.5 100.0 1/2]");
+  EXPECT_NE(text("1700000000.123456789"), text("1700000000.123456799"));
 }
 
 TEST(JepsenEdn, ReadsWhatClojurePrints) {
@@ -416,6 +417,8 @@ TEST(JepsenLog, ALastValueThatMayBeCutIsRefused) {
   EXPECT_FALSE(ImportJepsenLog(text, {}).ok());
   EXPECT_EQ(Verdict(ImportJepsenLog(text + "\n", {})), kIllegal);
   EXPECT_EQ(Verdict(ImportJepsenLog(text + "2", {})), kLegal);
+  EXPECT_TRUE(
+      ImportJepsenLog(text + "2\nINFO  jepsen.core - tests: 1", {}).ok());
 }
 
 TEST(JepsenLog, MistakesNameTheirLine) {
