@@ -114,7 +114,13 @@ ClientReply Answers::ReplyFromSession(const ReplyAfterApply& waiter,
   }
   const SessionTable::Lookup seen = sessions.Find(open->client, open->seq);
   if (seen.verdict == SessionTable::Verdict::kAnswered) {
-    return ReplyOf(*seen.result, waiter.delivered);
+    if (seen.result->position.index <= waiter.at.index) {
+      return ReplyOf(*seen.result, waiter.delivered);
+    }
+    // This entry was refused, and a later attempt took effect. The entry of
+    // that attempt may have fewer copies than `waiter.delivered` says.
+    reply.outcome = Outcome::kUnknown;
+    return reply;
   }
   // The term shows that the refused entry is the one of this waiter.
   const auto refusal = refusals_.find(waiter.at.index);

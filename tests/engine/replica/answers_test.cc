@@ -24,10 +24,10 @@ class LateAnswerTest : public ::testing::Test {
   void Register(ClientId client, LogIndex at) {
     EXPECT_TRUE(sessions_.Register(client, RequestSeq{1}, at, &batch_));
   }
-  void ExecuteWrite() {
+  void ExecuteWrite(LogPosition at = kWrite) {
     session::Result result;
     result.tag = OpId{7};
-    result.position = kWrite;
+    result.position = at;
     sessions_.Remember(kClient, RequestSeq{2}, RequestSeq{1}, result,
                        kNewestFormat, &batch_);
   }
@@ -54,6 +54,12 @@ TEST_F(LateAnswerTest, TheSessionKnowsTheResult) {
   const ClientReply reply = ReplyTo(OpKind::kPut);
   EXPECT_EQ(reply.outcome, Outcome::kOk);
   EXPECT_EQ(reply.tag, OpId{7});
+}
+
+// The copies of an entry prove nothing about the copies of a later entry.
+TEST_F(LateAnswerTest, TheResultOfALaterAttemptIsNotAcknowledged) {
+  ExecuteWrite({kWrite.term, kWrite.index.next()});
+  EXPECT_EQ(ReplyTo(OpKind::kPut).outcome, Outcome::kUnknown);
 }
 
 // The write had its effect, so the reply must not say that it was refused.
