@@ -136,26 +136,6 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   return faults;
 }
 
-// Returns the kind of fault that the design effectively had to withstand: a
-// power loss or an OS crash that lost nothing on disk counts as a process
-// crash. Returns nullopt if the fault had no effect on the replicas.
-std::optional<FaultKind> Felt(const LedgerEntry& entry) {
-  if (entry.verdict() != FaultVerdict::kEffective) return {};
-  const FaultKind kind = entry.fault.kind;
-  // Paused clients do not weaken the promises of any design.
-  const bool clients = kind == FaultKind::kPause &&
-                       std::all_of(entry.nodes.begin(), entry.nodes.end(),
-                                   [](NodeId node) { return IsClient(node); });
-  if (clients) return {};
-  // No data was lost: the disk wrote everything before the next crash.
-  if (kind == FaultKind::kIgnoredSync && entry.effect.silent_losses == 0) {
-    return {};
-  }
-  const bool kept_all = InfoOf(kind).breaks == FaultClass::kPowerLoss &&
-                        entry.effect.lost_on_disk == 0;
-  return kept_all ? FaultKind::kCrash : kind;
-}
-
 // The Hazard bits that the design may violate because of this fault.
 std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
                        const LedgerEntry& entry) {
@@ -174,6 +154,23 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
 }
 
 }  // namespace
+
+std::optional<FaultKind> Felt(const LedgerEntry& entry) {
+  if (entry.verdict() != FaultVerdict::kEffective) return {};
+  const FaultKind kind = entry.fault.kind;
+  // Paused clients do not weaken the promises of any design.
+  const bool clients = kind == FaultKind::kPause &&
+                       std::all_of(entry.nodes.begin(), entry.nodes.end(),
+                                   [](NodeId node) { return IsClient(node); });
+  if (clients) return {};
+  // No data was lost: the disk wrote everything before the next crash.
+  if (kind == FaultKind::kIgnoredSync && entry.effect.silent_losses == 0) {
+    return {};
+  }
+  const bool kept_all = InfoOf(kind).breaks == FaultClass::kPowerLoss &&
+                        entry.effect.lost_on_disk == 0;
+  return kept_all ? FaultKind::kCrash : kind;
+}
 
 LoadCounts CountLoad(const RunResult& result) {
   LoadCounts counts;

@@ -38,6 +38,11 @@ std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
 std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result);
 
+// Returns the kind of fault that the design effectively had to withstand: a
+// power loss or an OS crash that lost nothing on disk counts as a process
+// crash. Returns nullopt if the fault had no effect on the replicas.
+std::optional<FaultKind> Felt(const LedgerEntry& entry);
+
 // Returns the acknowledged writes that are in no log at the end, although a
 // leader had them when its term began. No failover explains such a loss.
 // REQUIRES: result.forks is set.

@@ -725,9 +725,11 @@ class Judgement {
         DesignOf(scenario_).PromisesOfCopies(scenario_);
     const bool disks_failed = std::any_of(
         faults.begin(), faults.end(), [&](const LedgerEntry& entry) {
-          const FaultClass breaks = InfoOf(entry.fault.kind).breaks;
-          return breaks == FaultClass::kDamage ||
-                 (breaks == FaultClass::kPowerLoss && !promises.synced);
+          const std::optional<FaultKind> kind = Felt(entry);
+          if (!kind) return false;
+          return DamagesDisk(*kind) ||
+                 (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
+                  !promises.synced);
         });
     const bool merges =
         scenario_.replication.quorum.versions == VersionScheme::kMerge;
