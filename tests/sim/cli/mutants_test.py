@@ -49,6 +49,9 @@ class ClassicBugs(unittest.TestCase):
                 self.assertEqual(code, 0, shown)
                 self.assertIn(shown["expected"],
                               [v["id"] for v in shown["violations"]])
+                # The default rules find the bug, without help from [expect].
+                code, plain = verdict(path, "--no-expect")
+                self.assertEqual(code, 1, plain)
                 code, clean = verdict(path, "--set", "mutants=[]")
                 # The expected violation does not appear, and there is no
                 # other.
