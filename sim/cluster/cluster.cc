@@ -3,6 +3,7 @@
 #include "sim/cluster/cluster.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -299,8 +300,8 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   node->node_disk().on_losses = [this, id](const DiskLosses& losses) {
     TellLosses(id, losses);
   };
-  node->node_disk().on_errors = [this, id] {
-    TellOracles(id, [id](Oracle* oracle) { oracle->OnDiskErrors(id); });
+  node->node_disk().on_error = [this, id](bool read) {
+    TellOracles(id, [=](Oracle* oracle) { oracle->OnDiskError(id, read); });
   };
   node->disk().OnDamagedRead([this, process = node.get()](Slice path) {
     if (!process->serving()) process->node_disk().TellSeenLosses();
@@ -653,6 +654,10 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
   // A node that is restarted may halt for the same reason many times.
   const bool known = absl::c_linear_search(halts_, text);
   if (!known) halts_.push_back(std::move(text));
+  if (halted_now_.emplace(halted.node, halted_.size()).second) {
+    halted_.push_back(
+        {world_->scenario_now(), std::numeric_limits<Nanos>::max()});
+  }
   supervisor_.OnHalted(halted.node);
 }
 

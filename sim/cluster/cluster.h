@@ -7,6 +7,7 @@
 #define WR_SIM_CLUSTER_CLUSTER_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -73,6 +74,8 @@ class Cluster final : public FaultTarget,
   // Tells all observers that the node lost synced data and cannot detect the
   // loss.
   void TellSilentLoss(NodeId node) const;
+  // Calls Oracle::OnUnsyncedLoss of all observers of the group.
+  void TellUnsyncedLoss(GroupId group) const;
   // Like AddObserver, for the config service. Does nothing if there is no
   // config service.
   void AddConfigObserver(Oracle* observer) {
@@ -174,6 +177,9 @@ class Cluster final : public FaultTarget,
   // why replicas halted. Each is empty if nothing of that kind happened.
   std::vector<std::string> Defects() const;
   const std::vector<std::string>& halts() const { return halts_; }
+  // When nodes were halted: each time from a halt until the process ended. A
+  // halt that still lasts ends at the greatest possible time.
+  const std::vector<std::pair<Nanos, Nanos>>& halted() const { return halted_; }
 
   // FaultTarget.
   const std::vector<NodeId>& Replicas() const override { return replicas_; }
@@ -208,6 +214,7 @@ class Cluster final : public FaultTarget,
   NodeRuntime* Runtime(NodeId node) override;
   NodeDisk* Disk(NodeId node) override;
   bool NoteDiskReplaced(NodeId node, bool old_copy) override;
+  void NoteClockFault(NodeId node, const FaultSpec& fault) override;
   OrderResult ChangeConfig(ConfigAction action, NodeId node,
                            const std::vector<NodeId>& in_sync) override;
   OrderResult ChangeMembership(MembershipAction action,
@@ -319,6 +326,8 @@ class Cluster final : public FaultTarget,
   std::unique_ptr<ShardOperator> operator_;  // null without shards
 
   std::vector<std::string> halts_;
+  std::vector<std::pair<Nanos, Nanos>> halted_;
+  std::map<NodeId, std::size_t> halted_now_;  // indexes into halted_
   std::set<NodeId> fallen_;  // nodes that were down at least once
   std::set<std::pair<NodeId, GroupId>> followers_;  // of the nodes that are up
   Supervisor supervisor_;

@@ -120,6 +120,9 @@ DeathReport Cluster::Kill(NodeId node, Death death,
     report.fibers = 0;
     return report;
   }
+  if (const auto halt = halted_now_.extract(node)) {
+    halted_[halt.mapped()].second = world_->scenario_now();
+  }
   fallen_.insert(node);
   Note(node, reports::NodeEventKind::kDown);
   if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeDown, node);
@@ -195,6 +198,26 @@ void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
 
 void Cluster::TellSilentLoss(NodeId node) const {
   TellOracles(node, [node](Oracle* oracle) { oracle->OnSilentLoss(node); });
+}
+
+void Cluster::TellUnsyncedLoss(GroupId group) const {
+  for (Oracle* oracle : WatchOf(group).observers()) oracle->OnUnsyncedLoss();
+}
+
+// The clock of a config node matters for the leases of the replicas, too.
+void Cluster::NoteClockFault(NodeId node, const FaultSpec& fault) {
+  constexpr std::int64_t kStopped = -1'000'000;  // ppm
+  if (IsClient(node)) return;
+  const bool stops = fault.kind == FaultKind::kClockFreeze;
+  for (const auto& watch : watches_) {
+    for (Oracle* oracle : watch->observers()) {
+      if (fault.kind == FaultKind::kClockStep) {
+        oracle->OnClockStep(node);
+      } else {
+        oracle->OnClockDrift(stops ? kStopped : fault.rate);
+      }
+    }
+  }
 }
 
 NodeDisk* Cluster::Disk(NodeId node) {

@@ -8,13 +8,13 @@
 namespace wringer::sim {
 namespace {
 
-bool ClocksWithin(const Scenario& s, std::int64_t bound) {
+bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
   const auto within = [bound](std::int64_t low, std::int64_t high) {
     return low >= -bound && high <= bound;
   };
   if (!within(s.clocks.drift.low, s.clocks.drift.high)) return false;
+  if (kind != FaultKind::kClockDrift) return kind != FaultKind::kClockFreeze;
   for (const FaultSpec& fault : s.faults.timeline) {
-    if (fault.kind == FaultKind::kClockFreeze) return false;
     if (fault.kind == FaultKind::kClockDrift &&
         !within(fault.rate, fault.rate)) {
       return false;
@@ -22,7 +22,6 @@ bool ClocksWithin(const Scenario& s, std::int64_t bound) {
   }
   if (!s.faults.random) return true;
   const RandomFaultsSpec& random = *s.faults.random;
-  if (random.clock_freeze.weight > 0) return false;
   return random.clock_drift.weight == 0 ||
          within(random.clock_drift.rate.low, random.clock_drift.rate.high);
 }
@@ -64,8 +63,8 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
       "detectors are for primary_backup and quorum");
 }
 
-bool LeasesHold(const Scenario& s, Ppm bound) {
-  return WantsLeases(s) && ClocksWithin(s, bound);
+bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind) {
+  return WantsLeases(s) && ClocksWithin(s, bound, kind);
 }
 
 Design::Expectations RowsOf(const StrictRows& rows, const Scenario& s,

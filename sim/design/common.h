@@ -33,8 +33,8 @@ inline bool WantsLeases(const Scenario& s) {
   return s.workload.levels.read.kind == ReadLevelSpec::Kind::kLease;
 }
 // True if reads use leases and no clock drifts by more than `bound`, either
-// from the start or because of a fault.
-bool LeasesHold(const Scenario& s, Ppm bound);
+// from the start or because of a fault of this `kind`.
+bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind);
 
 // ---- expectations -----------------------------------------------------------
 

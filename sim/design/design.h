@@ -141,11 +141,6 @@ class Design {
   virtual OraclePromises Promises(const Scenario& s) const = 0;
   // For models without a log: their guarantees about the copies of a key.
   virtual CopyPromises PromisesOfCopies(const Scenario& s) const;
-  // How many copies a write of the level `quorum` needs. 0: copies need not be
-  // counted, because the commit of the log entry proves that they exist.
-  virtual std::size_t CopiesOfQuorumWrites(const Scenario& /*s*/) const {
-    return 0;
-  }
   // The expectations that apply to the scenario; at least one.
   virtual Expectations ExpectationsOf(const Scenario& s) const = 0;
   // True if reads may return a write before it has enough copies to be

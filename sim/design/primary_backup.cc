@@ -29,8 +29,8 @@ constexpr DesignFacts kPrimaryBackupFacts = {
     .real_processes = false,
 };
 
-bool PrimaryLeasesHold(const Scenario& s, FaultKind = FaultKind::kHeal) {
-  return LeasesHold(s, s.replication.primary_backup.drift_bound);
+bool PrimaryLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
+  return LeasesHold(s, s.replication.primary_backup.drift_bound, kind);
 }
 
 // clang-format off
@@ -495,10 +495,6 @@ class PrimaryBackup final : public Design {
 
   OraclePromises Promises(const Scenario& s) const override;
 
-  std::size_t CopiesOfQuorumWrites(const Scenario& s) const override {
-    return s.cluster.nodes / 2 + 1;
-  }
-
   Expectations ExpectationsOf(const Scenario& s) const override {
     switch (OptionsOf(s).ack) {
       case AckRule::kAsync:
@@ -652,18 +648,18 @@ OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
   // An operator may appoint a replica that is not one of the k backups that
   // acknowledged a write.
   const bool ordered = pb.ack == AckRule::kSemiSync && HasOrder(s);
-  const bool is_final = synced && !unfenced && !ordered &&
-                        pb.ack != AckRule::kAsync &&
+  const bool is_final = !unfenced && !ordered && pb.ack != AckRule::kAsync &&
                         pb.degrade != DegradeRule::kAsync &&
                         pb.visible == Visibility::kAfterAck &&
                         pb.acked_by != AckedBy::kRemoteWrite;
   return {.synced = synced,
           .applied_is_final = is_final,
-          .in_sync_holds_all = is_final && pb.ack == AckRule::kSync,
+          .in_sync_holds_all = synced && is_final && pb.ack == AckRule::kSync,
           .state_advances = false,  // a backup that diverged is rebuilt
           .one_leader = !unfenced,
           .stores_term_first = false,
           .leases = PrimaryLeasesHold(s),
+          .drift_bound = pb.drift_bound,
           .shared_leases = replication::IsChain(pb.ship)};
 }
 

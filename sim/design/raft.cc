@@ -28,8 +28,8 @@ constexpr DesignFacts kRaftFacts = {
     .real_processes = true,
 };
 
-bool RaftLeasesHold(const Scenario& s, FaultKind = FaultKind::kHeal) {
-  return LeasesHold(s, s.replication.raft.drift_bound);
+bool RaftLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
+  return LeasesHold(s, s.replication.raft.drift_bound, kind);
 }
 
 // clang-format off
@@ -243,10 +243,9 @@ class Raft final : public Design {
   // ---- what a run must satisfy ----
 
   OraclePromises Promises(const Scenario& s) const override {
-    const bool synced = SyncsBeforeAck(s.wal);
-    return {.synced = synced,
-            .applied_is_final = synced,
+    return {.synced = SyncsBeforeAck(s.wal),
             .leases = RaftLeasesHold(s),
+            .drift_bound = s.replication.raft.drift_bound,
             .witness = WitnessOf(s)};
   }
 

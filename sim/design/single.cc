@@ -80,11 +80,10 @@ class Single final : public Design {
   bool TakesAdvice(const Scenario&) const override { return false; }
 
   OraclePromises Promises(const Scenario& s) const override {
-    const bool synced = SyncsBeforeAck(s.wal);
-    return {.synced = synced,
+    return {.synced = SyncsBeforeAck(s.wal),
             // At the levels below `local` the node answers and executes a write
             // before it is durable.
-            .applied_is_final = synced && !AsksForMemory(s),
+            .applied_is_final = !AsksForMemory(s),
             .only_copy = true};
   }
 

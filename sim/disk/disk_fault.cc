@@ -44,6 +44,7 @@ const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
     if (!draws.At(match).Chance(fault.ppm)) continue;
     hit = &fault;
     ++rule.count.fired;
+    if (fault.on_fired) fault.on_fired();
     if (fault.count != 0 && rule.count.fired >= fault.count) {
       rule.active = false;
       --active_;

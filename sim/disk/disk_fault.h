@@ -12,6 +12,7 @@
 #define WR_SIM_DISK_DISK_FAULT_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,7 @@ struct IoFault {
   // For kSync and kWriteBack: the probability that each covered page is lost.
   // Below 1,000,000, a failed sync may write some pages and lose others.
   std::uint32_t lose_ppm = 1'000'000;
+  std::function<void()> on_fired{};  // may be empty
 };
 
 struct FaultCount {

@@ -35,6 +35,7 @@ class ClockInjector : public Injector {
       NodeRuntime* runtime = context_.cluster->Runtime(node);
       if (runtime == nullptr) continue;
       victims_.push_back({runtime, Error(*runtime)});
+      context_.cluster->NoteClockFault(node, fault);
       if (fault.kind == FaultKind::kClockStep) {
         runtime->StepWall(fault.by);
         continue;

@@ -183,9 +183,10 @@ class FailingCalls : public DiskFault {
       rule.hangs = hangs_;
       rule.eager = op == DiskOp::kWriteBack;
       rule.count = hangs_ ? 0 : fault.errors;
+      const bool read = op == DiskOp::kRead;
+      if (!hangs_) rule.on_fired = [disk, read] { disk->on_error(read); };
       rules_.push_back(disk_->AddFault(std::move(rule)));
     }
-    if (!hangs_) disk->on_errors();
   }
   void End() override {
     turned_read_only_ = TurnedReadOnly();

@@ -107,6 +107,8 @@ class FaultTarget {
   // The node's runtime, whose clocks survive its crashes; null for an unknown
   // node.
   virtual NodeRuntime* Runtime(NodeId node) = 0;
+  // Call it before `fault` changes the clocks of the node.
+  virtual void NoteClockFault(NodeId /*node*/, const FaultSpec& /*fault*/) {}
 
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;

@@ -40,7 +40,7 @@ class NodeDisk {
   SimDisk& disk() { return *disk_; }
   // Callbacks for components that must know about damage, such as oracles.
   std::function<void(const DiskLosses&)> on_losses = [](const DiskLosses&) {};
-  std::function<void()> on_errors = [] {};  // file calls will fail
+  std::function<void(bool read)> on_error = [](bool) {};  // a file call fails
   // Returns true if recovery mistakes the flipped bits at this location in a
   // log for an interrupted write.
   std::function<bool(const DurableImage&, const SeenLoss&)> ends_log =

@@ -36,7 +36,9 @@ class DamageOracle final : public Oracle {
         log_(log) {}
 
   void OnDiskDamaged(NodeId node) override { NoteDamage(node); }
-  void OnDiskErrors(NodeId node) override { NoteDamage(node); }
+  void OnDiskError(NodeId node, bool read) override {
+    if (!read) NoteDamage(node);
+  }
   void OnDeath(const DeathNotice& death) override {
     // A wipe removes the damage. But if the node dies while it discards damaged
     // data, it may find the damage again.

@@ -1,5 +1,7 @@
 #include "sim/oracle/lease_oracle.h"
 
+#include <cstdlib>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
@@ -23,8 +25,14 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
   }
 }
 
+void LeaseOracle::OnClockDrift(std::int64_t ppm) {
+  if (std::abs(ppm) <= drift_bound_) return;
+  clocks_hold_ = false;
+  holders_.clear();
+}
+
 void LeaseOracle::AfterEvent(const EventRecord& event) {
-  if (!IsReplica(event.node)) return;
+  if (!clocks_hold_ || !IsReplica(event.node)) return;
   if (probe_->LeaseLeft(event.node) <= 0) {
     holders_.erase(event.node);
     return;

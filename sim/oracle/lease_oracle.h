@@ -8,10 +8,11 @@
 // cannot be reached.
 //
 // The check is valid only while every clock's drift is within the bound that
-// leases assume.
+// leases assume. So it ends when a fault exceeds that bound.
 #ifndef WR_SIM_ORACLE_LEASE_ORACLE_H_
 #define WR_SIM_ORACLE_LEASE_ORACLE_H_
 
+#include <cstdint>
 #include <set>
 
 #include "sim/oracle/oracle.h"
@@ -20,16 +21,23 @@ namespace wringer::sim {
 
 class LeaseOracle final : public Oracle, public WorldObserver {
  public:
-  // `shared`: every in-sync member may hold a lease, and a holder must not
-  // leave the in-sync set.
-  LeaseOracle(bool shared, const ReplicaProbe* probe, FindingLog* log)
-      : shared_(shared), probe_(probe), log_(log) {}
+  // With `shared_leases`, every in-sync member may hold a lease, and a holder
+  // must not leave the in-sync set.
+  LeaseOracle(const OraclePromises& promises, const ReplicaProbe* probe,
+              FindingLog* log)
+      : shared_(promises.shared_leases),
+        drift_bound_(promises.drift_bound),
+        probe_(probe),
+        log_(log) {}
 
   void OnView(const replica::ViewInstalled& installed) override;
+  void OnClockDrift(std::int64_t ppm) override;
   void AfterEvent(const EventRecord& event) override;
 
  private:
   const bool shared_;
+  const std::int64_t drift_bound_;
+  bool clocks_hold_ = true;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;
   // The newest epoch seen. Members report older epochs again after a boot.

@@ -129,8 +129,16 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnGroupRestored() {}
   // The scrub of the replica has read bytes that a fault had damaged.
   virtual void OnDamageScrubbed(NodeId) {}
-  // From now on, file operations of the node fail.
-  virtual void OnDiskErrors(NodeId) {}
+  // A fault has made a file call of the node fail. `read`: the call was a read,
+  // so it has changed nothing.
+  virtual void OnDiskError(NodeId, bool /*read*/) {}
+  // The group does not sync its logs, and a replica may have lost a part of its
+  // log just now (unsynced_losses.h).
+  virtual void OnUnsyncedLoss() {}
+  // A fault is about to set the wall clock of the node.
+  virtual void OnClockStep(NodeId) {}
+  // A fault makes the clocks of a node drift by `ppm`; -1,000,000 stops them.
+  virtual void OnClockDrift(std::int64_t /*ppm*/) {}
   // Only in clusters with shards.
   virtual void OnServed(const KeysServed&) {}
 

@@ -56,7 +56,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   void OnDiskDamaged(NodeId node) override;
   void OnSilentLoss(NodeId) override { silent_loss_ = true; }
   void OnStateLost(NodeId node, const absl::Status& damage) override;
-  void OnDiskErrors(NodeId node) override {
+  void OnDiskError(NodeId node, bool) override {
     ledgers_[node].suspect = kSuspected;
   }
   void AfterEvent(const EventRecord& event) override {

@@ -4,6 +4,7 @@
 #define WR_SIM_ORACLE_PROMISES_H_
 
 #include <cstddef>
+#include <cstdint>
 
 #include "engine/base/types.h"
 
@@ -13,6 +14,7 @@ struct OraclePromises {
   // A durable promise is synced, and survives a power loss.
   bool synced = true;
   // An executed entry is final: nothing else is ever executed at its index.
+  // Without `synced`, this holds until Oracle::OnUnsyncedLoss.
   bool applied_is_final = true;
   // Each backup that counts as in sync holds every acknowledged write.
   bool in_sync_holds_all = false;
@@ -27,8 +29,9 @@ struct OraclePromises {
   // A replica stores a term on disk before it leads in it. If false, the term
   // is durable only from the replica's first promise as leader.
   bool stores_term_first = true;
-  // Leases are used, and every clock stays within the drift bound they assume.
+  // Leases are used, and every clock is within `drift_bound` until a fault.
   bool leases = false;
+  std::int64_t drift_bound = 0;  // the drift that leases assume, in ppm
   // Each replica in sync holds a lease, not only the leader.
   bool shared_leases = false;
   // The Raft witness: it votes and stores log terms, but no data. 0: none.

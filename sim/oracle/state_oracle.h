@@ -41,6 +41,7 @@ class StateOracle final : public Oracle {
     // entries in the same term.
     if (promises_.only_copy) slots_.clear();
   }
+  void OnUnsyncedLoss() override { OnSilentLoss(kNoNode); }
   void OnGroupRestored() override { slots_.clear(); }
 
  private:

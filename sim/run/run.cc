@@ -743,6 +743,7 @@ void Runner::Collect() {
     }
   }
   result_.halts = cluster_->halts();
+  result_.halted = cluster_->halted();
   result_.shards = cluster_->Tables();
   if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
   cluster_->set_driver(nullptr);

@@ -228,6 +228,7 @@ struct RunResult {
   std::vector<std::pair<Mutant, std::uint64_t>> mutants;
   std::vector<std::string> defects;  // calls by code of a node that was down
   std::vector<std::string> halts;    // nodes that halted, and why
+  std::vector<std::pair<Nanos, Nanos>> halted;  // see Cluster::halted
 };
 
 // Returns kInvalidArgument if the scenario needs a model or engine that this

@@ -19,39 +19,20 @@ namespace {
 constexpr OraclePromises kGroupPromises = {.synced = true,
                                            .applied_is_final = true};
 
-// The promises that the election oracles check. If the replicas do not vote,
-// only the config group has elections, and it always syncs.
-OraclePromises ElectionPromisesOf(const Scenario& scenario) {
-  const bool replicas_vote = DesignOf(scenario).facts().votes;
-  const bool synced = !replicas_vote || OraclePromisesOf(scenario).synced;
-  return {.synced = synced,
-          .applied_is_final = synced,
-          .witness = OraclePromisesOf(scenario).witness};
-}
-
-// How long tombstones are guaranteed to be kept. 0 if clocks may be stepped: a
-// clock may be set back between the decision to remove a tombstone and the
-// removal, so the age of the tombstone is unknown.
+// How long tombstones are kept; 0: forever. ABD's versions have no age.
 Nanos KeepsTombstones(const Scenario& s) {
-  const auto& timeline = s.faults.timeline;
-  const bool clocks_are_set =
-      (s.faults.random && s.faults.random->clock_step.weight > 0) ||
-      absl::c_any_of(timeline, [](const FaultSpec& f) {
-        return f.kind == FaultKind::kClockStep;
-      });
   const bool by_clock = DesignOf(s).PromisesOfCopies(s).clock_versions;
-  return clocks_are_set || !by_clock ? 0 : s.replication.quorum.gc_grace;
+  return by_clock ? s.replication.quorum.gc_grace : 0;
 }
 
 bool SurvivesPowerLosses(const Scenario& scenario) {
   return SyncsBeforeAck(scenario.wal) && SyncsItsStore(scenario.storage);
 }
 
-ClaimOracle::Levels ClaimedLevels(const Scenario& s) {
+// `members`: how many nodes the group has at first, including a witness.
+ClaimOracle::Levels ClaimedLevels(const Scenario& s, std::size_t members) {
   const Design& design = DesignOf(s);
-  const bool all_vote = design.facts().votes && s.cluster.groups == 1;
-  return {.quorum = design.CopiesOfQuorumWrites(s),
-          .all = all_vote ? design.CopiesOfAKey(s) : 0,
+  return {.all = members - (design.WitnessOf(s) == kNoNode ? 0 : 1),
           .as_asked = SyncsBeforeAck(s.wal) && !design.LowersCopies(s) &&
                       AsksForSyncs(s.workload.levels.write)};
 }
@@ -66,6 +47,10 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
       events_(events),
       group_(group),
       findings_(world),
+      unsynced_([this](NodeId node) {
+        if (!absl::c_linear_search(group_.nodes, node)) return;
+        cluster_->TellUnsyncedLoss(group_.group);
+      }),
       promises_(OraclePromisesOf(scenario), this, &findings_),
       states_(OraclePromisesOf(scenario), &findings_),
       lineage_(OraclePromisesOf(scenario).witness),
@@ -79,9 +64,9 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
             return cluster->FindProcess(id)->node_disk().HidesLosses();
           },
           &findings_),
-      leases_(OraclePromisesOf(scenario).shared_leases, this, &findings_),
+      leases_(OraclePromisesOf(scenario), this, &findings_),
       configs_(&findings_),
-      votes_(ElectionPromisesOf(scenario), this, &findings_),
+      votes_(this, &findings_),
       group_states_(kGroupPromises, &findings_),
       group_logs_(kGroupPromises, &findings_),
       group_leaders_(kGroupPromises, &findings_) {
@@ -125,6 +110,7 @@ bool RunOracles::ShowToElections(NodeId node, const replica::Replica* replica) {
 }
 
 void RunOracles::WatchReplicas() {
+  if (!OraclePromisesOf(scenario_).synced) Observe(&unsynced_);
   for (Oracle* oracle :
        std::initializer_list<Oracle*>{&promises_, &states_, &logs_, &leaders_,
                                       &fences_, &configs_, &damages_}) {
@@ -136,9 +122,11 @@ void RunOracles::WatchReplicas() {
     Observe(&lineage_);
     Observe(&leader_logs_);
     Observe(&onces_);
+    const std::size_t members = cluster_->FirstMembers(group_.group).size();
     claims_ = std::make_unique<ClaimOracle>(
-        group_.nodes, ClaimedLevels(scenario_), this, &findings_);
+        group_.nodes, ClaimedLevels(scenario_, members), this, &findings_);
     Observe(claims_.get());
+    cluster_->AddViewObserver(claims_.get());
     ObserveEvents(claims_.get());
     WatchAdmissions();
   }
@@ -221,8 +209,7 @@ void RunOracles::WatchElections() {
 
 void RunOracles::WatchShards() {
   owners_ = std::make_unique<OwnerOracle>(cluster_->table(), &findings_);
-  decisions_ = std::make_unique<DecisionOracle>(
-      OraclePromisesOf(scenario_).applied_is_final, &findings_);
+  decisions_ = std::make_unique<DecisionOracle>(&findings_);
   for (const client::GroupNodes& group : cluster_->groups()) {
     cluster_->AddObserver(owners_.get(), group.group);
     cluster_->AddObserver(decisions_.get(), group.group);
@@ -300,19 +287,17 @@ std::optional<LogForks> RunOracles::ForksFrom(
 RunOracles::Elections RunOracles::NewElections(
     const std::vector<NodeId>& nodes, const std::vector<NodeId>& first_voters,
     std::vector<StatusWatcher*>* watchers) {
-  const OraclePromises promises = ElectionPromisesOf(scenario_);
   Elections elections;
   elections.losses = std::make_unique<SilentLosses>(
       this, [this](NodeId id) { cluster_->TellSilentLoss(id); });
   elections.commits = std::make_unique<CommitOracle>(
-      promises, nodes, this, elections.losses.get(), &findings_);
+      nodes, this, elections.losses.get(), &findings_);
   elections.majorities = std::make_unique<MajorityOracle>(
-      promises, nodes, this, &findings_,
+      OraclePromisesOf(scenario_), nodes, this, &findings_,
       nodes == group_.nodes ? world_ : nullptr);
-  elections.amnesias =
-      std::make_unique<AmnesiaOracle>(promises, this, &findings_);
-  elections.memberships = std::make_unique<MembershipOracle>(
-      promises, first_voters, this, &findings_);
+  elections.amnesias = std::make_unique<AmnesiaOracle>(this, &findings_);
+  elections.memberships =
+      std::make_unique<MembershipOracle>(first_voters, this, &findings_);
   watchers->insert(watchers->end(),
                    {elections.commits.get(), elections.majorities.get(),
                     elections.amnesias.get(), elections.memberships.get()});

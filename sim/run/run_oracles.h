@@ -42,6 +42,7 @@
 #include "sim/oracle/owner_oracle.h"
 #include "sim/oracle/promise_oracle.h"
 #include "sim/oracle/state_oracle.h"
+#include "sim/oracle/unsynced_losses.h"
 #include "sim/run/group_events.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -142,6 +143,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   GroupEvents* const events_;
   const client::GroupNodes group_;
   FindingLog findings_;
+  UnsyncedLosses unsynced_;
   PromiseOracle promises_;
   StateOracle states_;
   LineageOracle lineage_;

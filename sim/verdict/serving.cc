@@ -66,11 +66,19 @@ std::vector<Interval> Bursts(const Scenario& scenario, Nanos end,
   return bursts;
 }
 
-// When faults and `bursts` disturbed the cluster, sorted by their beginning.
+// When faults, halts and `bursts` disturbed the cluster, sorted by their
+// beginning.
 std::vector<Interval> Disturbances(const Scenario& scenario,
                                    const RunResult& result,
                                    const std::vector<Interval>& bursts) {
   std::vector<Interval> times = bursts;
+  // A halt that ends too late to judge the cluster afterwards is an excuse
+  // instead (Serving::NodeWasHalted).
+  const Nanos latest =
+      result.load_ended - kLongEnough - DesignOf(scenario).RepairTime(scenario);
+  for (const auto& [from, to] : result.halted) {
+    if (to <= latest) times.push_back({from, to});
+  }
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     const FaultSpec& fault = entry.fault;
@@ -174,8 +182,8 @@ class Serving {
                           why.kind == Reason::Kind::kBusyDisk ||
                           why.kind == Reason::Kind::kNoAnswer;
     const bool excused =
-        !result_.halts.empty() || (!result_.stuck_because.empty() &&
-                                   !OnlyLacksRepair(scenario_, result_));
+        NodeWasHalted() || (!result_.stuck_because.empty() &&
+                            !OnlyLacksRepair(scenario_, result_));
     // A load that is a little too high fills the queues only after some time.
     // The answers until then have tested the cluster.
     const bool filled_up =
@@ -215,6 +223,15 @@ class Serving {
           }
           return burst.from_ns >= time.from_ns && burst.from_ns < time.to_ns;
         });
+  }
+
+  // Whether a node was halted in the quiet time, or in the repair time before.
+  bool NodeWasHalted() const {
+    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    return absl::c_any_of(result_.halted, [&](const auto& halt) {
+      const auto& [from, to] = halt;
+      return from < quiet_.time.to_ns && to > quiet_.time.from_ns - repair;
+    });
   }
 
   bool OperatorActsLater() const {
@@ -272,6 +289,18 @@ class Serving {
     }
     const Interval before{
         0, first < quiet_.time.from_ns ? first : quiet_.faults->from_ns};
+    if (ServedIn(before)) return true;
+    // The first fault may have come too early to tell. So also look at the
+    // times between the faults.
+    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    return absl::c_any_of(
+        QuietTimes(scenario_, result_, repair), [&](const Quiet& other) {
+          return other.faults && other.time.to_ns <= quiet_.time.from_ns &&
+                 other.time.length() >= kLongEnough && ServedIn(other.time);
+        });
+  }
+
+  bool ServedIn(const Interval& before) const {
     // An overloaded cluster also answers until its queue is full. That does not
     // count as having served.
     if (HadBacklog(result_, before)) return false;

@@ -30,11 +30,12 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
-// If nodes halted, or the faults exceeded what the design survives, it only
-// reports the outage. If the load was too high from the beginning, the run
-// proves nothing and is inconclusive. It only warns if an overload began later
-// without a fault, if the cluster served again after a later fault, or if the
-// load ended during a fault or within the repair time.
+// If a node was halted during the outage or in the repair time before it, or
+// the faults exceeded what the design survives, it only reports the outage. If
+// the load was too high from the beginning, the run proves nothing and is
+// inconclusive. It only warns if an overload began later without a fault, if
+// the cluster served again after a later fault, or if the load ended during a
+// fault or within the repair time.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

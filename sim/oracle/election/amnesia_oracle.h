@@ -27,11 +27,8 @@ namespace wringer::sim {
 
 class AmnesiaOracle final : public Oracle, public StatusWatcher {
  public:
-  AmnesiaOracle(const OraclePromises& promises, const ReplicaProbe* probe,
-                FindingLog* log)
-      : holds_(promises.synced && promises.applied_is_final),
-        probe_(probe),
-        log_(log) {}
+  AmnesiaOracle(const ReplicaProbe* probe, FindingLog* log)
+      : probe_(probe), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
@@ -41,12 +38,13 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   // A damaged disk may lose entries before a later wipe, so stop tracking the
   // node's log.
   void OnDiskDamaged(NodeId node) override { now_.erase(node); }
+  void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status*) override {
     if (waits()) CheckVotes(node);
   }
 
   // Whether a node has lost its disk and its votes must still be checked.
-  bool waits() const { return !lost_.empty(); }
+  bool waits() const { return holds_ && !lost_.empty(); }
 
  private:
   void CheckVotes(NodeId node);
@@ -56,7 +54,7 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
     LogIndex promised;  // end of the part that it acknowledged
   };
 
-  const bool holds_;
+  bool holds_ = true;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;
   std::map<NodeId, Memory> now_;

@@ -34,11 +34,9 @@ namespace wringer::sim {
 class CommitOracle final : public Oracle, public StatusWatcher {
  public:
   // `nodes`: the voting group. `losses` must get each event before this oracle.
-  CommitOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
-               const ReplicaProbe* probe, const SilentLosses* losses,
-               FindingLog* log)
-      : holds_(promises.synced),
-        nodes_(std::move(nodes)),
+  CommitOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
+               const SilentLosses* losses, FindingLog* log)
+      : nodes_(std::move(nodes)),
         electors_(nodes_.size()),
         probe_(probe),
         losses_(losses),
@@ -46,6 +44,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
 
   void OnServing(const replica::ReplicaView&) override { changed_ = true; }
   void OnRole(const replica::RoleChanged&) override { changed_ = true; }
+  void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
  private:
@@ -78,7 +77,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   bool Majority(const replication::Status& status, VotesOf votes) const;
   std::string Names(VotesOf votes) const;
 
-  const bool holds_;
+  bool holds_ = true;
   const std::vector<NodeId> nodes_;  // ascending
   // Parallel to nodes_; valid while Check runs.
   std::vector<Elector> electors_;

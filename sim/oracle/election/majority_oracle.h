@@ -39,7 +39,6 @@ class MajorityOracle final : public HeldLogs, public StatusWatcher {
                  const ReplicaProbe* probe, FindingLog* log,
                  const World* world = nullptr)
       : HeldLogs(std::move(nodes), probe),
-        holds_(promises.synced),
         witness_(world == nullptr ? kNoNode : promises.witness),
         world_(world),
         log_(log) {}
@@ -48,6 +47,7 @@ class MajorityOracle final : public HeldLogs, public StatusWatcher {
   void OnDeath(const DeathNotice& death) override {
     leaders_.erase(death.node);
   }
+  void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
  private:
@@ -77,7 +77,7 @@ class MajorityOracle final : public HeldLogs, public StatusWatcher {
   }
   void CheckWitness(NodeId node, LogPosition entry, Leader* leader);
 
-  const bool holds_;
+  bool holds_ = true;
   const NodeId witness_;
   const World* const world_;
   FindingLog* const log_;

@@ -28,16 +28,14 @@ namespace wringer::sim {
 class MembershipOracle final : public Oracle, public StatusWatcher {
  public:
   // `nodes`: the initial voters, ascending.
-  MembershipOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
-                   const ReplicaProbe* probe, FindingLog* log)
-      : holds_(promises.synced && promises.one_leader),
-        first_{std::move(nodes), {}, true},
-        probe_(probe),
-        log_(log) {}
+  MembershipOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
+                   FindingLog* log)
+      : first_{std::move(nodes), {}, true}, probe_(probe), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
+  void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
  private:
@@ -56,7 +54,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   // False if a membership without `node` may have been committed.
   bool CountsOn(NodeId node) const;
 
-  const bool holds_;
+  bool holds_ = true;
   const Voters first_;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;

@@ -20,13 +20,13 @@ namespace wringer::sim {
 
 class VoteOracle final : public Oracle, public StatusWatcher {
  public:
-  VoteOracle(const OraclePromises& promises, const ReplicaProbe* probe,
-             FindingLog* log)
-      : holds_(promises.synced), probe_(probe), log_(log) {}
+  VoteOracle(const ReplicaProbe* probe, FindingLog* log)
+      : probe_(probe), log_(log) {}
 
   void OnRole(const replica::RoleChanged& role) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override { Release(node); }
+  void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override {
     if (!holds_ || (status != nullptr && NothingNew(node, *status))) return;
     Check(node, status);
@@ -63,7 +63,7 @@ class VoteOracle final : public Oracle, public StatusWatcher {
   void CheckElected(NodeId leader, const replication::Status& status);
   bool VotedFor(NodeId voter, Term term, NodeId candidate);
 
-  const bool holds_;
+  bool holds_ = true;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;
   ByNode<Voter> voters_;

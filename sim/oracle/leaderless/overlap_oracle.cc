@@ -45,17 +45,29 @@ void OverlapOracle::OnStoreChanged(const replica::StoreChanged& change) {
   Note(&copies);
 }
 
+Nanos OverlapOracle::NoteClock(NodeId node) {
+  const Nanos now = world_->node(node)->Wall();
+  Nanos& latest = latest_.try_emplace(node, now).first->second;
+  latest = std::max(latest, now);
+  return latest;
+}
+
+// The clock may have been set back since the node decided to remove the
+// tombstone. So the age is measured at the latest time that the clock showed.
 void OverlapOracle::CheckAge(const replica::StoreChanged& removal,
                              const Copy& tombstone) {
-  const NodeRuntime* const node = world_->node(removal.node);
-  if (keeps_tombstones_ == 0 || node == nullptr) return;
-  const Nanos age = node->Wall() - static_cast<Nanos>(tombstone.version.time);
-  if (age >= keeps_tombstones_) return;
+  if (world_->node(removal.node) == nullptr) return;
+  const Nanos age =
+      NoteClock(removal.node) - static_cast<Nanos>(tombstone.version.time);
+  const bool forever = keeps_tombstones_ == 0;
+  if (!forever && age >= keeps_tombstones_) return;
+  const std::string must =
+      forever ? "forever"
+              : absl::StrCat("for ", keeps_tombstones_ / kMillisecond, " ms");
   log_->Add(removal.node, "store",
             absl::StrCat("forgot the deletion of \"", removal.key, "\" after ",
-                         age / kMillisecond, " ms, and must keep it for ",
-                         keeps_tombstones_ / kMillisecond,
-                         " ms: an older copy may bring the value back"));
+                         age / kMillisecond, " ms, and must keep it ", must,
+                         ": an older copy may bring the value back"));
 }
 
 void OverlapOracle::Forget(NodeId node) {

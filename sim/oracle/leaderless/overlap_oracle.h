@@ -20,6 +20,7 @@
 #define WR_SIM_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,7 +47,7 @@ class OverlapOracle final : public Oracle {
   };
 
   // `mirror` gives the owners of a key. A node keeps a tombstone for
-  // `keeps_tombstones` after the deletion, by its own clock; 0: no guarantee.
+  // `keeps_tombstones` after the deletion, by its own clock; 0: forever.
   // Pointers must outlive the oracle.
   OverlapOracle(const CopyPromises& promises, Nanos keeps_tombstones,
                 StoreMirror* mirror, const World* world, FindingLog* log)
@@ -71,6 +72,7 @@ class OverlapOracle final : public Oracle {
     if (damaged_.erase(node) > 0) Forget(node);
   }
   void OnSilentLoss(NodeId node) override { Forget(node); }
+  void OnClockStep(NodeId node) override { NoteClock(node); }
 
   // Call these after the load, once for each answer. JudgeRead returns true if
   // the check was strict enough to catch a read that misses an acknowledged
@@ -100,6 +102,8 @@ class OverlapOracle final : public Oracle {
   };
 
   Copies& Of(Slice key);
+  // Returns the latest time that the wall clock of the node has ever shown.
+  Nanos NoteClock(NodeId node);
   void CheckAge(const replica::StoreChanged& removal, const Copy& tombstone);
   void Forget(NodeId node);
   void Note(Copies* copies) const;
@@ -117,7 +121,8 @@ class OverlapOracle final : public Oracle {
   const World* const world_;
   FindingLog* const log_;
   StringMap<Copies> keys_;
-  std::set<NodeId> damaged_;  // nodes damaged since their last boot
+  std::set<NodeId> damaged_;        // nodes damaged since their last boot
+  std::map<NodeId, Nanos> latest_;  // see NoteClock
   // The greatest version that each write got. Never iterated.
   absl::flat_hash_map<OpId, Version> versions_;
 };

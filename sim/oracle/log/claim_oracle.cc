@@ -8,17 +8,24 @@ namespace wringer::sim {
 
 using wire::WriteLevelKind;
 
-std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level) const {
-  switch (level.kind) {
-    case WriteLevelKind::kCopies:
-      return level.copies;
-    case WriteLevelKind::kQuorum:
-      return levels_.quorum;
-    case WriteLevelKind::kAll:
-      return levels_.all;
-    default:
-      return 0;
+std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level,
+                                 Term term) const {
+  if (level.kind == WriteLevelKind::kCopies) return level.copies;
+  if (level.kind != WriteLevelKind::kAll) return 0;
+  // The primary may have counted in any epoch since it appended the entry.
+  std::size_t all = levels_.all;
+  for (auto it = in_sync_.lower_bound(term); it != in_sync_.end(); ++it) {
+    all = std::min(all, it->second);
   }
+  return all;
+}
+
+// A config service that has lost data may use the number of an epoch again.
+void ClaimOracle::OnView(const replica::ViewInstalled& installed) {
+  const std::size_t size = installed.view->in_sync.size();
+  const Term epoch(installed.view->epoch.value());
+  std::size_t& least = in_sync_.try_emplace(epoch, size).first->second;
+  least = std::min(least, size);
 }
 
 void ClaimOracle::OnAppended(const replica::EntriesAppended& appended) {
@@ -29,8 +36,10 @@ void ClaimOracle::OnAppended(const replica::EntriesAppended& appended) {
 }
 
 void ClaimOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  const std::size_t claimed = std::max(
-      Claimed(answer.given), levels_.as_asked ? Claimed(answer.asked) : 0);
+  const Term term = answer.position.term;
+  const std::size_t claimed =
+      std::max(Claimed(answer.given, term),
+               levels_.as_asked ? Claimed(answer.asked, term) : 0);
   if (claimed == 0) return;
   ++checked_;
   if (Copies(answer.position) >= claimed) return;

@@ -5,13 +5,14 @@
 //          level names have held the log durably up to that write
 //
 // A replica counts if it ever held the entry (held_logs.h). A level that names
-// a number of copies is checked against that number. `quorum` is checked only
-// in designs that count copies for each write; with a consensus log it follows
-// from the commit rule. `all` is checked only until the members of the group
-// change. They also change when a replica has lost its disk.
+// a number of copies is checked against that number. `quorum` follows from the
+// commit rule of Raft (majority_oracle.h). With Raft, `all` means all voters,
+// and is checked until the members of the group change. They also change when a
+// replica has lost its disk. With primary-backup, `all` means the in-sync set.
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -23,8 +24,7 @@ namespace wringer::sim {
 class ClaimOracle final : public HeldLogs, public WorldObserver {
  public:
   struct Levels {
-    // The number of copies that these levels mean; 0: do not check the level.
-    std::size_t quorum = 0;
+    // The number of copies that `all` means at first; 0: do not check it.
     std::size_t all = 0;
     // True: also check the level that the client asked for, because this
     // design must not answer with a lower one.
@@ -35,6 +35,7 @@ class ClaimOracle final : public HeldLogs, public WorldObserver {
       : HeldLogs(std::move(replicas), probe), levels_(levels), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
+  void OnView(const replica::ViewInstalled& installed) override;
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void AfterEvent(const EventRecord&) override {
     if (!doubtful_.empty()) CheckDoubtful();
@@ -48,9 +49,10 @@ class ClaimOracle final : public HeldLogs, public WorldObserver {
   };
 
   void CheckDoubtful();
-  std::size_t Claimed(const wire::WriteLevel& level) const;
+  std::size_t Claimed(const wire::WriteLevel& level, Term term) const;
 
   Levels levels_;
+  std::map<Term, std::size_t> in_sync_;  // size of the set, by epoch
   FindingLog* const log_;
   // Claims of the current event for which too few copies are known so far.
   std::vector<Claim> doubtful_;

@@ -20,11 +20,11 @@ namespace wringer::sim {
 // One instance checks the replicas of all groups.
 class DecisionOracle final : public Oracle {
  public:
-  // `final`: an executed entry is never replaced by another one.
-  DecisionOracle(bool final, FindingLog* log) : final_(final), log_(log) {}
+  explicit DecisionOracle(FindingLog* log) : log_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnSilentLoss(NodeId) override { final_ = false; }
+  void OnUnsyncedLoss() override { final_ = false; }
 
   std::uint64_t transactions_checked() const { return decisions_.size(); }
 
@@ -41,7 +41,7 @@ class DecisionOracle final : public Oracle {
   void CheckOnce(const replica::EntryApplied& applied,
                  const wire::CommandView& command);
 
-  bool final_;
+  bool final_ = true;  // an executed entry is never replaced by another one
   FindingLog* const log_;
   // For each transaction, whether it was committed. Never iterated, because the
   // order of a hash table is undefined.

@@ -25,12 +25,11 @@ namespace wringer::sim {
 class LogOracle final : public Oracle {
  public:
   LogOracle(const OraclePromises& promises, FindingLog* log)
-      : holds_(promises.synced && promises.one_leader),
-        witness_(promises.witness),
-        log_(log) {}
+      : holds_(promises.one_leader), witness_(promises.witness), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const DeathNotice& death) override;
+  void OnUnsyncedLoss() override { holds_ = false; }
   void OnGroupRestored() override { seen_.clear(); }
 
  private:
@@ -44,7 +43,7 @@ class LogOracle final : public Oracle {
 
   void Check(NodeId node, const replication::LogEntry& entry, Term before);
 
-  const bool holds_;
+  bool holds_;
   const NodeId witness_;
   FindingLog* const log_;
   // By index, from 1: one item for each term that had an entry there.

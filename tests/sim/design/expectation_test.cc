@@ -46,6 +46,8 @@ TEST(Expectation, APrimaryWithLeaseReadsDependsOnClocks) {
     EXPECT_EQ(ExpectationNames(scenario), design);
     EXPECT_EQ(MayViolate(scenario, {FaultKind::kPause}), kNothing);
     scenario.faults.timeline = {freeze};
+    EXPECT_EQ(MayViolate(scenario, {FaultKind::kPause}), kNothing)
+        << "the freeze has not fired";
     EXPECT_NE(MayViolate(scenario, {FaultKind::kClockFreeze}) & kLin, 0);
   }
 }

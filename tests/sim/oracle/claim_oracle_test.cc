@@ -48,7 +48,7 @@ class ClaimOracleTest : public testing::Test, public FakeProbe {
   World world_;
   FindingLog log_;
   std::map<NodeId, LogIndex> durable_;  // of the replicas that are up
-  ClaimOracle oracle_{{kN1, kN2, kN3}, {.quorum = 2}, this, &log_};
+  ClaimOracle oracle_{{kN1, kN2, kN3}, {.all = 3}, this, &log_};
 };
 
 TEST_F(ClaimOracleTest, AWriteMustReachTheLevelThatItAskedFor) {
@@ -69,17 +69,21 @@ TEST_F(ClaimOracleTest, ANumberOfCopiesIsChecked) {
   Promises(kN1, 5);
   Promises(kN2, 7);
   Answers(5, WriteLevelKind::kCopies, 2);
-  Answers(5, WriteLevelKind::kQuorum);
   EXPECT_EQ(Rule(), "");
   Answers(6, WriteLevelKind::kCopies, 2);
   EXPECT_EQ(Rule(), "claim");
-  EXPECT_EQ(oracle_.checked(), 3u);
+  EXPECT_EQ(oracle_.checked(), 2u);
 }
 
-TEST_F(ClaimOracleTest, TheCopiesOfAQuorumAreChecked) {
+TEST_F(ClaimOracleTest, AllMeansTheReplicasInSync) {
   Promises(kN1, 6);
   Promises(kN2, 5);
-  Answers(6, WriteLevelKind::kQuorum);
+  const replication::ClusterView view{
+      Epoch(2), kN1, {kN1, kN2, kN3}, {kN1, kN2}};
+  oracle_.OnView({.node = kN1, .incarnation = Incarnation(1), .view = &view});
+  Answers(5, WriteLevelKind::kAll);
+  EXPECT_EQ(Rule(), "");
+  Answers(6, WriteLevelKind::kAll);
   EXPECT_EQ(Rule(), "claim");
 }
 

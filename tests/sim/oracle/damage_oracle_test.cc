@@ -49,6 +49,13 @@ TEST_F(DamageOracleTest, AFaultExplainsDamageUntilTheDiskIsWiped) {
   EXPECT_TRUE(IsBug(oracle_));
 }
 
+TEST_F(DamageOracleTest, AFailedWriteExplainsDamageButAFailedReadDoesNot) {
+  oracle_.OnDiskError(kNode, /*read=*/true);
+  EXPECT_TRUE(IsBug(oracle_));
+  oracle_.OnDiskError(kNode, /*read=*/false);
+  EXPECT_FALSE(IsBug(oracle_));
+}
+
 TEST_F(DamageOracleTest, APowerLossExplainsDamageToWhatIsNeverSynced) {
   DamageOracle unsynced({kNode}, false, [](NodeId) { return false; }, &log_);
   EXPECT_TRUE(IsBug(unsynced));

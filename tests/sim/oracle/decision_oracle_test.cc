@@ -60,7 +60,7 @@ class DecisionOracleTest : public testing::Test {
 
   World world_{{.seed = 1}};
   FindingLog log_{&world_};
-  DecisionOracle oracle_{/*final=*/true, &log_};
+  DecisionOracle oracle_{&log_};
   std::uint64_t index_ = 0;
 };
 

@@ -22,7 +22,7 @@ class LeaseOracleTest : public testing::Test, public FakeProbe {
   World world_;
   FindingLog log_;
   mutable std::map<NodeId, Nanos> left_;
-  LeaseOracle oracle_{false, this, &log_};
+  LeaseOracle oracle_{{.drift_bound = 100}, this, &log_};
 };
 
 TEST_F(LeaseOracleTest, OneLeaseAfterAnotherIsFine) {
@@ -44,6 +44,18 @@ TEST_F(LeaseOracleTest, TwoLeasesAtOneInstantAreFound) {
   ASSERT_EQ(log_.total(), 1u);
   EXPECT_EQ(log_.findings()[0].rule, "lease");
   EXPECT_EQ(log_.findings()[0].node, NodeId(2));
+}
+
+TEST_F(LeaseOracleTest, TheCheckEndsWhenAClockExceedsTheDriftBound) {
+  left_ = {{NodeId(1), 5}, {NodeId(2), 5}};
+  Event(1);
+  oracle_.OnClockDrift(-100);
+  Event(2);
+  EXPECT_EQ(log_.total(), 1u);
+  oracle_.OnClockDrift(-101);
+  Event(1);
+  Event(2);
+  EXPECT_EQ(log_.total(), 1u);
 }
 
 TEST_F(LeaseOracleTest, AnAppointmentDuringAnotherLeaseIsFound) {
@@ -69,7 +81,7 @@ TEST_F(LeaseOracleTest, AnAppointmentDuringAnotherLeaseIsFound) {
 
 // In a chain every member holds one.
 TEST_F(LeaseOracleTest, AMemberThatLeavesAChainWithALeaseIsFound) {
-  LeaseOracle chain(true, this, &log_);
+  LeaseOracle chain({.shared_leases = true}, this, &log_);
   for (const std::uint32_t node : {1u, 2u, 3u}) {
     left_[NodeId(node)] = 5;
     EventRecord event;

@@ -97,6 +97,7 @@ TEST_F(LogOracleTest, DesignsWithTwoLeadersInATermAreNotChecked) {
   Append(kN1, 0, 1, {{1, "a"}});
   Append(kN2, 0, 1, {{1, "b"}});
   HoldTo({.synced = false});
+  oracle_->OnUnsyncedLoss();
   Append(kN1, 0, 1, {{1, "a"}});
   Append(kN2, 0, 1, {{1, "b"}});
   EXPECT_EQ(Found(), V{});

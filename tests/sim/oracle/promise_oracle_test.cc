@@ -449,7 +449,7 @@ TEST_F(PromiseOracleTest, PromisesBehindAFailingDiskGetAShadow) {
     EndOfEvent(&oracle);
   }
   EXPECT_EQ(oracle.shadows_checked(), 1u);
-  oracle.OnDiskErrors(kN1);
+  oracle.OnDiskError(kN1, /*read=*/false);
   missing_ = "log entry 3 of 2";
   Promise(&oracle, 1, 3);
   EndOfEvent(&oracle);

@@ -106,8 +106,19 @@ TEST_F(ServingTest, AGroupWithoutALeaderIsAFailure) {
 TEST_F(ServingTest, NodesThatHaltedExcuseTheCluster) {
   AddFault(kFaultAt, kFaultAt + 1000);
   WriteUntil(kFaultAt);
-  result_.halts = {"n1: its disk is damaged"};
+  result_.halted = {{10 * kSecond, 50 * kSecond}};
   EXPECT_EQ(Judged().failing(), nullptr);
+  result_.halted = {{10 * kSecond, 38 * kSecond}};
+  EXPECT_EQ(Judged().failing(), nullptr) << "the repair time has not passed";
+}
+
+TEST_F(ServingTest, AHaltThatEndedLongAgoIsNoExcuse) {
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  for (const Nanos until : {2 * kSecond, 20 * kSecond}) {
+    result_.halted = {{until - kSecond, until}};
+    EXPECT_NE(Judged().failing(), nullptr) << until;
+  }
 }
 
 TEST_F(ServingTest, AFaultUntilTheEndLeavesAWarning) {

@@ -11,10 +11,8 @@ namespace {
 
 class AmnesiaOracleTest : public testing::Test, public FakeProbe {
  protected:
-  explicit AmnesiaOracleTest(bool synced = true)
-      : world_({.seed = 1}),
-        log_(&world_),
-        oracle_({.synced = synced, .applied_is_final = true}, this, &log_) {}
+  AmnesiaOracleTest()
+      : world_({.seed = 1}), log_(&world_), oracle_(this, &log_) {}
 
   replication::ElectionView ElectionOf(NodeId) const override {
     replication::ElectionView election;
@@ -174,16 +172,12 @@ TEST_F(AmnesiaOracleTest, ADamagedDiskIsNotCheckedHere) {
   EXPECT_EQ(found(), 0u);
 }
 
-class UnsyncedAmnesiaOracleTest : public AmnesiaOracleTest {
- protected:
-  UnsyncedAmnesiaOracleTest() : AmnesiaOracleTest(false) {}
-};
-
-TEST_F(UnsyncedAmnesiaOracleTest, WithoutSyncsNothingWasPromised) {
+TEST_F(AmnesiaOracleTest, TheCheckEndsWhenUnsyncedDataIsLost) {
   Appends({At(1, 1)});
   Acknowledges(At(1, 1));
   Commit({At(1, 1)});
   Wipe();
+  oracle_.OnUnsyncedLoss();
   VotesFrom(LogPosition());
   EXPECT_EQ(found(), 0u);
 }

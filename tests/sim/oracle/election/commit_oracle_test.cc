@@ -21,11 +21,11 @@ struct Replica {
 
 class CommitOracleTest : public testing::Test, public FakeProbe {
  protected:
-  explicit CommitOracleTest(bool synced = true)
+  CommitOracleTest()
       : world_({.seed = 1}),
         log_(&world_),
         losses_(this, [](NodeId) {}),
-        oracle_({.synced = synced}, kNodes, this, &losses_, &log_) {
+        oracle_(kNodes, this, &losses_, &log_) {
     for (const NodeId node : kNodes) replicas_[node].status.voters = kNodes;
   }
 
@@ -265,12 +265,8 @@ TEST_F(CommitOracleTest, ACandidateNeedsAMajorityOfItsOwnVoters) {
   EXPECT_EQ(log_.findings()[0].rule, "commit");
 }
 
-class UnsyncedCommitOracleTest : public CommitOracleTest {
- protected:
-  UnsyncedCommitOracleTest() : CommitOracleTest(false) {}
-};
-
-TEST_F(UnsyncedCommitOracleTest, ADesignThatDoesNotSyncPromisesNothing) {
+TEST_F(CommitOracleTest, TheCheckEndsWhenUnsyncedDataIsLost) {
+  oracle_.OnUnsyncedLoss();
   Log(1, {1, 1});
   Commits(1, 2);
   EXPECT_EQ(found(), 0u);

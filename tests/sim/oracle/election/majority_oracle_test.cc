@@ -18,11 +18,11 @@ std::vector<NodeId> Nodes(std::initializer_list<std::uint32_t> numbers) {
 
 class MajorityOracleTest : public testing::Test, public FakeProbe {
  protected:
-  explicit MajorityOracleTest(bool synced = true, NodeId witness = kNoNode)
+  explicit MajorityOracleTest(NodeId witness = kNoNode)
       : world_({.seed = 1}),
         log_(&world_),
-        oracle_({.synced = synced, .witness = witness}, Nodes({1, 2, 3, 4, 5}),
-                this, &log_, &world_) {
+        oracle_({.witness = witness}, Nodes({1, 2, 3, 4, 5}), this, &log_,
+                &world_) {
     Voters({1, 2, 3});
   }
 
@@ -156,12 +156,8 @@ TEST_F(MajorityOracleTest, FollowersAreNotChecked) {
   EXPECT_EQ(found(), 0u);
 }
 
-class UnsyncedMajorityOracleTest : public MajorityOracleTest {
- protected:
-  UnsyncedMajorityOracleTest() : MajorityOracleTest(false) {}
-};
-
-TEST_F(UnsyncedMajorityOracleTest, WithoutSyncsNothingIsHeld) {
+TEST_F(MajorityOracleTest, TheCheckEndsWhenUnsyncedDataIsLost) {
+  oracle_.OnUnsyncedLoss();
   Lead();
   Commit(1);
   EXPECT_EQ(found(), 0u);
@@ -169,7 +165,7 @@ TEST_F(UnsyncedMajorityOracleTest, WithoutSyncsNothingIsHeld) {
 
 class WitnessTest : public MajorityOracleTest {
  protected:
-  WitnessTest() : MajorityOracleTest(true, NodeId(3)) {
+  WitnessTest() : MajorityOracleTest(NodeId(3)) {
     Lead();
     Acknowledges(2, 1);
     Append(1);

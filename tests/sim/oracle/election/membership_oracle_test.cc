@@ -65,7 +65,7 @@ class MembershipOracleTest : public testing::Test, public FakeProbe {
   FindingLog log_;
   replication::LogView held_;
   replication::Status status_;
-  MembershipOracle oracle_{OraclePromises(), all_, this, &log_};
+  MembershipOracle oracle_{all_, this, &log_};
 };
 
 TEST_F(MembershipOracleTest, AChangeIsInForceWhenItIsAppended) {

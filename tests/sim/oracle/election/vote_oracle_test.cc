@@ -57,7 +57,7 @@ class VoteOracleTest : public testing::Test, public FakeProbe {
   std::map<NodeId, replication::Status> nodes_;
   mutable std::map<NodeId, MetaVersion> hard_state_;
   mutable std::map<NodeId, MetaVersion> durable_;
-  VoteOracle oracle_{{}, this, &log_};
+  VoteOracle oracle_{this, &log_};
 };
 
 TEST_F(VoteOracleTest, AMajorityOfDurableVotesIsAnElection) {

@@ -159,10 +159,20 @@ TEST_F(OverlapOracleTest, ATombstoneIsKeptForItsTime) {
     return Version{static_cast<std::uint64_t>(node.Wall() - age), NodeId(1),
                    OpId(7)};
   };
+  const Version young = deletion(9);
   Holds(1, deletion(10), /*tombstone=*/true);
+  oracle_->OnClockStep(NodeId(1));
+  node.StepWall(-5);  // after the node has decided to remove the tombstone
   Removes(1);
   EXPECT_EQ(Rule(), "");
-  Holds(1, deletion(9), /*tombstone=*/true);
+  Holds(1, young, /*tombstone=*/true);
+  Removes(1);
+  EXPECT_EQ(Rule(), "store");
+}
+
+TEST_F(OverlapOracleTest, WithoutAGracePeriodATombstoneIsKeptForever) {
+  NodeRuntime node(&world_, NodeId(1));
+  Holds(1, kOld, /*tombstone=*/true);
   Removes(1);
   EXPECT_EQ(Rule(), "store");
 }
