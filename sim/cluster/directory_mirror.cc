@@ -1,6 +1,7 @@
 #include "sim/cluster/directory_mirror.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "engine/base/check.h"
@@ -10,8 +11,15 @@
 namespace wringer::sim {
 
 void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
-  if (applied.position.index <= at_) return;
-  at_ = applied.position.index;
+  const LogIndex index = applied.position.index;
+  const std::pair entry(applied.position.term, applied.payload_hash);
+  if (index.value() <= executed_.size()) {
+    // A restored group executes other entries in place of those that it lost.
+    if (!restored_ || executed_[index.value() - 1] == entry) return;
+    GoBackBefore(index);
+  }
+  executed_.resize(index.value());
+  executed_.back() = entry;
   // Skip batches that the group did not execute: a retry, a batch whose session
   // had expired, or a batch whose precondition failed.
   const session::Result& result = *applied.result;
@@ -32,11 +40,24 @@ void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
         const auto item = items_.find(key);
         return item == items_.end() ? txn::Version() : item->second;
       },
-      [this](Slice key, const txn::Version& version) {
-        items_[std::string(key)] = version;
+      [this, index](Slice key, const txn::Version& version) {
+        txn::Version& item = items_[std::string(key)];
+        undo_.push_back(
+            {index, std::string(key), std::exchange(item, version)});
       });
   // Fails only if the group has lost entries that it had executed.
-  if (!done.ok() || done->failed) return;
+  if (done.ok() && !done->failed) Publish();
+}
+
+void DirectoryMirror::GoBackBefore(LogIndex index) {
+  for (; !undo_.empty() && undo_.back().index >= index; undo_.pop_back()) {
+    items_[undo_.back().key] = undo_.back().before;
+  }
+  directory_ = shard::Directory(born_);
+  Publish();
+}
+
+void DirectoryMirror::Publish() {
   shard::DirectoryRead read(directory_);
   for (absl::StatusOr<bool> all = false; !*all;) {
     all = read.OnAnswer(Answer(read.request()));

@@ -25,7 +25,7 @@ class DirectoryMirror final : public Oracle {
   using Hook = std::function<void(const shard::Directory&)>;
 
   DirectoryMirror(const World* world, const shard::Table& born)
-      : world_(world), directory_(born), tables_{{0, born}} {}
+      : world_(world), born_(born), directory_(born), tables_{{0, born}} {}
 
   void set_on_change(Hook hook) { on_change_ = std::move(hook); }
   const shard::Directory& directory() const { return directory_; }
@@ -40,8 +40,13 @@ class DirectoryMirror final : public Oracle {
   // Replicas apply the same entry at different times. Only the first report of
   // each entry is used.
   void OnApplied(const replica::EntryApplied& applied) override;
+  void OnGroupRestored() override { restored_ = true; }
 
  private:
+  // Undoes the log entries from `index` on.
+  void GoBackBefore(LogIndex index);
+  // Makes `directory_` equal to `items_`, and reports the change.
+  void Publish();
   void NoteMembers();
   // Converts world time `at` to scenario time. Returns 0 if `at` is before the
   // start of the scenario.
@@ -52,12 +57,21 @@ class DirectoryMirror final : public Oracle {
 
   const World* const world_;
   Hook on_change_;
+  const shard::Table born_;
   shard::Directory directory_;
   // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
-  LogIndex at_;
+  // Term and payload hash of each executed entry, from index 1 on.
+  std::vector<std::pair<Term, std::uint64_t>> executed_;
   StringMap<txn::Version> items_;
+  struct Undo {
+    LogIndex index;
+    std::string key;
+    txn::Version before;
+  };
+  std::vector<Undo> undo_;  // for each change of `items_`
+  bool restored_ = false;   // the group continues from old copies of its disks
 };
 
 }  // namespace wringer::sim

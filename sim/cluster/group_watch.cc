@@ -33,6 +33,7 @@ void GroupWatch::OnDeath(DeathNotice death) {
 void GroupWatch::NoteState(const replica::ReplicaView& view) {
   if (view.replication == nullptr) return;
   longest_[view.id] = std::max(longest_[view.id], view.durable.log);
+  executed_[view.id] = view.applied;
   if (!view.replication->forgot) replaced_.erase(view.id);
 }
 
@@ -40,11 +41,21 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
                                 const std::vector<NodeId>& members) {
   replaced_[node] = old_copy;
   bool has_copy = false;
+  std::size_t count = 0;
+  LogPosition executed;  // by a member whose disk was replaced
+  LogPosition kept;      // by the others
   for (const NodeId member : members) {
-    if (!replaced_.contains(member)) return false;
+    if (!replaced_.contains(member)) {
+      kept = std::max(kept, longest_[member]);
+      continue;
+    }
+    ++count;
     has_copy |= replaced_[member];
+    executed = std::max(executed, executed_[member]);
   }
-  if (!has_copy) return false;
+  const bool lost = count == members.size() ||
+                    (2 * count > members.size() && kept < executed);
+  if (!has_copy || !lost) return false;
   leader_term_ = Term();
   for (Oracle* oracle : observers_) {
     for (const NodeId member : members) {

@@ -67,7 +67,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   LogPosition LongestLog(NodeId node) { return longest_[node]; }
   // The disk of `node` was wiped, or replaced by an old copy. Returns true if
   // the group can continue only from old copies: the disks of all `members`
-  // were replaced, and none of them has caught up since.
+  // were replaced and have not caught up since, or those of a majority were and
+  // the others lack executed entries.
   bool OnDiskReplaced(NodeId node, bool old_copy,
                       const std::vector<NodeId>& members);
 
@@ -111,6 +112,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   // true for an old copy, and false for an empty disk.
   std::map<NodeId, bool> replaced_;
   ByNode<LogPosition> longest_;
+  ByNode<LogPosition> executed_;  // when NoteState last saw the node
   ByNode<std::uint8_t> served_;
   NodeId leader_;
   NodeId former_leader_;

@@ -40,7 +40,7 @@ OwnerOracle::OwnerOracle(const shard::Table& table, FindingLog* log)
 
 void OwnerOracle::OnOwnership(const replica::OwnershipChanged& change) {
   Group& group = groups_[change.group];
-  if (change.position.index <= group.at) return;
+  if (!holds_ || change.position.index <= group.at) return;
   group.at = change.position.index;
   group.owned = *change.owned;
   ++checked_;
@@ -71,7 +71,7 @@ void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
 
 void OwnerOracle::OnServed(const KeysServed& served) {
   const auto group = groups_.find(served.group);
-  if (group == groups_.end()) return;
+  if (!holds_ || group == groups_.end()) return;
   const auto after = group->second.history.upper_bound(served.at);
   if (std::prev(after)->second.Owns(served.keys, served.routed)) return;
   log_->Add(
@@ -121,6 +121,7 @@ void OwnerOracle::OnRest() {
 }
 
 void OwnerOracle::CheckRow(const shard::Row& row) {
+  if (!holds_) return;
   const auto group = groups_.find(row.group);
   if (group != groups_.end() && group->second.owned.Owns(row.keys, row.since)) {
     return;

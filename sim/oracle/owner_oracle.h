@@ -35,6 +35,9 @@ class OwnerOracle final : public Oracle {
   void OnRest();
 
   void OnServed(const KeysServed& served) override;
+  // A group that continues from old copies may own a range again that it had
+  // given away. So all checks end.
+  void OnGroupRestored() override { holds_ = false; }
 
  private:
   struct Group {
@@ -48,6 +51,7 @@ class OwnerOracle final : public Oracle {
   void CheckAgainst(NodeId node, GroupId group, const Group& changed);
 
   FindingLog* const log_;
+  bool holds_ = true;
   shard::Table table_;  // the directory's table
   std::map<GroupId, Group> groups_;
   std::map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 
 namespace wringer::sim {
@@ -105,6 +106,15 @@ Coverage CoverageOf(const History& history, bool judged) {
       std::count_if(history.ops().begin(), history.ops().end(), Promises));
   if (judged) coverage.judged = coverage.answers;
   return coverage;
+}
+
+bool ForksExplain(const RunResult& result) {
+  const auto restored = [](const LedgerEntry& entry) {
+    return entry.fault.kind == FaultKind::kOldDisk &&
+           entry.effect.silent_losses > 0;
+  };
+  return result.forks &&
+         absl::c_count_if(result.ledger.entries(), restored) < 2;
 }
 
 History WithoutExcused(std::int64_t from_ns, const RunResult& result,

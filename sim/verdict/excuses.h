@@ -35,10 +35,14 @@ struct Coverage {
 // Counts all answers of the run. If `judged`, they all count as judged.
 Coverage CoverageOf(const reports::History& history, bool judged);
 
+// True if the forks of the logs tell which answers are excused. They do not
+// after two restores, because the second may bring back what the first removed.
+bool ForksExplain(const RunResult& result);
+
 // Returns the history without the excused answers: an excused write gets an
 // unknown outcome, and an excused read counts as failed. `*coverage` counts the
 // remaining answers. `from_ns` is the time of the first fault that can excuse
-// an answer. REQUIRES: result.forks is set.
+// an answer. REQUIRES: ForksExplain(result).
 reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
                                 Coverage* coverage);
 

@@ -272,8 +272,8 @@ class Judgement {
     Coverage coverage = CoverageOf(result_.history, !by_design);
     if (verdict_.excused_from && coverage.judged > 0) {
       const Nanos from = *verdict_.excused_from;
-      JudgeRest(result_.forks ? WithoutExcused(from, result_, &coverage)
-                              : Before(from, result_, &coverage),
+      JudgeRest(ForksExplain(result_) ? WithoutExcused(from, result_, &coverage)
+                                      : Before(from, result_, &coverage),
                 always);
     }
     if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
@@ -294,7 +294,8 @@ class Judgement {
     options.checks = {Check::kLinearizable, Check::kLostAcks,
                       Check::kAtMostOnce};
     std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
-    if (result_.forks) AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
+    if (ForksExplain(result_))
+      AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
     KeepViolated(std::move(checks));
   }
 

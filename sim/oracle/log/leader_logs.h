@@ -33,6 +33,9 @@ class LeaderLogs final : public Oracle {
   void OnDeath(const DeathNotice& death) override {
     if (death.disk_wiped) logs_[death.node].entries.Restart({});
   }
+  // The group may begin its last terms again, with shorter logs.
+  void OnGroupRestored() override { terms_.clear(); }
+  void OnSilentLoss(NodeId node) override { logs_[node].newest = Term(); }
 
   // Whether the entry was in the log of the leader of `term` when that term
   // began. False if the term is not known.
