@@ -570,7 +570,10 @@ void Runner::AskQuery() {
 
 void Runner::LastLook() {
   if (scenario_.workload.ttl > 0 && result_.converged_after) {
-    RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
+    const Nanos end = world_.now() + ExpiryTimeOf(scenario_, world_.now());
+    RunTo(NotBeyondUntil(end));
+    if (!over() && NotBeyondUntil(end) < end) result_.end = RunEnd::kStopped;
+    if (over()) return;
   }
   result_.refusing = core_->Refusing();
   const std::vector<const SimNode*> core = core_->Core();

@@ -123,6 +123,7 @@ Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
                   .returned = counts.ok + counts.failed + counts.unknown,
                   .open = cluster.recorder().open(),
                   .at = cluster.now()};
+  backlog.finishing = backlog.open == 0 && !cluster.ClientsIdle();
   for (const SimNode* node : core.Core()) {
     backlog.disk_time += node->disk().device().queue_time().Until(backlog.at);
   }
@@ -140,7 +141,7 @@ bool DisksWereBusy(const Backlog& before, const Backlog& now) {
 bool MadeProgress(const Backlog& before, const Backlog& now) {
   // Uses !=, because `executed` shrinks when a node deletes a replica.
   return now.executed != before.executed || now.repaired > before.repaired ||
-         DisksWereBusy(before, now) || IsBusy(before, now);
+         now.finishing || DisksWereBusy(before, now) || IsBusy(before, now);
 }
 
 bool IsBusy(const Backlog& before, const Backlog& now) {
@@ -177,6 +178,9 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
   }
   if (backlog.open > 0) {
     add(absl::StrCat(Counted(backlog.open, "operation"), " without an answer"));
+  }
+  if (backlog.finishing) {
+    add("a client still finishes a transaction or an index");
   }
   if (backlog.waiting > kLongQueue) {
     add(absl::StrCat(backlog.waiting, " messages wait for busy nodes"));

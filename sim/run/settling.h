@@ -34,6 +34,9 @@ struct Backlog {
   std::uint64_t returned = 0;  // operations with an answer
   std::uint64_t waiting = 0;   // messages that wait for a busy node
   std::uint64_t open = 0;      // operations without an answer
+  // All operations have an answer, but a client still ends a transaction or
+  // creates an index. It may pause for seconds between its attempts.
+  bool finishing = false;
   Nanos at = 0;
   Nanos disk_time = 0;  // time that requests spent in all disk queues
 };

@@ -101,6 +101,11 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.ttl", "only values of `multi` expire",
                        "set mix.multi");
   }
+  if (w.ttl > 300 * kSecond) {
+    diagnostics->Warning("workload.ttl",
+                         "the run waits this long for the last value to expire",
+                         "choose a time below run.length");
+  }
   if (w.ttl % kMillisecond != 0) {
     diagnostics->Error("workload.ttl", "a time to live counts milliseconds",
                        "write a whole number of them");
