@@ -81,8 +81,9 @@ std::vector<GroupId> ShardedClient::Groups() const {
 
 namespace {
 
-// A session read of many keys must not use a replica that has missed the move
-// of any of them. So it gets the epoch of the group's newest shard.
+// A read of many keys at level `session` must not use a replica that has missed
+// the move of any of them. So this raises `since` to the epoch in which the
+// group got its newest shard.
 void CoverAllShards(const shard::Table& table, GroupId group,
                     Operation* operation) {
   if (!wire::IsRead(operation->kind) ||
@@ -167,8 +168,9 @@ void ShardedClient::OnTimer(std::uint64_t cookie) {
 void ShardedClient::SendRefused() {
   const Nanos now = env_->clock->Monotonic();
   for (Completion& refused : std::exchange(refused_, {})) {
-    const bool may_be_divided = refused.operation.several_keys &&
-                                refused.operation.epoch < Table().epoch();
+    // The epoch of the table does not show whether the keys are still in one
+    // group, because two moves may end in any order.
+    const bool may_be_divided = refused.operation.several_keys;
     if (may_be_divided || now + PauseForMove(refused.attempts) >=
                               refused.called + options_.client.deadline) {
       refused.returned = now;

@@ -223,10 +223,9 @@ void SpreadClient::OnCompleted(Completion& completion) {
   Operation& operation = completion.operation;
   const bool moved = completion.fate == Fate::kFailed &&
                      completion.reason == wire::Outcome::kWrongShard &&
-                     operation.several_keys &&
-                     operation.epoch < Table().epoch();
-  if (moved &&
-      completion.returned < completion.called + options_.client.deadline) {
+                     operation.several_keys;
+  if (moved && completion.returned + PauseForMove(completion.attempts) <
+                   completion.called + options_.client.deadline) {
     operation.called = completion.called;
     operation.refused_attempts = completion.attempts;
     return Submit(std::move(operation));
