@@ -415,7 +415,6 @@ class Quorum final : public Design {
     s->workload.mix.scan = 0;
     s->workload.mix.transfer = 0;
     s->workload.mix.multi = 0;
-    s->workload.ttl = 0;
     s->workload.mix.pair = 0;
     s->workload.mix.lock = 0;
     s->workload.records = false;

@@ -359,13 +359,14 @@ void DrawLateCopies(Draw draw, Scenario* s) {
 
 void DrawLateParts(Draw draw, Scenario* s) {
   const bool on = draw.Percent(25);
-  FaultSpec parts =
-      Fault("parts", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &parts);
-  parts.link.from = {Target::Of(Role::kClients)};
-  parts.link.to = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
   // Groups end an unfinished transaction after about a second, so delay longer.
   const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
+  // A transaction reads first. The fault must outlast that delayed read.
+  FaultSpec parts = Fault("parts", FaultKind::kLink,
+                          delay + draw.Between(400, 2000) * kMillisecond);
+  StrikesAt(draw.Moment(s->run.length / 3), &parts);
+  parts.link.from = {Target::Of(Role::kClients)};
+  parts.link.to = {Target::Of(Role::kLeader)};
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
   if (!on || s->cluster.groups < 2 || s->workload.mix.transfer == 0) return;
   s->workload.timeout = 4 * kSecond;

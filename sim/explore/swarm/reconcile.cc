@@ -45,7 +45,6 @@ void FitClients(Scenario* s) {
     workload.mix.merge = 0;
     workload.mix.transfer = 0;
     workload.mix.multi = 0;
-    workload.ttl = 0;
     workload.mix.pair = 0;
     workload.mix.lock = 0;
     workload.records = false;
@@ -112,6 +111,9 @@ void Reconcile(const SwarmOptions& options, Scenario* scenario) {
   FitGroups(scenario);
   FitLevels(scenario);
   FitClients(scenario);
+  if (scenario->workload.mix.multi == 0 && scenario->workload.script.empty()) {
+    scenario->workload.ttl = 0;
+  }
   FitSessions(scenario);
   if (!CanLoseNodes(*scenario)) scenario->run.core = CoreRule::kAll;
   ReconcileFaults(options, scenario);
