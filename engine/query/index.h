@@ -80,7 +80,7 @@ struct IndexAnswer {
     kTooMany = 3,  // kCreate: the limit kMostIndexes is reached
   };
   Status status = Status::kDone;
-  std::vector<Index> indexes{};  // all of the group, after the command
+  std::vector<Index> indexes{};  // the group's indexes after the command
   bool operator==(const IndexAnswer&) const = default;
 };
 

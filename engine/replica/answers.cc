@@ -117,8 +117,9 @@ ClientReply Answers::ReplyFromSession(const ReplyAfterApply& waiter,
     if (seen.result->position.index <= waiter.at.index) {
       return ReplyOf(*seen.result, waiter.delivered);
     }
-    // This entry was refused, and a later attempt took effect. The entry of
-    // that attempt may have fewer copies than `waiter.delivered` says.
+    // This entry was refused, and a retry took effect in a later entry. That
+    // entry may not have reached the write level `waiter.delivered` yet, so the
+    // reply must not report success.
     reply.outcome = Outcome::kUnknown;
     return reply;
   }

@@ -68,7 +68,8 @@ class Answers {
                   std::vector<replication::Reply>* replies);
   // Builds the reply for a waiter that was added after its index was executed.
   // The client has not acknowledged the result, so it is still in the session
-  // table, unless the session was evicted. `term_at` is the term of the log
+  // table, unless the session was evicted or has too many later results; the
+  // reply is then kUnknown. `term_at` is the term of the log
   // entry at that index; 0 if the log no longer has it.
   wire::ClientReply ReplyFromSession(const replication::ReplyAfterApply& waiter,
                                      Term term_at,

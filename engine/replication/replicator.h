@@ -216,7 +216,8 @@ struct SnapshotInstalled {
 // The engine has made a checkpoint, so the log may drop entries up to here.
 struct Checkpointed {
   LogPosition upto;
-  // The disk is nearly full, so the model must not keep entries up to here.
+  // Not 0 only if the disk is nearly full. The model must then drop the entries
+  // up to here, even those that it would keep for lagging replicas.
   LogIndex at_least{};
 };
 
@@ -379,8 +380,9 @@ struct ConfigPropose {
 // The outputs of one step. The driver carries out the fields from top to
 // bottom and then clears the Ready. A model only appends.
 struct Ready {
-  // 1. To be written to disk, in this order. Truncating before the base of the
-  // log makes it empty, with base 0.
+  // 1. To be written to disk, in this order. The base of the log is the
+  // position before its first entry. Truncating before the base makes the log
+  // empty, with base 0.
   std::optional<LogIndex> truncate_after;
   std::vector<LogEntry> append;
   std::optional<Meta> meta;

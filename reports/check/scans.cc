@@ -181,7 +181,8 @@ class ScanChecker {
   }
 
   // True if each requested key is in exactly one part; else adds a finding.
-  // With hash placement, the parts list only keys that clients have used.
+  // Skips keys that no client has used yet, because with hash placement the
+  // parts do not list them.
   bool PartsCover(const Scan& scan) {
     absl::flat_hash_map<KeyId, int> reads;
     for (const ScanPart& part : scan.parts) {
@@ -231,9 +232,10 @@ class ScanChecker {
              "Rule broken: a count includes each matching key once.");
   }
 
-  // True if the key may have been counted (or not counted) after entry `at`. A
-  // lagging replica may have owned the key in an earlier epoch than `since`:
-  // see FitsBeforeMove. That epoch has writes, or follows one that has writes.
+  // True if the state after entry `at` can explain that the key was counted (or
+  // was not, if `counted` is false). Unless `fresh`, also tries the epochs
+  // before `since` (see FitsBeforeMove). `epochs_` has only epochs with writes,
+  // so the epoch after each of them is tried too.
   bool MayBe(bool counted, const Scan& scan, KeyId key, std::uint64_t since,
              std::uint64_t at, bool fresh) const {
     const auto fits = [&](std::uint64_t epoch) {
@@ -287,9 +289,10 @@ class ScanChecker {
     return fits;
   }
 
-  // Finds the entries after which the key had a version for whose write `seen`
-  // is true. If `fresh`, skips a version if a newer write was answered before
-  // the scan began.
+  // Finds the log entries after which the key had a version that fits the
+  // scan's answer. `seen(write)` tells whether the version of `write` fits. If
+  // `fresh`, skips a version if a newer write was answered before the scan
+  // began.
   Fit FitOf(const Scan& scan, KeyId key, std::uint64_t since, bool fresh,
             absl::FunctionRef<bool(OpIndex)> seen) const {
     const KeyFacts& facts = facts_[key];

@@ -6,9 +6,9 @@
 //                        that the writer had read before
 // Versions are ordered by version_order.h; a read is reported only if the order
 // is certain. A session whose operations overlap is checked for the first two
-// guarantees only. So are scans, key by key. A missing row does not say which
-// version the scan saw, so later reads are not compared with it. Counts are not
-// checked.
+// guarantees only. Scans are checked for the same two, key by key. If a scan
+// has no row for a key, the version that it saw is unknown, so later reads are
+// not compared with it. Scans that only count keys are not checked.
 #ifndef WR_REPORTS_CHECK_SESSIONS_H_
 #define WR_REPORTS_CHECK_SESSIONS_H_
 

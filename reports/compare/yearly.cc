@@ -47,7 +47,7 @@ std::string TimeOf(double seconds) {
   return absl::StrFormat("%.1f h", seconds / 3'600);
 }
 
-// Prints enough digits to show two after the leading nines, as in 99.9994.
+// Prints enough digits to show two after the leading nines, as in 99.99942.
 std::string ShareText(double outage_seconds) {
   const double lost = 100 * outage_seconds / kSeconds;
   int digits = 1;
@@ -111,7 +111,8 @@ Year YearOf(const FailureRates& rates, const OneFailure& one) {
   const double sets_of_disks =
       std::min(Combinations(one.nodes, one.copies),
                one.groups * Combinations(size, one.copies));
-  // One disk fails, and then the other copies before the first is rebuilt.
+  // Data is lost if one disk fails, and the disks with all other copies fail
+  // before the first one is rebuilt.
   year.disk_losses =
       one.copies * sets_of_disks * rates.disks *
       Power(rates.disks * rates.rebuild_hours / kHours, one.copies - 1);

@@ -377,8 +377,8 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
   return text;
 }
 
-// One spelling for a big integer with or without N, and for 1.5, 1.50 and
-// 15e-1.
+// Normalizes a number, so that equal numbers have equal texts: removes the
+// suffix N of a big integer, and turns 1.50 and 15e-1 into 1.5.
 std::string NumberText(Slice text) {
   text = absl::StripSuffix(absl::StripPrefix(text, "+"), "N");
   double number = 0;

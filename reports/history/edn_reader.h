@@ -2,11 +2,11 @@
 //
 // Understands nil, booleans, numbers, strings, characters, keywords, symbols,
 // lists, vectors, maps, sets, `;` comments and `#_` discards. A tag such as
-// #inst or #jepsen.history.Op is dropped and its form kept. Clojure also prints
-// hex numbers (in #object[...]) and regular expressions, which are read as
-// strings. JSON is read into the same tree: null is nil, the names of an object
-// are keywords. Never crashes on any bytes, and memory is bounded: an event has
-// at most a million values.
+// #inst or #jepsen.history.Op is dropped, and the value after it is kept. Hex
+// numbers (Clojure prints them in #object[...]) are read as integers, and
+// regular expressions as strings. JSON is read into the same tree: null is nil,
+// the names of an object are keywords. Never crashes on any bytes, and memory
+// is bounded: an event has at most a million values.
 #ifndef WR_REPORTS_HISTORY_EDN_READER_H_
 #define WR_REPORTS_HISTORY_EDN_READER_H_
 

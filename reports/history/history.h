@@ -225,7 +225,7 @@ struct Scan {
   std::int64_t return_ns = kNeverNs;
   std::vector<ScanPart> parts{};
   std::vector<ScanRow> rows{};           // in the order of the answer
-  std::uint64_t other_rows = 0;          // rows that are left out of `rows`
+  std::uint64_t other_rows = 0;          // omitted rows: keys of transactions
   std::optional<ScanRequest> request{};  // not set in files of earlier builds
   NameId color = 0;         // only records of this color match; 0: all values
   bool has_cursor = false;  // the answer says that there are more rows

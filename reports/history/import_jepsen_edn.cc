@@ -181,7 +181,8 @@ class EdnImporter {
     } else if (type == EventType::kOk && op->kind == ForeignKind::kWrite &&
                call->value == kNilValue &&
                options_.model == ForeignModel::kCasRegister) {
-      // The client may choose the value after the call, as Knossos allows.
+      // Knossos allows a write to be called with nil and to name its value only
+      // in the answer. `true` and `:ok` are a status, not a value.
       const bool named = Arguments(event, false, op, &known).empty();
       const Slice text = history_.values.Text(op->value);
       const bool status = text == "true" || text == ":ok";

@@ -75,7 +75,8 @@ class Service {
   // kNeverNs: then the load ends with the last call or answer.
   Service(std::vector<ClientCall> calls, const LoadSpan& load);
 
-  // For a service of writes: adds the outages of `reads` that it missed.
+  // Call this on the writes of a group. Adds the outages of the group's `reads`
+  // in which no write succeeded.
   void AddOutagesOf(const Service& reads);
 
   // The intervals longer than patience() in which clients waited or were

@@ -73,7 +73,7 @@ class CollectionChecker {
                                   " is not an operation of this model"));
   }
 
-  // nil counts as empty.
+  // Returns an error unless the value is a set, a sequence or nil (empty).
   static absl::Status NeedElements(const ForeignCall& call) {
     const Edn& value = call.value;
     if (value.IsNil() || value.IsSequence() || value.type == Edn::Type::kSet) {

@@ -16,8 +16,9 @@ bool IsPair(const Edn* value) {
   return value != nullptr && value->IsSequence() && value->items.size() == 2;
 }
 
-// True if the values are [key value]. An element may be a pair too, so only the
-// call of an operation without an argument shows it.
+// True if the file writes each :value as [key value]. An argument may be a pair
+// itself, so this looks at the first call that takes no argument: its :value
+// must be [key nil].
 bool HasTuples(Slice text, EdnDialect dialect) {
   EdnStream events(text, dialect);
   for (Edn event; events.Next(&event);) {

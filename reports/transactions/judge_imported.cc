@@ -538,7 +538,8 @@ class ForeignTxnChecker {
 
   // Two transactions both wrote two keys, and a third read one key from each.
   // The graph has no cycle for this, because the order of the writers is not
-  // known. Compares only reads that are close; the search finds the others.
+  // known. Compares a read only with the next kFewEdges reads of the same
+  // transaction; SearchOrders finds the other cases.
   void FindFracturedRead(const absl::flat_hash_set<std::uint64_t>& written) {
     for (std::size_t i = 0; i < reads_.size(); ++i) {
       const Read& one = reads_[i];
@@ -675,7 +676,8 @@ class ForeignTxnChecker {
         continue;
       }
       unproven_.push_back(level);
-      // Without predicates, these two levels forbid the same anomalies.
+      // These two levels differ only for reads by a condition (predicate
+      // reads), and the history has none.
       if (level == TxnLevel::kSerializable) {
         unproven_.push_back(TxnLevel::kRepeatableRead);
       }

@@ -92,19 +92,21 @@ class Search {
   };
   struct Write {
     std::uint32_t key = 0;
-    // Its own version. While the transaction is placed: the replaced version.
+    // The version that this write creates. While the transaction is in the
+    // order, this holds the version that the write replaced (see Toggle).
     std::uint32_t version = 0;
   };
   struct Node {
     std::vector<std::uint32_t> earlier{};  // they come before it in every order
     std::vector<std::uint32_t> reads{};    // indexes in `versions_`
     std::vector<Write> writes{};
-    std::vector<std::uint32_t> dead_ends{};  // those that it is a cause of
+    std::vector<std::uint32_t> dead_ends{};  // dead ends with it as a cause
     std::uint32_t rank = 0;                  // index in `by_return_`
     bool placed = false;
     bool on_path = false;
   };
-  // An order cannot be completed if it has all `causes` and none of `blocked`.
+  // Transactions that wait for each other. A partial order cannot be completed
+  // if it contains all of `causes` and none of `blocked`.
   struct DeadEnd {
     std::vector<std::uint32_t> causes{};
     std::vector<std::uint32_t> blocked{};
@@ -196,7 +198,8 @@ class Search {
     return std::nullopt;
   }
 
-  // The transactions of `end`, and of the dead ends that they wait because of.
+  // Returns the transactions of `end`, and those of the earlier dead ends that
+  // block them.
   std::vector<std::uint32_t> Involved(const DeadEnd& end) {
     std::vector<std::uint32_t> txns = end.stuck;
     for (const std::uint32_t txn : end.blocked) {
@@ -207,7 +210,8 @@ class Search {
     return txns;
   }
 
-  // Takes transactions back until one cause of `end` is gone.
+  // Removes transactions from the end of the order until it has removed a cause
+  // of `end`. Remembers `end`, so that the search avoids it from now on.
   void GoBack(DeadEnd end) {
     while (!path_.empty()) Pop();
     for (bool gone = false; !gone; order_.pop_back()) {
@@ -258,7 +262,8 @@ class Search {
 
 // Splits transaction i into its reads (2 * i) and its writes (2 * i + 1). Two
 // writers of a key must not overlap, so each key gets a second register as a
-// lock: the first half writes it, and the second half must still read that.
+// lock. The first half writes the lock, and the second half must read the same
+// version of it. So no other writer of the key can come between them.
 std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
                                 std::uint32_t keys) {
   std::vector<RegisterTxn> halves;
@@ -281,9 +286,10 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
   return halves;
 }
 
-// Most databases commit writes in real time, even if their reads are stale.
-// Such an order is much easier to find, so the first searches try only these.
-// They allow more and more slack, in lines, because clocks of clients differ.
+// Most databases commit writes in real-time order, even if their reads are
+// stale. Such an order is much easier to find, so the first searches try only
+// such orders. The clocks of clients differ, so each further search treats the
+// calls as if they were `slack` more lines earlier in the file.
 SerialOrder SearchNearTimeFirst(std::vector<RegisterTxn> txns, std::size_t keys,
                                 TxnLevel level, std::uint64_t budget) {
   for (RegisterTxn& txn : txns) {

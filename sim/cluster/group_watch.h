@@ -66,9 +66,10 @@ class GroupWatch final : public replica::ReplicaObserver {
   // The greatest end of the node's durable log that NoteState has seen.
   LogPosition LongestLog(NodeId node) { return longest_[node]; }
   // The disk of `node` was wiped, or replaced by an old copy. Returns true if
-  // the group can continue only from old copies: the disks of all `members`
-  // were replaced and have not caught up since, or those of a majority were and
-  // the others lack executed entries.
+  // the group can continue only from old copies. A member counts as replaced
+  // until it has caught up. At least one must have an old copy, and:
+  //   - all `members` are replaced, or
+  //   - a majority is replaced, and the others lack entries that it executed.
   bool OnDiskReplaced(NodeId node, bool old_copy,
                       const std::vector<NodeId>& members);
 

@@ -32,8 +32,8 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 inline bool WantsLeases(const Scenario& s) {
   return s.workload.levels.read.kind == ReadLevelSpec::Kind::kLease;
 }
-// True if reads use leases and no clock drifts by more than `bound`, either
-// from the start or because of a fault of this `kind`.
+// True if reads use leases, the drift of the scenario's clocks is within
+// `bound`, and its faults of this `kind` cannot make a clock exceed `bound`.
 bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind);
 
 // ---- expectations -----------------------------------------------------------

@@ -293,8 +293,9 @@ std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
 // primary must be in sync and have all acknowledged writes.
 std::string WhyNobodyInSync(const Scenario& s, const ClusterState& state) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
-  // The config service notices a log that went back, even if the replica does
-  // not. It appoints such a replica only if the copies are not synced.
+  // The config service notices that a replica's log has become shorter, even if
+  // the replica does not. If the design syncs its copies, the service does not
+  // make such a replica primary.
   const auto forgot = [&](NodeId node, const replication::Status& status) {
     return status.forgot || (CopiesAreSynced(s) && state.LogWentBack(node));
   };

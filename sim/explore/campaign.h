@@ -92,7 +92,8 @@ class Campaign {
   std::uint64_t resumed() const { return resumed_; }  // runs loaded by Resume
   // Damaged lines that Resume skipped.
   std::uint64_t torn() const { return torn_; }
-  // Runs without a record, because their worker was killed from outside twice.
+  // Runs without a record: their worker was killed from outside twice, or
+  // FindLost found them.
   const std::vector<PlannedRun>& lost() const { return lost_; }
 
  private:

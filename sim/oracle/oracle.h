@@ -123,9 +123,9 @@ class Oracle : public replica::ReplicaObserver {
   // While it was down, the node lost synced data, and its disk shows no sign of
   // the loss. Follows a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
-  // All replicas of the group got old copies of their disks at once. No replica
-  // knows the later terms and entries, so the group may use their numbers
-  // again.
+  // The group can continue only from old copies of its disks
+  // (GroupWatch::OnDiskReplaced). It has lost its latest terms and entries, so
+  // it may use their numbers again.
   virtual void OnGroupRestored() {}
   // The scrub of the replica has read bytes that a fault had damaged.
   virtual void OnDamageScrubbed(NodeId) {}

@@ -54,8 +54,9 @@ void FinalLook::StartDumps() {
 }
 
 // A group may still store keys of a range that has moved to another group. The
-// dump omits them, because no client can read them. It also omits counters and
-// sets of merged values, and keys of transactions that the history lacks.
+// dump omits them, because no client can read them. It also omits keys with a
+// '/' (IsTxnKey) that no transaction in the history uses, such as the counters
+// and sets of `merge` operations.
 void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
   ++state_->dumps_open;
   // An engine that detects damage reports an error instead of returning the

@@ -106,7 +106,8 @@ Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
 }
 
 Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed) {
-  // The leader looks at its clock, and repeats a deletion, once a second.
+  // The leader may need one second to notice that a value has expired, and
+  // another one to retry the deletion.
   const Nanos wait =
       scenario.workload.ttl + 2 * kSecond + RepairTimeOf(scenario);
   return wait + WallClockSpread(scenario, elapsed + wait);
@@ -180,7 +181,7 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
     add(absl::StrCat(Counted(backlog.open, "operation"), " without an answer"));
   }
   if (backlog.finishing) {
-    add("a client still finishes a transaction or an index");
+    add("a client still ends a transaction or creates an index");
   }
   if (backlog.waiting > kLongQueue) {
     add(absl::StrCat(backlog.waiting, " messages wait for busy nodes"));

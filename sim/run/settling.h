@@ -18,8 +18,8 @@ namespace wringer::sim {
 // attempt of a client.
 Nanos RepairTimeOf(const Scenario& scenario);
 
-// The most by which two wall clocks differ without faults, `elapsed` after the
-// world began.
+// Returns the maximum difference between two wall clocks without faults, when
+// the simulation has run for the time `elapsed`.
 Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed);
 // How long a healed cluster may need until all values with a time to live are
 // deleted. `elapsed`: as above.
@@ -54,7 +54,7 @@ bool MadeProgress(const Backlog& before, const Backlog& now);
 bool IsBusy(const Backlog& before, const Backlog& now);
 
 // Describes why the cluster has not settled, for example "replicas differ: n1
-// executed 154 entries, n3 120; 2 operations wait for an answer".
+// executed 154 entries, n3 120; 2 operations without an answer".
 std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster);
 
 }  // namespace wringer::sim

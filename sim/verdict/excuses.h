@@ -35,8 +35,9 @@ struct Coverage {
 // Counts all answers of the run. If `judged`, they all count as judged.
 Coverage CoverageOf(const reports::History& history, bool judged);
 
-// True if the forks of the logs tell which answers are excused. They do not
-// after two restores, because the second may bring back what the first removed.
+// True if the entries that the logs lost (RunResult::forks) show which answers
+// are excused. False if a group was restored from old disks twice, because the
+// second restore may bring back what the first removed.
 bool ForksExplain(const RunResult& result);
 
 // Returns the history without the excused answers: an excused write gets an

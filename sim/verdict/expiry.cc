@@ -55,7 +55,7 @@ class ExpiryChecker {
     for (const auto& [key, tag] : run_.txn_versions) CheckAtEnd(key, tag);
     result_.summary = absl::StrCat(
         Counted(result_.coverage, "value"), " expired",
-        timed_ ? "" : "; not checked when, because a fault changed a clock");
+        timed_ ? "" : "; times not checked, because a fault changed a clock");
     if (!result_.holds()) {
       result_.summary = Counted(result_.violations, "value");
     }

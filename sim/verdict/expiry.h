@@ -1,8 +1,8 @@
 // Checks the times to live of the values that transactions wrote
 // (`workload.ttl`).
 //
-// The checker of transactions treats an expired value as the same version as
-// before. So these rules are needed in addition:
+// The checker of transactions does not notice when a value expires, because the
+// version stays the same. So these rules are needed in addition:
 //
 //   early-expiry   a value expired before its time, or without a time to live
 //   revived-value  a value was read again after a read had found it expired

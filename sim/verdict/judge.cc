@@ -82,7 +82,8 @@ std::optional<Nanos> ClocksWrongFrom(const RunResult& result) {
 
 // The maximum staleness of reads; nullopt if none is promised. A bounded read
 // is measured by the clock of the answering node, so the bound allows for
-// drift. Unless the scenario states it, it holds only until ClocksWrongFrom.
+// drift. The bound holds only until a fault stops a clock or changes its rate,
+// unless the scenario sets expect.staleness.
 std::optional<Nanos> StalenessBound(const Scenario& scenario,
                                     std::uint8_t may) {
   constexpr std::int64_t kRates = 1'000;  // ppm
@@ -769,8 +770,8 @@ class Judgement {
     const ExpectSpec& expect = scenario_.expect;
     if (!verdict_.violations.empty() || expect.violation) return;
     if (expect.converges || !expect.marks.empty() || Tested()) return;
-    // A shrunk regression has almost no load. It still tests its own rule, if
-    // that rule does not depend on answers.
+    // A shrunk regression scenario has almost no load. It still tests for its
+    // original violation, if that can be found without answers to clients.
     if (const auto& old = scenario_.regression) {
       const Slice id = old->violation;
       if (IsFoundByOracle(id) || id == "liveness/detector") return;

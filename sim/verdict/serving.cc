@@ -72,8 +72,8 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
                                    const RunResult& result,
                                    const std::vector<Interval>& bursts) {
   std::vector<Interval> times = bursts;
-  // A halt that ends too late to judge the cluster afterwards is an excuse
-  // instead (Serving::NodeWasHalted).
+  // Omit a halt if too little of the load remains after it to judge the
+  // cluster. Such a halt excuses an outage instead (Serving::NodeWasHalted).
   const Nanos latest =
       result.load_ended - kLongEnough - DesignOf(scenario).RepairTime(scenario);
   for (const auto& [from, to] : result.halted) {

@@ -37,8 +37,8 @@ struct PlannedOp {
   std::size_t size = 0;    // put, cas: see ScriptedOp::value
   bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
-  // kQuery: a scan from `key` on, or a count of the keys that begin like `key`
-  // without its last digit.
+  // kQuery: false scans from `key` on. True counts the keys with a prefix,
+  // which is `key` without its last digit.
   bool counts = false;
   bool descending = false;
   std::uint32_t rows = 0;     // maximum number of keys to return
@@ -117,7 +117,8 @@ class OpSource {
   TxnSource transactions_;
   KeyPicker keys_;
   std::uint32_t weight_total_ = 0;
-  bool has_transactions_ = spec_.mix.has_transactions();  // or in the script
+  // True if the mix or the script has transactions.
+  bool has_transactions_ = spec_.mix.has_transactions();
   // The script, by client and time; empty if operations are drawn.
   std::vector<std::vector<ScriptedOp>> scripts_;
   const LoadCurve curve_;

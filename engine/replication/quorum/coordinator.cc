@@ -162,8 +162,8 @@ void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
   }
 }
 
-// With dots, a write must also wait for this node's own store, so that it sees
-// all earlier writes of this node.
+// If concurrent values are kept (dotted.h), a write must also wait for this
+// node's own store, so that it sees all earlier writes of this node.
 bool QuorumReplicator::HasCollected(const Operation& op) const {
   const bool waits = !op.read && keeps_dots() && op.reads_own &&
                      !op.replies.contains(options_.self);

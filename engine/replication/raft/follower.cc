@@ -34,7 +34,8 @@ void Raft::OnAppend(NodeId from, const Append& append, Ready& ready) {
   AdvanceFollower(ready);
   const bool new_round = append.round > round_seen_;
   round_seen_ = std::max(round_seen_, append.round);
-  // Answer a new read round at once, without waiting for the disk.
+  // Reads at the leader wait for the answers to a new round (reads.cc). So
+  // answer it at once, without waiting for the disk.
   if (append.entries.empty() || new_round) {
     const LogIndex held = WR_MUTANT(kRaftHeartbeatAcksUnsynced)
                               ? agreed_

@@ -36,8 +36,8 @@ struct SweepOutcome {
   // baseline do not fail this sweep.
   bool baseline_asked = false;
   std::vector<sim::ComparedKind> kinds;
-  // Replay commands, by ComparedKind::Id(). For the other scenarios that show
-  // the kind, the key is "ID PATH".
+  // Replay commands, by ComparedKind::Id(). If further scenarios fail in the
+  // same way, their key is that id, a space and the scenario's path.
   std::map<std::string, std::string> replays;
   // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;

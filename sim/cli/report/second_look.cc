@@ -129,7 +129,7 @@ void SecondLook::Append(GroupId group,
 }
 
 // A snapshot has replaced the log up to `installed.position`. It contains the
-// write if the leader of its last term had the write in its log.
+// write if the leader of the term of that position had the write in its log.
 void SecondLook::Install(GroupId group,
                          const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");

@@ -429,7 +429,8 @@ const reports::Finding* MainFinding(const PrintedRun& run) {
   const reports::Finding* best = nullptr;
   int least = 0;
   for (const CheckResult& check : verdict.checks) {
-    // The headline of a run that passes names lost writes that are allowed.
+    // If a run passes although it lost writes, its headline mentions the loss.
+    // So the findings of that check count too.
     const bool in_headline = check.id == "lost-acks" && verdict.passed() &&
                              run.result.stuck_because.empty();
     if (!check.promised && verdict.expected.empty() && !in_headline) continue;

@@ -12,7 +12,8 @@ std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level,
                                  Term term) const {
   if (level.kind == WriteLevelKind::kCopies) return level.copies;
   if (level.kind != WriteLevelKind::kAll) return 0;
-  // The primary may have counted in any epoch since it appended the entry.
+  // The primary may have counted the copies in any epoch since it appended the
+  // entry. So use the smallest in-sync set of these epochs.
   std::size_t all = levels_.all;
   for (auto it = in_sync_.lower_bound(term); it != in_sync_.end(); ++it) {
     all = std::min(all, it->second);

@@ -33,7 +33,7 @@ class LeaderLogs final : public Oracle {
   void OnDeath(const DeathNotice& death) override {
     if (death.disk_wiped) logs_[death.node].entries.Restart({});
   }
-  // The group may begin its last terms again, with shorter logs.
+  // A restored group may reuse the numbers of its last terms with shorter logs.
   void OnGroupRestored() override { terms_.clear(); }
   void OnSilentLoss(NodeId node) override { logs_[node].newest = Term(); }
 

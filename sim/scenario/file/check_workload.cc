@@ -107,8 +107,8 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
                          "choose a time below run.length");
   }
   if (w.ttl % kMillisecond != 0) {
-    diagnostics->Error("workload.ttl", "a time to live counts milliseconds",
-                       "write a whole number of them");
+    diagnostics->Error("workload.ttl", "a time to live has a precision of 1ms",
+                       "write a whole number of milliseconds");
   }
   std::set<std::uint64_t> ids;
   for (std::size_t i = 0; i < w.script.size(); ++i) {

@@ -77,7 +77,11 @@ TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
   // and replaces either that version or the same version as transaction 1.
   const auto add = [this](Tag id, Tag seen, Tag replaced, std::int64_t to_ms) {
     reports::Transaction txn{.op_id = id, .client = std::uint32_t(id)};
-    txn.accesses = {{.key = s_.history.InternKey("x"), .reads = true, .writes = true, .seen = seen, .replaced = replaced}};
+    txn.accesses = {{.key = s_.history.InternKey("x"),
+                     .reads = true,
+                     .writes = true,
+                     .seen = seen,
+                     .replaced = replaced}};
     s_.history.CompleteTxn(s_.history.CallTxn(txn, {id, 0}),
                            reports::Outcome::kOk,
                            {std::uint64_t(to_ms), to_ms * kMillisecond});

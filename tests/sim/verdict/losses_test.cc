@@ -55,7 +55,11 @@ CheckResult CheckOf(const std::vector<reports::Tag>& replaced,
   for (std::uint64_t i = 0; i < replaced.size(); ++i) {
     reports::Transaction txn{.op_id = i + 1};
     const bool ok = txn.op_id != unknown;
-    txn.accesses = {{.key = key, .reads = ok, .writes = true, .seen = replaced[i], .replaced = ok ? replaced[i] : 0}};
+    txn.accesses = {{.key = key,
+                     .reads = ok,
+                     .writes = true,
+                     .seen = replaced[i],
+                     .replaced = ok ? replaced[i] : 0}};
     history.CompleteTxn(history.CallTxn(txn, {2 * i + 1, 0}),
                         ok ? reports::Outcome::kOk : reports::Outcome::kUnknown,
                         {2 * i + 2, 0});
