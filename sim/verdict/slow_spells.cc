@@ -28,13 +28,16 @@ constexpr Nanos kGapMost = kSecond;
 // for this, because it is slow too if a fault lasts for most of the run.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
+// One call makes a part slow if it also takes at least this long.
+constexpr Nanos kLongCall = 500 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;
 
 struct Found {
   Interval time;
   std::string what;
   const ServedStream* stream = nullptr;
-  Nanos wait = 0;  // the length that `what` names
+  Nanos wait = 0;   // the length that `what` names
+  Interval waited;  // the outage or the call whose cause is told
   Reason reason{};
   std::size_t delays = 1;  // how many were merged into this one
 };
@@ -57,26 +60,30 @@ void AddOutages(const Streams& streams, std::vector<Found>* found) {
                         absl::StrCat("none of the ", streams.NameOf(stream),
                                      " was answered for ",
                                      reports::ShortDuration(outage.length())),
-                        &stream, outage.length()});
+                        &stream, outage.length(), outage});
     }
   }
 }
 
-// The first stream of the group that gave the slowest answer during `time`.
-const ServedStream* SlowestIn(const RunResult& result, const Streams& streams,
-                              const Interval& time) {
-  Nanos longest = 0;
-  std::uint32_t group = 0;
-  for (const reports::Operation& op : result.history.ops()) {
-    if (op.return_ns < time.from_ns || op.return_ns >= time.to_ns) continue;
-    if (op.return_ns - op.call_ns <= longest) continue;
-    longest = op.return_ns - op.call_ns;
-    group = streams.GroupOf(op.key, op.call_ns);
-  }
+// The slowest call that ended in a part of the load.
+struct Slowest {
+  Interval time;
+  const ServedStream* stream = nullptr;  // null if there is none
+};
+
+// For each bucket, the slowest call that succeeded, or that did not.
+std::vector<Slowest> SlowestOf(const RunResult& result, const Streams& streams,
+                               const reports::Buckets& buckets, bool ok) {
+  std::vector<Slowest> all(buckets.list.size());
   for (const ServedStream& stream : streams.all()) {
-    if (stream.group == group) return &stream;
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      Slowest& slowest = all[std::size_t(call.time.to_ns / buckets.length_ns)];
+      if (call.ok == ok && call.time.length() > slowest.time.length()) {
+        slowest = {call.time, &stream};
+      }
+    }
   }
-  return &streams.all().front();
+  return all;
 }
 
 void AddSlowParts(const RunResult& result, const Streams& streams,
@@ -94,20 +101,39 @@ void AddSlowParts(const RunResult& result, const Streams& streams,
   std::sort(sorted.begin(), sorted.end());
   const std::int64_t limit =
       std::max(kNoticed, kTimesUsual * sorted[sorted.size() / 10]);
-  const std::size_t outages = found->size();
+  const auto answered = SlowestOf(result, streams, buckets, /*ok=*/true);
+  const auto lost = SlowestOf(result, streams, buckets, /*ok=*/false);
+  const std::vector<Found> outages = *found;
   for (std::size_t i = 0; i < buckets.list.size(); ++i) {
-    const std::int64_t p99 = buckets.list[i].p99_ns;
+    const reports::ReportBucket& bucket = buckets.list[i];
     const Nanos from = static_cast<Nanos>(i) * buckets.length_ns;
     const Interval time{from, from + buckets.length_ns};
-    const auto known = [&](const Found& outage) {
-      return Overlaps(outage.time, {time.from_ns - p99, time.to_ns});
+    const auto add = [&](const Slowest& call, Nanos wait, std::string what) {
+      const auto known = [&](const Found& outage) {
+        return Overlaps(outage.time, {time.from_ns - wait, time.to_ns});
+      };
+      if (call.stream == nullptr || absl::c_any_of(outages, known)) return;
+      found->push_back({time, std::move(what), call.stream, wait, call.time});
     };
-    const auto end = found->begin() + static_cast<std::ptrdiff_t>(outages);
-    if (p99 < limit || std::any_of(found->begin(), end, known)) continue;
-    found->push_back({time,
-                      absl::StrCat("the slowest hundredth took ",
-                                   reports::ShortDuration(p99), " or more"),
-                      SlowestIn(result, streams, time), p99});
+    const std::uint64_t failed = bucket.failed + bucket.unknown;
+    const std::uint64_t all = failed + bucket.reads + bucket.writes;
+    const Slowest& slowest = lost[i].time.length() > answered[i].time.length()
+                                 ? lost[i]
+                                 : answered[i];
+    const Nanos longest = slowest.time.length();
+    if (failed > 0 && 100 * failed >= all) {
+      add(lost[i], std::max(lost[i].time.length(), bucket.p99_ns),
+          absl::StrCat(reports::CountText(failed), " of ",
+                       reports::CountText(all),
+                       " calls failed or got no answer"));
+    } else if (bucket.p99_ns >= limit) {
+      add(answered[i], bucket.p99_ns,
+          absl::StrCat("the slowest hundredth took ",
+                       reports::ShortDuration(bucket.p99_ns), " or more"));
+    } else if (longest >= std::max(limit, kLongCall)) {
+      add(slowest, longest,
+          absl::StrCat("a client waited ", reports::ShortDuration(longest)));
+    }
   }
 }
 
@@ -157,7 +183,8 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
   std::vector<Found> others = KeepLongest(kExplainedMost, &found);
   std::vector<Found> merged;
   for (Found& one : found) {
-    one.reason = WhyUnserved(scenario, result, streams, *one.stream, one.time);
+    one.reason =
+        WhyUnserved(scenario, result, streams, *one.stream, one.waited);
     Merge(std::move(one), &merged);
   }
   for (Found& spell : merged) {

@@ -1,6 +1,6 @@
-// Finds the periods of the load ("spells") in which clients waited much longer
-// than usual, and the cause of each: an election, an unavailable node, a
-// compaction, a snapshot, a full queue.
+// Finds the periods of the load ("spells") in which calls failed or clients
+// waited much longer than usual, and the cause of each: an election, an
+// unavailable node, a compaction, a snapshot, a full queue.
 #ifndef WR_SIM_VERDICT_SLOW_SPELLS_H_
 #define WR_SIM_VERDICT_SLOW_SPELLS_H_
 

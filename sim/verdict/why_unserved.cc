@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
@@ -32,6 +33,9 @@ constexpr std::uint64_t kLongDiskQueue = 8'000;
 // A mean queue length of almost 1 (in thousandths). A component that issues one
 // request at a time keeps the disk busy without building a queue.
 constexpr std::uint64_t kDiskNeverIdle = 950;
+
+// A stream was served well if no call failed or waited long for this time.
+constexpr Nanos kServedWell = 250 * kMillisecond;
 
 // Sums up the parts of `time` in which some condition was true.
 class Covered {
@@ -65,24 +69,54 @@ struct Failures {
   }
 };
 
-Failures FailuresOf(const RunResult& result, const Streams& streams,
-                    const ServedStream& stream, const Interval& time) {
+// The interval to explain, and the calls of the stream that waited in it.
+struct Wait {
+  Interval time;
+  std::vector<StreamCall> calls;  // of the whole load
+  Nanos slow = 0;                 // a call of this length waited long
+
+  // Whether the stream was served well in some part of `span`. Then a condition
+  // that held in all of `span` is not enough to explain the wait.
+  bool ServedWellIn(const Interval& span) const {
+    const Nanos parts = span.length() / kServedWell;
+    std::map<Nanos, bool> well;  // by part
+    for (const StreamCall& call : calls) {
+      const Nanos from = std::max<Nanos>(0, call.time.from_ns - span.from_ns);
+      const Nanos to = call.time.to_ns - span.from_ns;
+      for (Nanos i = from / kServedWell; i < parts && i * kServedWell < to;
+           ++i) {
+        well.try_emplace(i, true).first->second &=
+            call.ok && call.time.length() < slow;
+      }
+    }
+    return absl::c_any_of(well, [](const auto& part) { return part.second; });
+  }
+
+  // A wait can last much longer than its cause, so its first tenth matters.
+  Interval start() const {
+    return {time.from_ns, time.from_ns + time.length() / 10};
+  }
+
+  // Whether `span` covers most of the wait or touches its start.
+  bool MayBeDueTo(const Interval& span) const {
+    Covered covered(time);
+    covered.Add(span.from_ns, span.to_ns);
+    return covered.more_than_half() ||
+           (span.length() > 0 && span.to_ns > time.from_ns &&
+            span.from_ns <= start().to_ns);
+  }
+};
+
+Failures FailuresOf(const RunResult& result, const Wait& wait) {
   Failures failures;
-  const auto add = [&](const auto& op) {
-    if (op.outcome == reports::Outcome::kOk || op.call_ns >= time.to_ns ||
-        op.return_ns < time.from_ns) {
-      return;
+  for (const StreamCall& call : wait.calls) {
+    if (call.ok || call.time.from_ns >= wait.time.to_ns ||
+        call.time.to_ns < wait.time.from_ns) {
+      continue;
     }
     ++failures.all;
-    failures.attempts += op.attempts;
-    const Slice error = result.history.name(op.error);
-    ++failures.errors[std::string(error)];
-  };
-  for (const reports::Operation& op : result.history.ops()) {
-    if (streams.IsOf(op, stream)) add(op);
-  }
-  for (const reports::Transaction& txn : result.history.transactions()) {
-    if (stream.group == 0 && txn.ReadsOnly() == stream.reads) add(txn);
+    failures.attempts += call.attempts;
+    ++failures.errors[std::string(result.history.name(call.error))];
   }
   return failures;
 }
@@ -102,30 +136,60 @@ std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
   return members;
 }
 
-// The members that were down or paused for more than half of an interval.
-// `text` is like "n3 was away"; empty if there are none.
+// The last time in which a node was down or paused, if it was away for more
+// than half of `time`.
+std::optional<Interval> AbsenceOf(const RunResult& result, NodeId node,
+                                  const Interval& time) {
+  const std::string name = NodeName(node);
+  Covered covered(time);
+  Interval last;
+  std::int64_t since = -1;
+  const auto returns = [&](Nanos at) {
+    if (since >= 0 && since < time.to_ns) {
+      covered.Add(since, at);
+      last = {since, at};
+    }
+    since = -1;
+  };
+  for (const reports::NodeEvent& event : result.history.node_events()) {
+    if (result.history.name(event.node) != Slice(name)) continue;
+    const bool leaves = event.kind == NodeEventKind::kDown ||
+                        event.kind == NodeEventKind::kPaused;
+    if (!leaves) returns(event.ns);
+    if (leaves && since < 0) since = event.ns;
+  }
+  returns(std::max(time.to_ns, result.load_ended));
+  return covered.more_than_half() ? std::optional(last) : std::nullopt;
+}
+
+// The absent members that may explain a wait. `text` is like "n3 was away";
+// empty if there are none.
 struct Away {
   std::vector<std::string> nodes;
   std::string text;
 };
 
+// Leaves out a node if the cluster has already served well without it: it may
+// have been removed or replaced. Such a node still counts if the group lost its
+// leader (not `led`) and never served well without all the absent nodes,
+// because then it may be missing for a majority.
 Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
-            const Interval& time) {
+            bool led, const Wait& wait, const Interval& time) {
   Away away;
+  std::vector<std::string> all;
+  Interval together{0, result.load_ended};
   for (const NodeId node : members) {
-    const std::string name = NodeName(node);
-    Covered covered(time);
-    std::int64_t since = -1;
-    for (const reports::NodeEvent& event : result.history.node_events()) {
-      if (result.history.name(event.node) != Slice(name)) continue;
-      const bool leaves = event.kind == NodeEventKind::kDown ||
-                          event.kind == NodeEventKind::kPaused;
-      if (!leaves && since >= 0) covered.Add(since, event.ns);
-      if (!leaves) since = -1;
-      if (leaves && since < 0) since = event.ns;
+    const auto absence = AbsenceOf(result, node, time);
+    if (!absence) continue;
+    all.push_back(NodeName(node));
+    together = {std::max(together.from_ns, absence->from_ns),
+                std::min(together.to_ns, absence->to_ns)};
+    if (!wait.ServedWellIn({absence->from_ns, time.from_ns})) {
+      away.nodes.push_back(NodeName(node));
     }
-    if (since >= 0) covered.Add(since, time.to_ns);
-    if (covered.more_than_half()) away.nodes.push_back(name);
+  }
+  if (!led && away.nodes != all && !wait.ServedWellIn(together)) {
+    away.nodes = all;
   }
   if (!away.nodes.empty()) {
     away.text =
@@ -133,6 +197,29 @@ Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
                      away.nodes.size() == 1 ? " was away" : " were away");
   }
   return away;
+}
+
+// Returns an empty text unless a config service had lost its majority.
+std::string ConfigText(const Scenario& scenario, const RunResult& result,
+                       const Interval& time) {
+  const std::uint32_t nodes = scenario.cluster.config_nodes;
+  std::uint32_t away = 0;
+  for (std::uint32_t i = 1; i <= nodes; ++i) {
+    away += AbsenceOf(result, NodeId(kConfigNodeBase + i), time).has_value();
+  }
+  return away > 0 && 2 * away >= nodes ? "the config service was down" : "";
+}
+
+// Whether a fault hit only replicas of other groups.
+bool HitOthers(const LedgerEntry& entry, const std::vector<NodeId>& members) {
+  return !entry.nodes.empty() && absl::c_all_of(entry.nodes, [&](NodeId node) {
+    return node.value() <= kConfigNodeBase &&
+           !absl::c_linear_search(members, node);
+  });
+}
+
+std::string SplitText(const LedgerEntry& partition) {
+  return absl::StrCat("the network was split, ", partition.target);
 }
 
 // The partitions that stopped messages for more than half of an interval. Both
@@ -147,14 +234,15 @@ Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
   Splits splits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fault.kind != FaultKind::kPartition ||
-        entry.verdict() != FaultVerdict::kEffective) {
+        entry.verdict() != FaultVerdict::kEffective ||
+        HitOthers(entry, members)) {
       continue;
     }
     Covered covered(time);
     covered.Add(entry.fired_at,
                 entry.ended_at >= 0 ? entry.ended_at : time.to_ns);
     if (!covered.more_than_half()) continue;
-    splits.any = absl::StrCat("the network was split, ", entry.target);
+    splits.any = SplitText(entry);
     bool major = entry.fault.partition.shape == PartitionShape::kBridge;
     std::size_t hit = 0;
     for (const NodeId node : entry.nodes) {
@@ -167,14 +255,13 @@ Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
 }
 
 // Returns when a fault stopped delaying clients, or `open` if it did not stop.
-// Returns its beginning if it delays no client, or if AwayOf or SplitsOf
-// reports it.
+// Returns its beginning if it delays no client, or if AwayOf reports it.
 Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
                   Nanos open) {
   constexpr FaultKind kDelaying[] = {
-      FaultKind::kLink,       FaultKind::kSlowCpu, FaultKind::kSlowDisk,
-      FaultKind::kDiskFull,   FaultKind::kIoError, FaultKind::kIoHang,
-      FaultKind::kClockFreeze};
+      FaultKind::kLink,        FaultKind::kSlowCpu,  FaultKind::kSlowDisk,
+      FaultKind::kDiskFull,    FaultKind::kIoError,  FaultKind::kIoHang,
+      FaultKind::kClockFreeze, FaultKind::kPartition};
   const FaultSpec& fault = entry.fault;
   if (absl::c_linear_search(kDelaying, fault.kind)) {
     return entry.ended_at < 0 ? open
@@ -190,18 +277,28 @@ Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
   return entry.fired_at;
 }
 
-// The faults that delayed the members for more than half of an interval: "the
-// disk of n2 was slow". Those that hit the leader come first.
-std::string FaultsText(const RunResult& result,
-                       const std::vector<NodeId>& members,
-                       const std::string& leader, const Interval& time) {
-  std::set<std::string> of_leader;
-  std::set<std::string> of_others;
+// Something that may have delayed clients: "the disk of n2 was slow".
+struct Suspect {
+  std::string text;
+  Interval span;  // when it was true
+};
+
+// The faults that may have delayed the members. Those that hit the leader come
+// first.
+std::vector<Suspect> FaultsOf(const RunResult& result,
+                              const std::vector<NodeId>& members,
+                              const std::string& leader, const Wait& wait) {
+  std::vector<Suspect> faults;
+  std::ptrdiff_t of_leader = 0;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
-    Covered covered(time);
-    covered.Add(entry.fired_at, DelaysUntil(result, entry, time.to_ns));
-    if (!covered.more_than_half()) continue;
+    const Interval span{entry.fired_at,
+                        DelaysUntil(result, entry, result.load_ended)};
+    if (!wait.MayBeDueTo(span) || HitOthers(entry, members)) continue;
+    if (entry.fault.kind == FaultKind::kPartition) {
+      faults.push_back({SplitText(entry), span});
+      continue;
+    }
     std::vector<std::string> hit;
     for (const NodeId node : entry.nodes) {
       if (absl::c_linear_search(members, node)) hit.push_back(NodeName(node));
@@ -211,30 +308,62 @@ std::string FaultsText(const RunResult& result,
     const std::string text =
         absl::Substitute(*words.past != '\0' ? words.past : words.now,
                          absl::StrJoin(hit, ", "), entry.target);
-    (absl::c_linear_search(hit, leader) ? of_leader : of_others).insert(text);
+    const bool first = absl::c_linear_search(hit, leader);
+    faults.insert(first ? faults.begin() + of_leader++ : faults.end(),
+                  {text, span});
   }
-  std::vector<std::string> all(of_leader.begin(), of_leader.end());
-  all.insert(all.end(), of_others.begin(), of_others.end());
-  return absl::StrJoin(all, "; ");
+  return faults;
+}
+
+// Adds the causes that are not faults, but part of the workload or the network.
+// They are always present, so they get the span of the first fault: that fault
+// is not more likely than they are.
+void AddConditions(const Scenario& scenario, const RunResult& result,
+                   const ServedStream& stream, const Wait& wait,
+                   std::vector<Suspect>* suspects) {
+  const Interval span = suspects->empty() ? Interval{0, result.load_ended}
+                                          : suspects->front().span;
+  const auto restarted = [&](const reports::Transaction& txn) {
+    return txn.attempts > 1 && wait.MayBeDueTo({txn.call_ns, txn.return_ns});
+  };
+  if (stream.group == 0 &&
+      absl::c_any_of(result.history.transactions(), restarted)) {
+    suspects->push_back({"transactions conflicted and restarted", span});
+  }
+  const auto loses = [](const LinkSpec& link) { return link.loss > 0; };
+  if (scenario.network.quality.loss > 0 ||
+      absl::c_any_of(scenario.network.links, loses)) {
+    suspects->push_back({"the network of the scenario loses messages", span});
+  }
 }
 
 // A client that has sent a request to a node that goes down waits for its whole
-// timeout. Returns an empty text unless this explains the length of `time`.
-std::string TimeoutsText(const RunResult& result,
-                         const std::vector<NodeId>& members, Nanos timeout,
+// timeout. Returns an empty text unless this explains the length of `time`. If
+// the design has a leader, only leaders count, because clients ask them.
+std::string TimeoutsText(const Scenario& scenario, const RunResult& result,
+                         const std::vector<NodeId>& members,
                          const Interval& time) {
+  const Nanos timeout = scenario.workload.timeout;
+  const auto leaders = reports::LeadersOf(result.history, result.load_ended);
   std::set<std::string> down;
   Nanos explained = 0;
   for (const reports::NodeEvent& event : result.history.node_events()) {
-    if (event.kind != NodeEventKind::kDown) continue;
     // The outage begins with the first call after the node went down.
-    if (event.ns < time.from_ns - timeout / 2 || event.ns >= time.to_ns)
+    if (event.kind != NodeEventKind::kDown ||
+        event.ns < time.from_ns - timeout / 2 ||
+        event.ns >= time.to_ns - timeout / 2) {
       continue;
-    for (const NodeId node : members) {
-      if (result.history.name(event.node) != Slice(NodeName(node))) continue;
-      down.insert(NodeName(node));
-      explained += timeout;
     }
+    const std::string name(result.history.name(event.node));
+    const auto is_it = [&](NodeId node) { return NodeName(node) == name; };
+    const auto led = [&](const reports::ReportLeader& one) {
+      return one.node == name && one.from_ns <= event.ns &&
+             event.ns <= one.to_ns;
+    };
+    if (absl::c_none_of(members, is_it)) continue;
+    if (!leaders.empty() && absl::c_none_of(leaders, led)) continue;
+    down.insert(name);
+    explained += timeout;
   }
   if (std::abs(time.length() - explained) > timeout / 2 || down.empty()) {
     return "";
@@ -414,10 +543,6 @@ std::string BacklogText(const NodeCurves& curves, const Interval& time) {
                       CountText(log.greatest), " waited in its log");
 }
 
-std::string RefusedText(const std::string& error) {
-  return absl::StrCat("the cluster answered \"", error, "\"");
-}
-
 std::string OverloadText(const Queue& queue, const Failures& failures) {
   std::string text =
       absl::StrCat(queue.node, " was overloaded: up to ",
@@ -433,16 +558,24 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 // A leader refuses writes if less than this is free (Replica::LacksSpace).
 constexpr std::uint64_t kReserve = 16 << 20;
 
-Reason NoSpaceReason(const RunResult& result, const Interval& time) {
+Reason NoSpaceReason(const RunResult& result,
+                     const std::vector<NodeId>& members, const Interval& time) {
+  std::set<std::string> full;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     const bool active = entry.fired && entry.fired_at < time.to_ns &&
                         (entry.ended_at < 0 || entry.ended_at > time.from_ns);
     if (entry.fault.kind != FaultKind::kDiskFull || !active) continue;
-    return {Reason::Kind::kNoSpace,
-            absl::StrCat("a fault filled the disk of ", entry.target),
-            /*names_fault=*/true};
+    for (const NodeId node : entry.nodes) {
+      if (absl::c_linear_search(members, node)) full.insert(NodeName(node));
+    }
   }
-  return {Reason::Kind::kNoSpace, "the disks were full: raise disk.capacity"};
+  if (full.empty()) {
+    return {Reason::Kind::kNoSpace, "the disks were full: raise disk.capacity"};
+  }
+  return {
+      Reason::Kind::kNoSpace,
+      absl::StrCat("a fault filled the disk of ", absl::StrJoin(full, ", ")),
+      /*names_fault=*/true};
 }
 
 // Returns an empty text unless nodes that were needed were down, paused or cut
@@ -465,36 +598,115 @@ std::string MissingText(const Scenario& scenario, bool reads,
   return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
 }
 
-constexpr char kNoAnswerText[] = "no answer came in time";
+// What the nodes and the clients showed. A `vague` symptom is told only if no
+// cause is known.
+struct Symptom {
+  Reason::Kind kind;
+  std::string text;
+  bool vague = false;
+};
 
-// The reason if no node was missing or overloaded. `error` is the one that most
-// failed operations had; it may be empty.
-Reason WeakReason(const NodeCurves& curves, const std::string& error,
-                  const Away& away, const Interval& time) {
+// Returns nothing unless a queue was long or a group had no leader.
+std::optional<Symptom> StrongSymptom(const Scenario& scenario,
+                                     const RunResult& result,
+                                     const std::set<std::uint32_t>& groups,
+                                     const NodeCurves& curves,
+                                     const Failures& failures,
+                                     const Interval& time) {
+  // Check for overload before a missing leader. Overloaded nodes answer
+  // heartbeats and votes too late, so overload may be why there is no leader.
+  const Queue messages = LongestOf(curves, &NodeCurve::waiting, time);
+  if (messages.mean > kLongQueue) {
+    return Symptom{Reason::Kind::kOverload, OverloadText(messages, failures)};
+  }
+  for (const std::uint32_t group : groups) {
+    if (!DesignOf(scenario).facts().has_leader) break;
+    if (LeadersIn(result, group, time).mostly_led) continue;
+    return Symptom{
+        Reason::Kind::kNoLeader,
+        group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
+  }
+  for (const auto text : {StallText, DiskText}) {
+    std::string busy = text(curves, time);
+    if (!busy.empty()) return Symptom{Reason::Kind::kBusyDisk, std::move(busy)};
+  }
+  std::string backlog = BacklogText(curves, time);
+  if (backlog.empty()) return std::nullopt;
+  return Symptom{Reason::Kind::kOverload, std::move(backlog)};
+}
+
+// The symptom if there is no strong one. `error` is the one that most failed
+// operations had; it may be empty.
+Symptom WeakSymptom(const NodeCurves& curves, const std::string& error,
+                    const Interval& time) {
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
+  const std::string busy = absl::StrCat("the disk of ", disk.node, " was busy");
   // "not leader" can also mean a slow leader: after a timeout, the client asks
   // the other nodes.
   const bool late =
       error == "no answer" || (error == "not leader" && disk_busy);
   if (!error.empty() && !late) {
-    return {Reason::Kind::kRefused, RefusedText(error)};
-  }
-  // The other nodes serve, but clients had sent requests to the absent node.
-  if (!away.nodes.empty()) {
-    return {Reason::Kind::kNoAnswer,
-            absl::StrCat(away.text, ", and clients waited for it")};
+    // The error may come from the client itself, if it could not send the call.
+    return {Reason::Kind::kRefused,
+            absl::StrCat(disk_busy ? busy + "; " : "", "calls failed with \"",
+                         error, "\"")};
   }
   std::string snapshot = SnapshotText(curves, time);
   if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
-  if (disk_busy) {
-    return {Reason::Kind::kBusyDisk,
-            absl::StrCat("the disk of ", disk.node, " was busy")};
+  if (disk_busy) return {Reason::Kind::kBusyDisk, busy, /*vague=*/true};
+  return {Reason::Kind::kNoAnswer, "no answer came in time", /*vague=*/true};
+}
+
+// Lists the `causes` that are not empty, the suspects, and the symptom. A
+// suspect is doubtful if the stream was also served well while it was true.
+// Doubtful ones come last, and only if no other cause is known.
+Reason Told(std::vector<std::string> causes,
+            const std::vector<Suspect>& suspects, const Symptom& symptom,
+            const Wait& wait) {
+  std::erase(causes, "");
+  std::vector<std::string> doubtful;
+  for (const Suspect& suspect : suspects) {
+    auto& list = wait.ServedWellIn(suspect.span) ? doubtful : causes;
+    const auto has_it = [&](const std::string& text) {
+      return absl::StrContains(text, suspect.text);
+    };
+    if (absl::c_none_of(list, has_it)) list.push_back(suspect.text);
   }
-  return {Reason::Kind::kNoAnswer, kNoAnswerText};
+  if (!causes.empty()) doubtful.clear();
+  const bool named = !causes.empty() || !doubtful.empty();
+  if (!symptom.vague || !named) causes.push_back(symptom.text);
+  causes.insert(causes.end(), doubtful.begin(), doubtful.end());
+  return {symptom.kind, absl::StrJoin(causes, "; "), named};
 }
 
 }  // namespace
+
+std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
+                                const ServedStream& stream) {
+  std::vector<StreamCall> calls;
+  const auto add = [&](const auto& call, reports::NameId error,
+                       std::uint32_t attempts) {
+    if (call.call_ns < 0 || call.call_ns >= result.load_ended) return;
+    const Nanos end =
+        std::clamp(call.return_ns, call.call_ns + 1, result.load_ended);
+    calls.push_back({{call.call_ns, end},
+                     call.outcome == reports::Outcome::kOk,
+                     error,
+                     attempts});
+  };
+  for (const reports::Operation& op : result.history.ops()) {
+    if (streams.IsOf(op, stream)) add(op, op.error, op.attempts);
+  }
+  if (stream.group != 0) return calls;
+  for (const reports::Transaction& txn : result.history.transactions()) {
+    if (txn.ReadsOnly() == stream.reads) add(txn, txn.error, txn.attempts);
+  }
+  for (const reports::Scan& scan : result.history.scans()) {
+    if (stream.reads) add(scan, /*error=*/0, /*attempts=*/1);
+  }
+  return calls;
+}
 
 bool HadBacklog(const RunResult& result, const Interval& time) {
   return time.length() > 0 && !BacklogText(result.curves, time).empty();
@@ -503,60 +715,58 @@ bool HadBacklog(const RunResult& result, const Interval& time) {
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
                    const Streams& streams, const ServedStream& stream,
                    const Interval& time) {
-  const Failures failures = FailuresOf(result, streams, stream, time);
+  const Wait wait{time, CallsOf(result, streams, stream),
+                  std::min(time.length() / 2, stream.service.patience())};
+  const Failures failures = FailuresOf(result, wait);
   const std::string error = failures.Usual();
+  const std::vector<NodeId> members =
+      MembersOf(scenario, result, stream.group, time.from_ns);
   if (!stream.reads && scenario.disk.capacity < kReserve) {
     return {Reason::Kind::kNoSpace,
             "the disks are smaller than the 16MiB that a leader keeps free: "
             "raise disk.capacity"};
   }
-  if (error == "no space") return NoSpaceReason(result, time);
+  if (error == "no space") return NoSpaceReason(result, members, time);
   if (error == "session unknown") {
     return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
   }
-  const std::vector<NodeId> members =
-      MembersOf(scenario, result, stream.group, time.from_ns);
-  const Away away = AwayOf(result, members, time);
   const Leaders leaders = LeadersIn(result, stream.group, time);
+  const bool led = leaders.mostly_led && leaders.next.empty();
+  const Away away = AwayOf(result, members, led, wait, time);
   const Splits splits = SplitsOf(result, members, leaders.first, time);
+  // The config service is needed only to replace a node.
+  const bool intact = led && away.nodes.empty() && splits.any.empty();
+  const std::string config = intact ? "" : ConfigText(scenario, result, time);
+  std::vector<Suspect> suspects =
+      FaultsOf(result, members, leaders.first, wait);
   const std::string missing = MissingText(
       scenario, stream.reads, members.size(), away, leaders, splits);
-  if (!missing.empty()) return {Reason::Kind::kNodesAway, missing};
-  // Check for overload before a missing leader. Overloaded nodes answer
-  // heartbeats and votes too late, so overload may be why there is no leader.
+  if (!missing.empty()) {
+    return Told({missing, config}, suspects,
+                {Reason::Kind::kNodesAway, "", /*vague=*/true}, wait);
+  }
   const NodeCurves curves = CurvesOf(result, stream.group);
-  const Queue messages = LongestOf(curves, &NodeCurve::waiting, time);
-  if (messages.mean > kLongQueue) {
-    return {Reason::Kind::kOverload, OverloadText(messages, failures)};
+  const std::optional<Symptom> strong = StrongSymptom(
+      scenario, result, streams.GroupsOf(stream), curves, failures, time);
+  Symptom symptom = strong ? *strong : WeakSymptom(curves, error, time);
+  if (!strong && leaders.next.size() > 1) {
+    symptom = {symptom.kind, absl::StrCat("the leader changed ",
+                                          leaders.next.size(), " times")};
+  } else if (!strong && !splits.any.empty()) {
+    symptom = {Reason::Kind::kNodesAway, splits.any, /*vague=*/true};
   }
-  for (const std::uint32_t group : streams.GroupsOf(stream)) {
-    if (!DesignOf(scenario).facts().has_leader) break;
-    if (LeadersIn(result, group, time).mostly_led) continue;
-    return {
-        Reason::Kind::kNoLeader,
-        group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
+  // A busy node explains a wait better than conflicts or lost messages.
+  if (symptom.kind != Reason::Kind::kOverload &&
+      symptom.kind != Reason::Kind::kBusyDisk) {
+    AddConditions(scenario, result, stream, wait, &suspects);
   }
-  for (const auto text : {StallText, DiskText}) {
-    std::string busy = text(curves, time);
-    if (!busy.empty()) return {Reason::Kind::kBusyDisk, std::move(busy)};
+  const std::string timeouts = TimeoutsText(scenario, result, members, time);
+  std::string absent = away.text;
+  if (absent.empty()) {
+    absent = AwayOf(result, members, led, wait, wait.start()).text;
   }
-  std::string backlog = BacklogText(curves, time);
-  if (!backlog.empty()) return {Reason::Kind::kOverload, std::move(backlog)};
-  Reason reason = WeakReason(curves, error, away, time);
-  const std::string weak =
-      reason.kind == Reason::Kind::kBusyDisk ? reason.text : kNoAnswerText;
-  if (leaders.next.size() > 1) {
-    reason.text =
-        absl::StrCat("the leader changed ", leaders.next.size(), " times");
-  } else if (!splits.any.empty()) {
-    reason = {Reason::Kind::kNodesAway, splits.any};
-  }
-  std::string cause =
-      TimeoutsText(result, members, scenario.workload.timeout, time);
-  if (cause.empty()) cause = FaultsText(result, members, leaders.first, time);
-  if (cause.empty()) return reason;
-  if (reason.text != weak) absl::StrAppend(&cause, "; ", reason.text);
-  return {reason.kind, std::move(cause), /*names_fault=*/true};
+  if (!timeouts.empty() && away.nodes.size() <= 1) absent.clear();
+  return Told({timeouts, absent, config}, suspects, symptom, wait);
 }
 
 }  // namespace wringer::sim

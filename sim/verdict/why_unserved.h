@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "reports/stats/availability.h"
 #include "sim/run/run.h"
@@ -27,9 +28,20 @@ struct Reason {
   Kind kind = Kind::kNoAnswer;
   // A phrase to insert into a sentence: "no node leads group 2".
   std::string text;
-  // `text` names a fault, although `kind` only describes the symptom.
+  // `text` names a fault or another cause, although `kind` only describes the
+  // symptom.
   bool names_fault = false;
 };
+
+// An operation, a scan or a transaction of the load.
+struct StreamCall {
+  reports::Interval time;  // never empty; ends with the load at the latest
+  bool ok = false;
+  reports::NameId error = 0;
+  std::uint32_t attempts = 1;
+};
+std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
+                                const reports::ServedStream& stream);
 
 // Whether a leader got more writes in this time than it could commit.
 bool HadBacklog(const RunResult& result, const reports::Interval& time);

@@ -52,7 +52,7 @@ class ServiceLevelTest : public testing::Test {
     result_.history.Seal();
   }
   // Adds a fault that is active during the outage.
-  void AddFault(FaultKind kind, NodeId node, const char* target) {
+  LedgerEntry& AddFault(FaultKind kind, NodeId node, const char* target) {
     LedgerEntry& entry = result_.ledger.entries().emplace_back();
     entry.fault.kind = kind;
     entry.nodes = {node};
@@ -60,6 +60,13 @@ class ServiceLevelTest : public testing::Test {
     entry.fired = true;
     entry.fired_at = 7 * kSecond;
     entry.effect.count = 1;
+    return entry;
+  }
+  // Replaces the history by one without the outage.
+  void ServeEvenly() {
+    s_ = Sketch();
+    for (std::uint64_t t = 0; t < 20'000; t += 5) s_.Put("x", t, t + 2);
+    Leads("n1", 0, 1);
   }
   // The reason for the outage.
   std::string Why() {
@@ -216,6 +223,9 @@ TEST_F(ServiceLevelTest, ALargerDiskDoesNotHelpAgainstAFaultThatFillsIt) {
   EXPECT_EQ(Why(), "the disks were full: raise disk.capacity");
   AddFault(FaultKind::kDiskFull, NodeId(1), "n1");
   EXPECT_EQ(Why(), "a fault filled the disk of n1");
+  AddFault(FaultKind::kDiskFull, NodeId(9), "n9");
+  AddFault(FaultKind::kDiskFull, NodeId(3), "n3");
+  EXPECT_EQ(Why(), "a fault filled the disk of n1, n3");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
@@ -237,6 +247,73 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
   EXPECT_EQ(Why(), "n1 went down, and clients waited for their timeout of 2 s");
   scenario_.workload.timeout = 100 * kMillisecond;
   EXPECT_EQ(Why(), "no answer came in time");
+}
+
+TEST_F(ServiceLevelTest, ClientsDoNotWaitForTheTimeoutOfAFollower) {
+  Leads("n1", 0, 1);
+  Leads("n2", 7990 * kMillisecond, 1, reports::NodeEventKind::kDown);
+  scenario_.workload.timeout = 2 * kSecond;
+  EXPECT_EQ(Why(), "n2 was away");
+}
+
+TEST_F(ServiceLevelTest, ALongDeadNodeCountsOnlyForAMissingMajority) {
+  Leads("n1", 0, 1);
+  Leads("n3", kSecond, 1, reports::NodeEventKind::kDown);
+  AddFault(FaultKind::kSlowDisk, NodeId(2), "n2");
+  EXPECT_EQ(Why(), "the disk of n2 was slow");
+  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  EXPECT_EQ(Why(), "the leader n1 was away, and no other node took over");
+  Leads("n1", 9900 * kMillisecond, 2);
+  EXPECT_EQ(Why(), "n1, n3 were away");
+}
+
+TEST_F(ServiceLevelTest, ASymptomDoesNotHideTheFaults) {
+  AddFault(FaultKind::kIoError, NodeId(2), "n2").fired_at = 8 * kSecond;
+  AddFault(FaultKind::kPartition, NodeId(9), "n9").fired_at = 8 * kSecond;
+  EXPECT_EQ(Why(), "no node led; the disk of n2 failed");
+}
+
+TEST_F(ServiceLevelTest, AConfigServiceThatIsDownIsNamed) {
+  Leads("n1", 0, 1);
+  for (const char* node : {"m1", "m2", "n3"}) {
+    Leads(node, 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  }
+  EXPECT_EQ(Why(), "n3 was away; the config service was down");
+}
+
+TEST_F(ServiceLevelTest, ConflictsAndLostMessagesAreCausesToo) {
+  Leads("n1", 0, 1);
+  scenario_.network.quality.loss = 10'000;
+  EXPECT_EQ(Why(), "the network of the scenario loses messages");
+  scenario_.network.quality.loss = 0;
+  const std::size_t txn = s_.history.CallTxn(
+      {.op_id = 1'000'000, .attempts = 5}, {1'000'000, 8 * kSecond});
+  s_.history.CompleteTxn(txn, reports::Outcome::kOk, {1'000'001, 10 * kSecond});
+  EXPECT_EQ(Why(), "transactions conflicted and restarted");
+}
+
+TEST_F(ServiceLevelTest, AShortFaultIsNamedAndAHarmlessLongOneIsNot) {
+  ServeEvenly();
+  for (std::uint64_t t = 8000; t < 8200; t += 10) s_.Put("y", t, t + 30);
+  AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
+  LedgerEntry& brief = AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
+  brief.fired_at = 8 * kSecond;
+  brief.ended_at = 8200 * kMillisecond;
+  EXPECT_EQ(Why(), "n1 computed slowly");
+}
+
+TEST_F(ServiceLevelTest, FailedCallsAndOneLongCallAreNotEvenService) {
+  ServeEvenly();
+  s_.Put("y", 3000, 5500);
+  for (std::uint64_t t = 9100; t < 9110; ++t) {
+    s_[s_.Put("y", t, t + 2)].outcome = reports::Outcome::kFail;
+  }
+  Seal();
+  const std::vector<SlowSpell> spells =
+      SlowSpells(scenario_, result_, Streams(result_));
+  ASSERT_EQ(spells.size(), 2u);
+  EXPECT_EQ(spells[0].what, "a client waited 2.5 s");
+  EXPECT_EQ(spells[1].what, "10 of 210 calls failed or got no answer");
 }
 
 TEST_F(ServiceLevelTest, NeighboursAreOneSpellAndTheRestIsCounted) {
