@@ -36,8 +36,8 @@ class OwnerOracle final : public Oracle {
 
   void OnServed(const KeysServed& served) override;
   // A group that continues from old copies may own a range again that it had
-  // given away. So all checks end.
-  void OnGroupRestored() override { holds_ = false; }
+  // given away. So all checks end, unless no range has begun to move yet.
+  void OnGroupRestored() override { holds_ &= frozen_.empty(); }
 
  private:
   struct Group {

@@ -113,8 +113,16 @@ bool ForksExplain(const RunResult& result) {
     return entry.fault.kind == FaultKind::kOldDisk &&
            entry.effect.silent_losses > 0;
   };
-  return result.forks &&
-         absl::c_count_if(result.ledger.entries(), restored) < 2;
+  const auto& faults = result.ledger.entries();
+  for (const LedgerEntry& one : faults) {
+    // Its copy was taken while `one` waited to restore an older copy.
+    const auto overlaps = [&](const LedgerEntry& other) {
+      return &other != &one && restored(other) &&
+             one.fired_at <= other.fired_at && other.fired_at <= one.ended_at;
+    };
+    if (restored(one) && absl::c_any_of(faults, overlaps)) return false;
+  }
+  return result.forks.has_value();
 }
 
 History WithoutExcused(std::int64_t from_ns, const RunResult& result,

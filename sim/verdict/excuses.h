@@ -36,8 +36,8 @@ struct Coverage {
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // True if the entries that the logs lost (RunResult::forks) show which answers
-// are excused. False if a group was restored from old disks twice, because the
-// second restore may bring back what the first removed.
+// are excused. False if two `old-disk` faults overlap, because the second
+// restore may bring back what the first removed.
 bool ForksExplain(const RunResult& result);
 
 // Returns the history without the excused answers: an excused write gets an
