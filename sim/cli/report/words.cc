@@ -154,6 +154,13 @@ constexpr KindWords kKinds[] = {
     {"read-your-writes", "did not show a client its own write"},
     {"non-monotonic-read", "showed a client a newer value, then an older one"},
     {"reordered-writes", "showed writes in another order than they were made"},
+    {"torn-scan", "answered a scan with data from several points in time"},
+    {"stale-scan", "answered a scan with old data"},
+    {"malformed-scan", "answered a scan with a wrong order, range or limit"},
+    {"wrong-count", "counted keys wrongly"},
+    {"early-expiry", "deleted a value that had not expired"},
+    {"revived-value", "returned a value that had already expired"},
+    {"no-expiry", "kept a value long after its time to live"},
 };
 
 const CheckResult* FindCheck(const sim::Verdict& verdict, Slice id) {
