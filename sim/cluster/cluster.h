@@ -177,8 +177,8 @@ class Cluster final : public FaultTarget,
   // why replicas halted. Each is empty if nothing of that kind happened.
   std::vector<std::string> Defects() const;
   const std::vector<std::string>& halts() const { return halts_; }
-  // When nodes were halted: each time from a halt until the process ended. A
-  // halt that still lasts ends at the greatest possible time.
+  // One interval for each halt: from the halt until the process ended. If the
+  // process still runs, the interval ends at the greatest possible time.
   const std::vector<std::pair<Nanos, Nanos>>& halted() const { return halted_; }
 
   // FaultTarget.
@@ -188,7 +188,7 @@ class Cluster final : public FaultTarget,
   }
   const std::vector<NodeId>& Clients() const override { return client_ids_; }
   std::vector<NodeId> Zone(Slice name) const override;
-  // The links of the scenario are resolved before any group exists.
+  // SetLinks calls this before any group exists, so `watches_` may be empty.
   NodeId Leader() const override {
     return watches_.empty() ? kNoNode : watches_.front()->leader();
   }
@@ -241,7 +241,8 @@ class Cluster final : public FaultTarget,
   // REQUIRES: `group` exists. kClusterGroup means the config service, or the
   // directory of shards.
   GroupWatch& WatchOf(GroupId group) const;
-  // Calls `tell` for every group of which `node` may have a replica.
+  // Calls `tell` for the config service if `node` is one of its members.
+  // Otherwise calls it for all groups, even those without a replica on `node`.
   void TellGroups(NodeId node, absl::FunctionRef<void(GroupWatch*)> tell) const;
   // Like TellGroups, but calls `tell` for each oracle of these groups.
   void TellOracles(NodeId node, absl::FunctionRef<void(Oracle*)> tell) const;
@@ -329,7 +330,7 @@ class Cluster final : public FaultTarget,
   std::vector<std::pair<Nanos, Nanos>> halted_;
   std::map<NodeId, std::size_t> halted_now_;  // indexes into halted_
   std::set<NodeId> fallen_;  // nodes that were down at least once
-  std::set<std::pair<NodeId, GroupId>> followers_;  // of the nodes that are up
+  std::set<std::pair<NodeId, GroupId>> followers_;  // only on nodes that are up
   Supervisor supervisor_;
 };
 

@@ -1,8 +1,7 @@
 // Translates a scenario into the options of engine and simulator.
 //
-// Only this file uses both the scenario's and the engine's option names. It
-// never chooses a value that a scenario can set. Values that scenarios cannot
-// set (directories, cluster id) are constants here.
+// This file never chooses a value that a scenario can set. Values that
+// scenarios cannot set (directories, cluster id) are constants here.
 #ifndef WR_SIM_CLUSTER_TRANSLATE_H_
 #define WR_SIM_CLUSTER_TRANSLATE_H_
 
@@ -52,8 +51,8 @@ std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
 // first time, so that an empty disk does not mean lost data.
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed);
-// The options for one of several groups. Does not set the group's initial keys.
-// REQUIRES: `self` is a replica of the group.
+// The options for a replica of `group` on `self`, which may be a member of the
+// group or join it later. Does not set the group's initial keys.
 replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       bool bootstrap, std::uint64_t seed,
                                       const client::GroupNodes& group);
@@ -76,8 +75,7 @@ StoreMirror::OwnersOf OwnersOf(const Scenario& scenario);
 // The promises of this design that the oracles check.
 OraclePromises OraclePromisesOf(const Scenario& scenario);
 
-// `extra_clients`: clients beyond the workload's, for preloading and final
-// reads.
+// `extra_clients`: the number of clients that are not part of the workload.
 NetworkOptions NetworkOptionsOf(const Scenario& scenario,
                                 std::uint32_t extra_clients);
 LinkModel ModelOf(const LinkQuality& quality);

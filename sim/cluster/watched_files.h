@@ -5,9 +5,10 @@
 // or size. The fault triggers `disk-write`, `disk-sync` and `disk-change` need
 // this.
 //
-// It traces each operation, with its duration and error (`--log disk`):
+// It traces each operation on a file, with its duration and error
+// (`--log disk`):
 //
-//   0.013217668 n1  disk  disk.write  /log/00000001.wal 512 B at 4096, 9 us
+//   0.000298273 n2  disk  disk.write  /log/wal/wal-00000001.seg 8192 B at 0
 #ifndef WR_SIM_CLUSTER_WATCHED_FILES_H_
 #define WR_SIM_CLUSTER_WATCHED_FILES_H_
 

@@ -102,8 +102,9 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   Nanos cpu_lost() const { return cpu_lost_; }
 
   // ---- for sim/disk and sim/net ----
-  // Parks the calling fiber until true time `at`. May yield. The event has the
-  // given kind and op. REQUIRES: on a fiber of this node.
+  // Blocks the calling fiber until true time `at`; Unpark does not wake it. May
+  // yield. The event has the given kind and op. REQUIRES: on a fiber of this
+  // node.
   void BlockUntil(Nanos at, EventKind kind, std::uint64_t op);
 
   // ---- for debugging and oracles ----

@@ -34,6 +34,7 @@ inline bool WantsLeases(const Scenario& s) {
 }
 // True if reads use leases, the drift of the scenario's clocks is within
 // `bound`, and its faults of this `kind` cannot make a clock exceed `bound`.
+// Pass kHeal to ignore all faults.
 bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind);
 
 // ---- expectations -----------------------------------------------------------

@@ -2,9 +2,9 @@
 //
 // All code in sim/ that depends on the model under test uses this interface:
 // scenario validation, engine options, oracles, the verdict of a run, cluster
-// healing and the swarm. For example, raft.cc
-// describes "raft". To add a model, implement Design in a new file. No other
-// file of sim/ may distinguish between models (tests/lint/check_models.py).
+// healing and the swarm. To add a model, implement Design in a new file. No
+// other file of sim/ may distinguish between models
+// (tests/lint/check_models.py).
 //
 // A Design has no state: every answer is a function of the scenario and, during
 // a run, of the state of the cluster.
@@ -87,7 +87,7 @@ class Design {
   }
   // Whether the design acknowledges writes with fewer copies after a fault.
   virtual bool LowersCopies(const Scenario& /*s*/) const { return false; }
-  // The node that votes and keeps no data; 0: there is none.
+  // The node that votes and keeps no data; kNoNode if there is none.
   virtual NodeId WitnessOf(const Scenario& /*s*/) const { return kNoNode; }
   // True if a read may miss the last acknowledged write even without faults,
   // because none of the nodes that it asks has this write.

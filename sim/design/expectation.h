@@ -4,8 +4,8 @@
 // FaultClass. (The column "orders" is kConfig: the commands of an operator.) A
 // cell lists the properties that MAY be violated under faults of that class.
 // The cells decide what a run must satisfy unless its scenario specifies this,
-// and the report prints them. An empty cell is a guarantee that every sweep
-// checks. For every other cell, a stored scenario shows the violation.
+// and the report prints them. A cell with kNothing is a guarantee that every
+// sweep checks. For every other cell, a stored scenario shows the violation.
 #ifndef WR_SIM_DESIGN_EXPECTATION_H_
 #define WR_SIM_DESIGN_EXPECTATION_H_
 

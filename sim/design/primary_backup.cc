@@ -273,8 +273,9 @@ Design::Expectations SyncRows(const Scenario& s) {
 // ---- when the cluster must recover ------------------------------------------
 
 // Explains why the config service cannot appoint a primary, or returns "" if it
-// can. With `forgetful`, its members that run but may not vote count as lost.
-// This is optional, because the current primary can serve without their votes.
+// can. If `forgetful` is true, members that run but may not vote count as lost.
+// WhyNoService passes false, because the current primary can serve without
+// their votes.
 std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;

@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-// Eviction gives up after this many dirty pages in a row: the cache may then
+// Eviction gives up after it has met this many dirty pages: the cache may then
 // grow, and writers are throttled instead.
 constexpr int kDirtyScan = 64;
 

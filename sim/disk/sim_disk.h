@@ -3,8 +3,8 @@
 // The disk survives restarts of the node; each incarnation accesses it through
 // its own SimFileSystem (a "view", sim_file_system.h). All changes that are not
 // durable yet are logged as persist units (inode.h). A crash keeps a subset of
-// them that the profile allows (README.md). Randomness is keyed by (seed, disk,
-// class, ordinal).
+// them that the profile allows (README.md). Each random draw depends only on
+// the seed, the disk, the purpose of the draw and its number.
 //
 // Invariants:
 //   1. When a sync completes and the device has not ignored it, its units leave
@@ -46,8 +46,8 @@ class DiskHost {
  public:
   virtual ~DiskHost() = default;
   virtual Nanos Now() const = 0;  // true time
-  // Calls disk->OnFlusher() once, at `at`. Replaces an earlier scheduled call.
-  // The flusher is the kernel's background task that writes unsynced changes.
+  // Calls disk->OnFlusher() once, at `at`. REQUIRES: no call is pending. The
+  // flusher is the kernel's background task that writes unsynced changes.
   virtual void ArmFlusher(SimDisk* disk, Nanos at) = 0;
   virtual void DisarmFlusher() = 0;
 };
@@ -168,7 +168,7 @@ class SimDisk {
   // Takes no simulated time.
   void SyncAll(UnitSeq upto);
 
-  // ---- inspection: changes nothing ----
+  // ---- inspection: changes nothing, except PowerLossKeeping ----
   // SyncedImage: what survives any power loss now. VisibleImage: what the node
   // sees now.
   DurableImage SyncedImage();
@@ -236,7 +236,7 @@ class SimDisk {
   MediaReport BreakSector(Slice path, std::uint64_t offset, IoFaultId fault);
   // The broken sectors whose latest read has failed.
   std::vector<SeenLoss> FailedSectors() const;
-  // Flips `bits` bits near `offset`.
+  // Flips `bits` consecutive bits, starting at byte `offset`.
   MediaReport FlipBits(Slice path, std::uint64_t offset, std::uint64_t bits,
                        IoFaultId fault);
   // Like FlipBits and BreakSector, at a random position (drawn from `key`) in

@@ -27,8 +27,8 @@ class DiskCaller {
   // meanwhile, the fiber is unwound. `op` identifies the request in the digest
   // and the trace.
   virtual void WaitUntil(Nanos at, std::uint64_t op) = 0;
-  // Blocks the calling fiber until its node dies. Returns only if the caller is
-  // not a fiber.
+  // Blocks the calling fiber until its node dies. An UntimedDisk has no node,
+  // so there it returns at once.
   virtual void WaitForDeath() = 0;
   virtual void Charge(Nanos cpu) = 0;
   // True while the incarnation for which this view was made runs.

@@ -1,6 +1,6 @@
 // disk-full, io-error, io-hang, slow-disk, bit-rot, bad-sector, lost-write,
 // misdirected-read, ignored-sync: faults of the node's disk, which outlives the
-// node's crashes. Each kind is one class; its object is the fault on one node.
+// node's crashes. One DiskFault object is one fault on one node.
 //
 // A call that hangs never returns while its process lives, and a file system
 // that turned read-only stays so until it is mounted again. So when such a

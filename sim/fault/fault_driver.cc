@@ -174,8 +174,8 @@ void FaultDriver::Occurred(std::size_t index, NodeId node) {
   if (healed_ || fault.state != State::kArmed) return;
   const FaultTrigger& trigger = fault.spec.trigger;
   if (!Matches(trigger, node)) return;
-  // "leader" is that of the first group, so a fault that hits it does not wait
-  // for the elections of other groups.
+  // The target "leader" means the leader of the first group. So elections in
+  // other groups do not trigger a fault with this target.
   const bool elected = trigger.kind == FaultTrigger::Kind::kRole
                            ? trigger.role == Role::kLeader
                            : trigger.kind == FaultTrigger::Kind::kEvent &&

@@ -42,7 +42,7 @@ class FaultDriver {
   FaultDriver(const FaultDriver&) = delete;
   FaultDriver& operator=(const FaultDriver&) = delete;
 
-  // Arms the timed faults. Call once, at simulated time 0 of the run.
+  // Arms the timed faults. Call it once, when the clock of the scenario starts.
   void Start();
   // Ends all active faults and cancels the pending ones, so that the cluster
   // can recover.

@@ -2,8 +2,8 @@
 // which one leads, and what can be done to a node. Implemented by sim/cluster
 // and, for tests, by a small fake.
 //
-// These functions are called from the world's own events, never from inside a
-// node's handler or fiber, so a node is always between two of its steps.
+// The functions that change a node are never called from a node's handler or
+// fiber, so the node is always between two of its steps.
 #ifndef WR_SIM_FAULT_FAULT_TARGET_H_
 #define WR_SIM_FAULT_FAULT_TARGET_H_
 
@@ -43,11 +43,10 @@ struct PowerLossChoice {
 
 // What a node's death destroyed: evidence for the fault ledger.
 struct DeathReport {
-  std::uint64_t fibers = 0;    // fibers whose stacks were unwound
-  std::uint64_t messages = 0;  // lost with the node's connections
-  std::uint64_t log_entries_lost =
-      0;                         // log entries accepted but not yet durable
-  std::uint64_t units_lost = 0;  // lost disk changes, not yet durable
+  std::uint64_t fibers = 0;            // fibers whose stacks were unwound
+  std::uint64_t messages = 0;          // lost with the node's connections
+  std::uint64_t log_entries_lost = 0;  // accepted, but not yet durable
+  std::uint64_t units_lost = 0;        // lost disk changes, not yet durable
   std::uint64_t bytes_lost = 0;
   std::uint64_t sectors_torn = 0;
   std::uint64_t crash_states = 0;  // number of choices for `state`
@@ -70,8 +69,8 @@ class FaultTarget {
   virtual const std::vector<NodeId>& ConfigNodes() const = 0;  // ascending
   virtual const std::vector<NodeId>& Clients() const = 0;      // ascending
   virtual std::vector<NodeId> Zone(Slice name) const = 0;
-  // The leader or primary with the highest term or epoch, running or not;
-  // kNoNode before the first one.
+  // The leader or primary of the first data group with the highest term or
+  // epoch, running or not; kNoNode before the first one.
   virtual NodeId Leader() const = 0;
   // The leaders of all groups, each once, ascending.
   virtual std::vector<NodeId> Leaders() const {

@@ -59,7 +59,7 @@ struct LedgerEntry {
   bool fired = false;
   Nanos fired_at = -1;
   Nanos ended_at = -1;  // -1 while in force, or if it never ended
-  // The fault acts at one instant, so it has no end.
+  // The fault acts at one instant: it ends as soon as it has fired.
   bool instantaneous = false;
   FaultEffect effect;
 

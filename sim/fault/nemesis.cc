@@ -39,7 +39,7 @@ bool Forgets(FaultKind kind) {
   return kind == FaultKind::kWipe || kind == FaultKind::kOldDisk;
 }
 
-// REQUIRES for both: the fault has a fixed time.
+// BeginOf and EndOf require that the fault has a fixed time.
 Nanos BeginOf(const FaultSpec& fault) {
   return fault.trigger.at + fault.trigger.after;
 }

@@ -10,8 +10,8 @@
 
 namespace wringer::sim {
 
-// Has the faults of process.cc, cpu.cc and clock.cc, and
-// foreign-disk. NodeDisk has the conditions of the disk.
+// Lists the faults of process.cc, cpu.cc and clock.cc, and foreign-disk. For
+// the other disk faults, see NodeDisk.
 class NodeFaults {
  public:
   // `fault` must stay valid until Remove.

@@ -85,7 +85,7 @@ class OldDiskInjector : public Injector {
       if (!noticed) effect_.silent_losses += changed;
     }
     if (effect_.count == 0) return;
-    // If a whole group went back, no replica can tell what is missing.
+    // If a whole group has only old copies, no replica can detect the loss.
     for (const NodeId node : nodes) {
       if (cluster.NoteDiskReplaced(node, /*old_copy=*/true)) {
         effect_.silent_losses = effect_.count;

@@ -133,7 +133,7 @@ class Resolver {
   const FaultTarget& cluster_;
   NodeId old_leader_;
   RandomStream random_;
-  Nodes undrawn_;  // each "any" of a fault is another node
+  Nodes undrawn_;  // so that each "any" of a fault gets a different node
   Nodes named_;
   std::vector<std::vector<Target>*> waiting_;
 };

@@ -262,9 +262,9 @@ std::uint64_t SimNetwork::Retime(Link& link, std::uint64_t old_rate) {
   const std::uint64_t rate = RateOf(link).first;
   if (rate == old_rate) return 0;
   constexpr std::uint64_t kNanosPerSecond = kSecond;
-  Nanos old_free =
-      world_->now();  // when the previous message is sent, at the old rate
-  Nanos free = world_->now();  // the same time, at the new rate
+  // When the previous message has been sent, at the old and at the new rate.
+  Nanos old_free = world_->now();
+  Nanos free = world_->now();
   Nanos last_arrival = 0;
   std::uint64_t count = 0;
   Message* next = nullptr;

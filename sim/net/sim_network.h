@@ -18,8 +18,9 @@
 //   * loss and duplication, if a scenario asks for them, hit single messages.
 //     This is harsher than TCP, which sends a lost segment again.
 // Order `any`, datagrams: nothing is reset. A message is lost only by a random
-// draw, if the link is cut when it leaves or would arrive, or if its receiver
-// is down when it would arrive. It may arrive after both ends have restarted.
+// draw, if the link is cut when it is sent or would arrive, if its sender dies
+// before it has left, or if its receiver is down when it would arrive. It may
+// arrive after both ends have restarted.
 //
 // A fault that changes a link's bandwidth also affects messages that already
 // wait for this bandwidth, both when it begins and when it ends.
@@ -99,8 +100,8 @@ class SimNetwork {
   void AddWatcher(MessageWatcher* watcher) { watchers_.push_back(watcher); }
 
   // ---- faults ----
-  // Adds `fault` to each of `links`; duplicate and unknown links are ignored.
-  // The fault also applies at once to messages in flight on these links.
+  // Adds `fault` to each of `links`; duplicate and unknown links are ignored. A
+  // cut, a hold or a lower bandwidth also affects the messages in flight.
   LinkFaultId AddFault(const LinkFault& fault,
                        const std::vector<LinkEnds>& links);
   // Ends the fault: connections may be opened again, held messages continue.

@@ -120,8 +120,8 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnDeath(const DeathNotice&) {}
   // A fault damaged stored bytes of the node.
   virtual void OnDiskDamaged(NodeId) {}
-  // While it was down, the node lost synced data, and its disk shows no sign of
-  // the loss. Follows a call of OnDiskDamaged.
+  // The node lost synced data, and its disk shows no sign of the loss. Follows
+  // a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
   // The group can continue only from old copies of its disks
   // (GroupWatch::OnDiskReplaced). It has lost its latest terms and entries, so

@@ -71,6 +71,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   std::uint64_t shadows_checked() const { return shadows_; }
 
  private:
+  // A "shadow" is a recovery on a copy of the disk (checks 2 and 3).
   static constexpr std::uint64_t kFirstShadow = 1;
   static constexpr std::uint64_t kShadowGrowth = 8;
   static constexpr std::uint64_t kLastShadow = 4096;

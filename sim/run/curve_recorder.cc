@@ -88,7 +88,7 @@ void CurveRecorder::Start(Nanos now) {
   for (Node& node : nodes_) {
     node.queue_time = node.node->disk().device().queue_time().Until(now);
     node.work = WorkOf(*node.node);
-    node.node->disk().TakePeakBytes();  // that of the preload
+    node.node->disk().TakePeakBytes();  // discards the peak of the preload
   }
 }
 

@@ -97,7 +97,7 @@ Nanos RepairTimeOf(const Scenario& scenario) {
 
 Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
   const ClockSpec& clocks = scenario.clocks;
-  // The range includes the true time, because checks compare clocks with it.
+  // Include a drift of 0, because checks compare the clocks with the true time.
   const Nanos rates = std::max<Nanos>(clocks.drift.high, 0) -
                       std::min<Nanos>(clocks.drift.low, 0);
   // Expiry times are rounded to milliseconds.

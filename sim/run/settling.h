@@ -45,8 +45,8 @@ Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
 // True if on average at least one request waited for a disk between the two
 // moments.
 bool DisksWereBusy(const Backlog& before, const Backlog& now);
-// True if the cluster made progress between the two moments. Elections and
-// heartbeats alone do not count. Disks that were busy all the time do count,
+// True if the cluster made progress between the two moments. Any executed log
+// entry counts; heartbeats do not. Disks that were busy all the time count too,
 // because a node may have to read all its data before it can repair others.
 bool MadeProgress(const Backlog& before, const Backlog& now);
 // True if the cluster made so much progress that it is busy and not stuck. If

@@ -67,8 +67,8 @@ KeyPicker::KeyPicker(const KeysSpec& spec)
       ascending_(spec.pick.kind == KeyPick::Kind::kAscending) {
   WR_CHECK(count_ > 0);
   if (spec.pick.kind != KeyPick::Kind::kZipf) return;
-  const int shift =
-      static_cast<int>(std::bit_width(count_));  // keeps the sum below 2^62
+  // Scale the weights down, so that their sum stays below 2^62.
+  const int shift = static_cast<int>(std::bit_width(count_));
   cumulative_.reserve(count_);
   std::uint64_t sum = 0;
   for (std::uint64_t rank = 1; rank <= count_; ++rank) {

@@ -136,7 +136,7 @@ class SimClient final : private client::CompletionSink,
   std::map<OpId, PlannedOp> changes_;
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
-  std::optional<HeldLock> lock_;              // held lock, for the next `lock`
+  std::optional<HeldLock> lock_;              // used by the next `lock` txn
 };
 
 }  // namespace wringer::sim

@@ -65,8 +65,8 @@ class CommitOracle final : public Oracle, public StatusWatcher {
     std::uint64_t other = 0;
   };
   std::optional<Votes> BothWin(std::size_t one, std::size_t other) const;
-  // `voter` and `candidate` are indexes into nodes_ and electors_.
   using VotesOf = absl::FunctionRef<bool(std::size_t voter)>;
+  // `voter` and `candidate` are indexes into nodes_ and electors_.
   bool VotesFor(std::size_t voter, std::size_t candidate) const;
   // Whether the voter's damaged disk silently lost the committed entry, and the
   // voter has not received it again.
