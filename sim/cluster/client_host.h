@@ -25,7 +25,6 @@ class ClientHost {
 
   SimClient& client() { return *client_; }
   const SimClient& client() const { return *client_; }
-  NodeRuntime& runtime() { return runtime_; }
 
  private:
   NodeRuntime runtime_;

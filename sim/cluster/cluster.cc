@@ -64,10 +64,8 @@ constexpr std::uint32_t kPatientAttempts = 20;
 
 // Returns the number of clients that are not part of the workload: one for
 // preloading and final reads, and one for the ShardOperator.
-std::uint32_t ExtraClients(const Scenario& scenario,
-                           const ClusterOptions& options) {
-  const std::uint32_t scripted = options.extra_client ? 1 : 0;
-  return scenario.cluster.groups > 1 ? scripted + 1 : scripted;
+std::uint32_t ExtraClients(const Scenario& scenario) {
+  return scenario.cluster.groups > 1 ? 2 : 1;
 }
 
 }  // namespace
@@ -92,8 +90,7 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       world_(world),
       trace_(trace),
       history_(history),
-      network_(world,
-               NetworkOptionsOf(scenario, ExtraClients(scenario, options))),
+      network_(world, NetworkOptionsOf(scenario, ExtraClients(scenario))),
       groups_(GroupsOf(scenario)),
       all_groups_(groups_),
       born_(TableOf(scenario)),
@@ -428,7 +425,7 @@ client::ShardedOptions Cluster::PatientClient() const {
 
 void Cluster::BuildShardOperator() {
   const std::uint32_t number =
-      scenario_.workload.clients + ExtraClients(scenario_, options_);
+      scenario_.workload.clients + ExtraClients(scenario_);
   const NodeId id(kClientNodeBase + number);
   client::ClientOptions patient = PatientClient().client;
   patient.group = kClusterGroup;
@@ -447,7 +444,6 @@ bool Cluster::ShardsRest() const {
 }
 
 SimClientOptions Cluster::ScriptOptions() const {
-  WR_CHECK(options_.extra_client);
   SimClientOptions options = ClientOptions(scenario_.workload.clients + 1);
   // Use the directory's current members, because the initial ones may have been
   // replaced.
@@ -547,8 +543,7 @@ bool Cluster::Converged() const {
   if (stores_ != nullptr) {
     return AllServing() && stores_->Agree() && stores_->HintsDelivered();
   }
-  const auto& all = places_;
-  return absl::c_all_of(all, [this](const auto& group) {
+  return absl::c_all_of(places_, [this](const auto& group) {
     std::vector<const SimNode*> nodes;
     for (const NodeId id : group.nodes) nodes.push_back(FindNode(id));
     return Agree(nodes, group.group);

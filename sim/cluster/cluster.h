@@ -41,8 +41,6 @@
 namespace wringer::sim {
 
 struct ClusterOptions {
-  // Create one more client, for preloading and final reads.
-  bool extra_client = true;
   // Report disk writes and syncs to the fault driver.
   bool watch_files = false;
   // Tell clients that a message may arrive twice.
@@ -96,7 +94,7 @@ class Cluster final : public FaultTarget,
   bool ClientsIdle() const;
   // Creates a client for the simulator's own requests, such as preloading and
   // final reads. It replaces the previous script client and has its own
-  // operation ids. REQUIRES: ClusterOptions::extra_client.
+  // operation ids.
   SimClient& NewScriptClient();
   // Like NewScriptClient, for a single request while some replicas may be down.
   // The client gives up after it has tried each replica once. Each `attempt`

@@ -30,7 +30,6 @@ class ConfigHost final : private env::MessageReceiver,
   void Boot();
   void Kill();
   bool up() const { return bus_ != nullptr; }
-  NodeRuntime& runtime() { return runtime_; }
   const replication::ClusterView& view() const { return service_.view(); }
   // `hook` is called with every view that the service installs. It must not
   // change anything.

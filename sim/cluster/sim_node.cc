@@ -66,6 +66,7 @@ void SimNode::Boot() {
                   .trace = parts_.trace,
                   .random_seed = parts_.world->seed(),
                   .entropy = runtime_.Entropy()};
+  const Incarnation boot = runtime_.incarnation();
   node::NodeOptions options = options_();
   for (replica::ReplicaOptions& one : options.replicas) {
     one.replication.bootstrap = !born_.contains(one.group);
@@ -74,17 +75,14 @@ void SimNode::Boot() {
     for (replica::ReplicaOptions& one : *replicas) {
       // With ClusterSpec::upgrade, the first boot runs the old program, which
       // knows no newer log format.
-      const bool is_old = runtime_.incarnation() == Incarnation{1};
-      if (is_old) one.newest_format = one.born_format;
+      if (boot == Incarnation{1}) one.newest_format = one.born_format;
     }
   }
   if (options.shards.has_value()) {
-    const Incarnation boot = runtime_.incarnation();
     options.shards->client.client.incarnation = boot;
     options.shards->first_op = FirstOpOf(id(), boot);
   }
   if (options.transactions.has_value()) {
-    const Incarnation boot = runtime_.incarnation();
     options.transactions->client.client.incarnation = boot;
     options.transactions->first_op = FirstOpOf(id(), boot);
   }
@@ -106,16 +104,14 @@ replica::ReplicaView SimNode::Inspect() const {
 
 bool SimNode::serving() const {
   if (!up()) return false;
-  const auto& all = replicas();
-  return absl::c_all_of(all, [](const auto& replica) {
+  return absl::c_all_of(replicas(), [](const auto& replica) {
     return replica->Inspect().state == replica::ReplicaState::kServing;
   });
 }
 
 bool SimNode::halted() const {
   if (!up()) return false;
-  const auto& all = replicas();
-  return absl::c_any_of(all, [](const auto& replica) {
+  return absl::c_any_of(replicas(), [](const auto& replica) {
     return replica->Inspect().state == replica::ReplicaState::kHalted;
   });
 }

@@ -106,7 +106,6 @@ class SimNode {
   }
   // From now on, an empty disk means that the replica has lost its data.
   void NoteBorn(GroupId group) { born_.insert(group); }
-  const node::NodeCounters& counters() const { return node_->counters(); }
 
   NodeRuntime& runtime() { return runtime_; }
   const NodeRuntime& runtime() const { return runtime_; }

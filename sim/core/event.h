@@ -29,7 +29,6 @@ enum class EventKind : std::uint8_t {
   kCluster = 7,    // boot, heal, end of a phase
   kWriteBack = 8,  // the page cache flushes
 };
-inline constexpr std::size_t kEventKindCount = 9;
 // "fiber", "timer", "delivery", ...
 Slice EventKindName(EventKind kind);
 

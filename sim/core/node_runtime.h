@@ -108,7 +108,6 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   void BlockUntil(Nanos at, EventKind kind, std::uint64_t op);
 
   // ---- for debugging and oracles ----
-  using FiberInfo = sim::FiberInfo;
   std::vector<FiberInfo> fibers() const { return fibers_.List(); }  // by id
   // Calls that arrived after Fence(), as text; empty in a healthy engine.
   const std::vector<std::string>& defects() const { return defects_; }

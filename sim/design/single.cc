@@ -83,7 +83,7 @@ class Single final : public Design {
     return {.synced = SyncsBeforeAck(s.wal),
             // At the levels below `local` the node answers and executes a write
             // before it is durable.
-            .applied_is_final = !AsksForMemory(s),
+            .applied_is_final = !AsksForMemory(s.workload.levels.write),
             .only_copy = true};
   }
 
@@ -91,7 +91,8 @@ class Single final : public Design {
     if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kMem) {
       return {&kSingleUnsynced, &kSingleMemory};
     }
-    const bool synced = SyncsBeforeAck(s.wal) && !AsksForMemory(s);
+    const bool synced =
+        SyncsBeforeAck(s.wal) && !AsksForMemory(s.workload.levels.write);
     return {synced ? &kSingleSynced : &kSingleUnsynced};
   }
 
@@ -109,11 +110,6 @@ class Single final : public Design {
     s->cluster.nodes = 1;
     s->cluster.config_service = ConfigServiceKind::kNone;
     s->replication.detector.kind = DetectorKind::kNone;
-  }
-
- private:
-  static bool AsksForMemory(const Scenario& s) {
-    return sim::AsksForMemory(s.workload.levels.write);
   }
 };
 

@@ -39,7 +39,7 @@ bool SimDisk::InFlightAt(const Inode& file, const FileUnit& unit) const {
   return std::any_of(
       in_flight_.begin(), in_flight_.end(), [&](const InFlight& request) {
         return request.inode == file.id && unit.seq <= request.upto &&
-               unit.offset < request.high && unit.end() > request.low;
+               unit.Overlaps(request.low, request.high);
       });
 }
 

@@ -77,10 +77,10 @@ FaultCount FaultTable::count(IoFaultId id) const {
 
 bool SimDisk::HasUnits(const Inode& file, std::uint64_t low,
                        std::uint64_t high) const {
-  return std::any_of(
-      file.units.begin(), file.units.end(), [&](const FileUnit& unit) {
-        return unit.is_write() && unit.offset < high && unit.end() > low;
-      });
+  return std::any_of(file.units.begin(), file.units.end(),
+                     [&](const FileUnit& unit) {
+                       return unit.is_write() && unit.Overlaps(low, high);
+                     });
 }
 
 bool SimDisk::HasDamage(const Inode& file, std::uint64_t low,

@@ -134,8 +134,7 @@ struct DiskStats {
   std::uint64_t writes = 0, bytes_written = 0;
   std::uint64_t syncs = 0, directory_syncs = 0;
   std::uint64_t device_reads = 0, device_bytes_read = 0;
-  std::uint64_t device_writes = 0, device_bytes_written = 0;
-  std::uint64_t device_flushes = 0;
+  std::uint64_t device_bytes_written = 0;
   std::uint64_t pages_read_ahead = 0;
   std::uint64_t flusher_wakes = 0;
   std::uint64_t no_space_errors = 0;

@@ -49,7 +49,6 @@ SimDisk::DirtyExtent SimDisk::CachedExtent(const Inode& file, std::uint64_t low,
 Nanos SimDisk::SubmitData(const Inode& file, const DirtyExtent& extent,
                           Nanos at) {
   if (extent.runs == 0) return at;
-  ++stats_.device_writes;
   stats_.device_bytes_written += extent.bytes;
   const std::uint64_t requests = std::max(
       extent.runs, (extent.bytes + options_.device.request_bytes_max - 1) /
@@ -151,11 +150,9 @@ Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
   if (low == 0 && high == kWholeFile) file.submitted_seq = request.upto;
   at = WriteBackDone(file.id, at);
   if (writes_names) {
-    ++stats_.device_writes;
     stats_.device_bytes_written += kJournalBytes;
     at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
   }
-  ++stats_.device_flushes;
   request.done = device_.Flush(at);
   DecideFate(file, DiskOp::kSync, extent.runs > 0, &request);
   Submit(request);
@@ -172,10 +169,8 @@ Nanos SimDisk::StartDirectorySync(Inode& directory, UnitSeq upto) {
       options_.profile.journal && !options_.profile.syncs_own_names;
   request.directory = directory.id;
   ++stats_.directory_syncs;
-  ++stats_.device_flushes;
   Nanos at = request.issued;
   if (!tree_.pending().empty()) {
-    ++stats_.device_writes;
     stats_.device_bytes_written += kJournalBytes;
     at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
   }
@@ -241,8 +236,6 @@ Nanos SimDisk::StartCommit() {
     if (!unit.forces_data) continue;
     at = std::max(at, StartWriteBack(*tree_.Find(unit.inode)));
   }
-  ++stats_.device_writes;
-  ++stats_.device_flushes;
   stats_.device_bytes_written += kJournalBytes;
   at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
   request.done = device_.Flush(at);

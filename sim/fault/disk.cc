@@ -371,8 +371,7 @@ class DiskInjector : public Injector {
             RandomKey(context_.key, Purpose("fault.disk"), node.value()));
       }
       if (fault == nullptr) {
-        absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node),
-                        " had nothing to hit");
+        Mask(node, " had nothing to hit");
       } else {
         hit_.push_back({node, std::move(fault)});
       }
@@ -413,7 +412,6 @@ class DiskInjector : public Injector {
  private:
   InjectorContext context_;
   std::vector<std::pair<NodeId, std::unique_ptr<DiskFault>>> hit_;
-  std::string masked_;
 };
 
 }  // namespace

@@ -10,7 +10,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 
+#include "absl/strings/str_cat.h"
 #include "sim/fault/fault_target.h"
 #include "sim/fault/ledger.h"
 #include "sim/fault/node_faults.h"
@@ -29,6 +31,14 @@ class Injector {
   virtual void OnNodeDown(NodeId /*node*/) {}
   // What the fault has done so far.
   virtual FaultEffect effect() const = 0;
+
+ protected:
+  // Records why the fault could not hit `node`. `why` follows the node's name.
+  void Mask(NodeId node, Slice why) {
+    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
+  }
+
+  std::string masked_;  // for FaultEffect::masked
 };
 
 struct InjectorContext {

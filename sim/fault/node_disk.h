@@ -87,7 +87,7 @@ class NodeDisk {
   bool damaged() const { return damaged_ || !disk_->seen_losses().empty(); }
   // Counts synced data that was lost because a sync was ignored or an old copy
   // of the disk was restored.
-  const std::uint64_t& unsynced() const { return unsynced_; }
+  std::uint64_t unsynced() const { return unsynced_; }
   std::uint64_t SilentLossesOf(IoFaultId rule) const;
 
  private:

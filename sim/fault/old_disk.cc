@@ -98,6 +98,7 @@ class OldDiskInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect = effect_;
+    effect.masked = masked_;
     if (!ended_ && effect.masked.empty()) {
       effect.masked = "the copy was not restored";
     }
@@ -105,11 +106,6 @@ class OldDiskInjector : public Injector {
   }
 
  private:
-  void Mask(NodeId node, Slice why) {
-    absl::StrAppend(&effect_.masked, effect_.masked.empty() ? "" : ", ",
-                    NodeName(node), why);
-  }
-
   InjectorContext context_;
   std::vector<std::pair<NodeId, DurableImage>> copies_;
   Nanos began_ = 0;
@@ -128,8 +124,7 @@ class ForeignDiskInjector : public Injector {
     const DurableImage copy = cluster.Disk(fault.disk_of)->disk().SyncedImage();
     for (const NodeId node : context_.fault->nodes) {
       if (const char* const why = WhyNotHit(node, copy)) {
-        absl::StrAppend(&effect_.masked, effect_.masked.empty() ? "" : ", ",
-                        NodeName(node), why);
+        Mask(node, why);
         continue;
       }
       cluster.Kill(node, Death::kProcess, {});
@@ -139,6 +134,7 @@ class ForeignDiskInjector : public Injector {
       disk.Restore(copy);
       cluster.Restart(node);
     }
+    effect_.masked = masked_;
     effect_.count = swapped_.size();
     if (effect_.count == 0) return;
     effect_.text = absl::StrCat("started with a copy of the disk of ",

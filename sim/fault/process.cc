@@ -146,9 +146,6 @@ class DeathInjector : public Injector {
       return IsOldestDeath(faults) && faults.oldest_death_ended < now();
     }));
   }
-  void Mask(NodeId node, Slice why) {
-    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
-  }
 
   InjectorContext context_;
   std::vector<NodeId> down_;          // nodes that this fault keeps down
@@ -157,7 +154,6 @@ class DeathInjector : public Injector {
   bool ended_process_ = false;        // false: all of them were already down
   std::uint64_t silent_losses_ = 0;   // wipes that left only old copies
   DeathReport total_;
-  std::string masked_;
 };
 
 class PauseInjector : public Injector {
@@ -213,16 +209,11 @@ class PauseInjector : public Injector {
   }
 
  private:
-  void Mask(NodeId node, Slice why) {
-    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
-  }
-
   InjectorContext context_;
   std::vector<NodeId> paused_;  // nodes that this fault still holds
   Nanos began_ = 0;
   Nanos ended_ = -1;  // when the pause of a node last ended
   std::uint64_t waited_ = 0;
-  std::string masked_;
 };
 
 }  // namespace

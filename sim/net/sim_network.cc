@@ -13,13 +13,14 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::uint64_t kLinkPurpose = Purpose("net.link");
+// A message from a node to itself takes this long and is never lost.
+constexpr Nanos kLoopback = 1 * kMicrosecond;
 
 }  // namespace
 
 SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
     : world_(world),
       fifo_(options.fifo),
-      loopback_(options.loopback),
       port_bytes_per_second_(options.port_bytes_per_second) {
   world->OnDropped(&SimNetwork::OnArrival, &SimNetwork::OnGateDropped);
   std::vector<NodeId> servers = options.servers;
@@ -48,7 +49,7 @@ SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
       link.model = options.model;
       if (from == to) {
         link.model = {};
-        link.model.latency = {loopback_, loopback_, 0};
+        link.model.latency = {kLoopback, kLoopback, 0};
         link.model.bytes_per_second = 0;
       }
     }

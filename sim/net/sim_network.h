@@ -64,8 +64,6 @@ struct NetworkOptions {
   // The total bytes per second that a replica or config-service member can
   // send; 0: unlimited.
   std::uint64_t port_bytes_per_second = 0;
-  // A message from a node to itself takes this long and is never lost.
-  Nanos loopback = 1 * kMicrosecond;
 };
 
 struct NetworkStats {
@@ -267,7 +265,6 @@ class SimNetwork {
 
   World* world_;
   bool fifo_;
-  Nanos loopback_;
   std::uint64_t port_bytes_per_second_;
   std::uint32_t server_count_ = 0;
   std::vector<Party> parties_;  // servers ascending, then clients

@@ -110,15 +110,11 @@ std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
     std::swap(order[i - 1], order[draw.Below(i)]);
   }
   // Damaged nodes are tried first.
-  Nodes first;
-  for (const bool hurt : {true, false}) {
-    for (const NodeId node : order) {
-      if (damaged.contains(node) == hurt) first.push_back(node);
-    }
-  }
+  absl::c_stable_partition(
+      order, [&damaged](NodeId node) { return damaged.contains(node); });
   std::set<NodeId> lost;
   std::set<NodeId> without = damaged;
-  for (const NodeId node : first) {
+  for (const NodeId node : order) {
     without.insert(node);
     if (CanSpare(scenario, cluster, without)) {
       lost.insert(node);

@@ -104,8 +104,6 @@ class Runner {
   std::vector<NodeId> HealedNodes() const;
   Nanos LastFailures() const;
   Nanos LinksFreeAt() const;
-  // True if every shard accepts a write.
-  bool CoreWrites() { return GroupsWithoutWrites(/*all=*/false).empty(); }
   // The groups with a shard that accepts no write; only the first if not `all`.
   std::set<GroupId> GroupsWithoutWrites(bool all);
   bool CoreWrites(std::uint64_t key);
@@ -198,8 +196,7 @@ absl::Status Runner::SetUp() {
   WR_ASSIGN_OR_RETURN(
       cluster_,
       Cluster::Create(scenario_,
-                      {.extra_client = true,
-                       .watch_files = WantsDiskEvents(plan),
+                      {.watch_files = WantsDiskEvents(plan),
                        .links_duplicate = LinksMayDuplicate(scenario_, plan)},
                       &world_, &trace_, &result_.history));
   if (options_.oracles) {
@@ -439,7 +436,7 @@ void Runner::Settle() {
   // The checks that follow need every link.
   if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));
   if (agreed && !result_.lost.empty()) {
-    agreed = CoreWrites();
+    agreed = GroupsWithoutWrites(/*all=*/false).empty();
     if (!agreed) result_.stuck_on = "no write is answered";
     agreed =
         agreed &&

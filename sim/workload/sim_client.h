@@ -81,7 +81,6 @@ class SimClient final : private client::CompletionSink,
            (resp_ == nullptr || resp_->idle()) &&
            (updates_ == nullptr || updates_->transactions().open() == 0);
   }
-  std::uint64_t in_flight() const { return in_flight_; }
 
  private:
   void OnCompleted(client::Completion& completion) override;

@@ -101,9 +101,8 @@ void LineageOracle::OnDeath(const DeathNotice& death) {
 
 void LineageOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   const std::uint64_t index = answer.position.index.value();
-  const auto standing = last_executed_.find(answer.node);
-  if (index == 0 || standing == last_executed_.end()) return;
-  const Place place = Ancestor(standing->second, index);
+  if (index == 0) return;
+  const Place place = Ancestor(LastExecutedOf(answer.node), index);
   if (place == kUnknown) return;
   auto op = absl::c_lower_bound(ops_, std::pair(place, OpId()));
   if (op == ops_.end() || op->first != place) {
@@ -117,11 +116,8 @@ void LineageOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
 LineageOracle::Line LineageOracle::LineOf(const Survivors& survivors) const {
   Line line{.kept = std::vector<bool>(entries_.size())};
   for (const auto& [node, applied] : survivors) {
-    const auto standing = last_executed_.find(node);
     if (applied.value() == 0) continue;
-    Place place = standing == last_executed_.end()
-                      ? kUnknown
-                      : Ancestor(standing->second, applied.value());
+    Place place = Ancestor(LastExecutedOf(node), applied.value());
     if (place != kUnknown && IndexOf(place) > IndexOf(line.last)) {
       line.last = place;
     }

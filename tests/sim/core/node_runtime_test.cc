@@ -112,7 +112,7 @@ TEST_F(NodeRuntimeTest, KnowsItsFibersByNameAndState) {
   node_.Spawn("wal", [&] { node_.Park(); });
   node_.Spawn("applier", [&] { node_.Sleep(kSecond); });
   world_.RunUntil(1);
-  const std::vector<NodeRuntime::FiberInfo> fibers = node_.fibers();
+  const std::vector<FiberInfo> fibers = node_.fibers();
   ASSERT_EQ(fibers.size(), 2u);
   EXPECT_EQ(fibers[0].name, "wal");
   EXPECT_TRUE(fibers[0].parked);
