@@ -138,7 +138,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   Router router_;
 
   ClientId client_;
-  std::uint32_t generation_ = 0;  // number of sessions opened so far
+  std::uint32_t generation_ = 0;  // number of client ids used so far
   bool registered_ = false;
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;

@@ -23,8 +23,8 @@ enum class ReadRouting : std::uint8_t {
   kSpread,  // to a random node for each operation
 };
 
-// The newest state of each group that some clients have seen (client.h, rule
-// 5).
+// For each group: the newest state that a set of clients has seen. See rule 5
+// in client.h.
 using SessionTokens = std::map<GroupId, wire::SessionToken>;
 
 struct ClientOptions {

@@ -31,8 +31,8 @@ MultiReadResult ItemsOf(query::Answer answer) {
 }
 
 // Returns `asked` if it may need more copies than the level `usual`. Level k(n)
-// waits for n copies. It is never weaker than `quorum`, because Raft always
-// waits for a quorum too.
+// waits for n copies. Raft always waits for a quorum too, so k(n) is never
+// weaker than `quorum`.
 std::optional<wire::WriteLevel> IfStronger(wire::WriteLevel asked,
                                            wire::WriteLevel usual) {
   using Kind = wire::WriteLevelKind;

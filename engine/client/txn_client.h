@@ -73,7 +73,7 @@ class TxnClient final : private env::TimerTarget {
   // to be committed.
   void End(OpId txn, const std::vector<GroupId>& groups, bool committed,
            absl::AnyInvocable<void()> done);
-  // Lets `group` forget an aborted transaction whose part can no longer arrive.
+  // Tells `group`, after a short delay, that it may delete its record of `txn`.
   void Forget(GroupId group, OpId txn);
 
   // If this object sent the operation, handles the completion and returns true.

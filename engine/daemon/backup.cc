@@ -46,7 +46,7 @@ absl::Status OnDisk(posix::World* world,
   return done;
 }
 
-// Creates the folder and opens a new file in it.
+// Replaces `folder` by an empty one, and creates the file `data` in it.
 absl::Status Begin(const std::string& folder, const std::string& data,
                    int* fd) {
   std::error_code error;

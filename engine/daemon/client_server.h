@@ -23,10 +23,12 @@ struct ClientServerOptions {
   // Operators connect to admin.sock in this folder.
   std::string folder;
   std::size_t connections = 10'000;
-  // The server stops reading from a client that has more waiting commands.
+  // The server stops reading from a client while more than this many bytes of
+  // its commands wait.
   std::size_t waiting_bytes = 1 << 20;
-  // While a client has more unread replies, no command of it starts, but
-  // all_bytes / 8 of its commands may wait.
+  // While a client has more than this many bytes of unread replies, the server
+  // starts none of its commands. If memory allows, the server then still reads
+  // up to all_bytes / 8 of its commands.
   std::size_t unread_bytes = 1 << 20;
   // A client that has unread replies and reads nothing for this long is
   // disconnected.

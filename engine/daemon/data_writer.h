@@ -26,9 +26,9 @@ struct WrittenData {
 // Writes the state in `view` while the replica keeps running, and adds the
 // counts to `*written`. If `after` is not 0, writes only the changes after that
 // log entry, including deletions; the target cluster must already have the
-// state at that entry. Passes the bytes to `put`, about 1 MiB at a time, and
-// lets other fibers run in between. Fails if `put` fails or a value cannot be
-// read. May yield.
+// state at that entry. Passes the bytes to `put`, about 1 MiB at a time. Calls
+// `pause` regularly, so that other fibers can run. Fails if `put` fails or a
+// value cannot be read. May yield.
 absl::Status WriteData(storage::StorageEngine* engine,
                        const storage::ReadView* view, LogIndex after,
                        absl::FunctionRef<absl::Status(Slice bytes)> put,

@@ -1,9 +1,9 @@
 // The data of a node at one moment, for a backup: a view of each group.
 //
 // With one group, a strong read shows how far the log is committed. With
-// several, a transaction stops the writes of all groups for some milliseconds
-// (engine/txn/pin.h). The node waits until its own replicas have executed all
-// earlier entries, and then opens a read view on each.
+// several, a pin (engine/txn/pin.h) stops the writes of all groups for some
+// milliseconds. The node waits until its own replicas have executed all earlier
+// entries, and then opens a read view on each.
 #ifndef WR_ENGINE_DAEMON_MOMENT_H_
 #define WR_ENGINE_DAEMON_MOMENT_H_
 

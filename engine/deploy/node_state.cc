@@ -33,7 +33,7 @@ using posix::Fd;
 // A node on a busy machine may need a second for an answer.
 constexpr int kPatienceSeconds = 3;
 
-// Returns no descriptor if no process listens at the address.
+// Returns an invalid Fd if no process listens at the address.
 Fd Connect(const sockaddr* address, socklen_t size) {
   Fd fd(::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval patience{.tv_sec = kPatienceSeconds, .tv_usec = 0};

@@ -56,9 +56,9 @@ bool WaitUntil(int seconds, const std::function<bool()>& done);
 // The last line that the node has logged.
 std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node);
 
-// Renames `folder` on all machines, including this one. Returns the new name on
-// the first machine that had the folder, trying this machine first.
-// Certificates stay valid.
+// Renames `folder` on all machines, including this one. Returns its new name on
+// this machine, or on another one if this machine has no such folder. Keeps the
+// certificate authority, so that certificates stay valid.
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why);
 

@@ -19,7 +19,8 @@ struct Subprocess {
 };
 
 struct Ended {
-  int code = -1;    // exit code; 128 + signal; 127 if it could not be started
+  // The exit code, or 128 + signal. -1, 126 or 127 if it could not be started.
+  int code = -1;
   std::string out;  // stdout, if captured
   bool ok() const { return code == 0; }
 };

@@ -125,7 +125,7 @@ class ListingTask final : public ClusterTask {
   std::string end_;
   std::size_t found_ = 0;
   std::deque<std::string> parts_;  // of the reply to KEYS
-  std::size_t kept_ = 0;           // total bytes in parts_
+  std::size_t kept_ = 0;           // our share of Gateway::listed_bytes
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 // SCAN and KEYS: list keys in order, by reading ranges.
 //
-// Each step reads a range of keys at one point in time. A key that exists
-// during the whole scan is listed exactly once.
+// Each step reads a range of keys; each group reads its part at one point in
+// time. A key that exists during the whole scan is listed exactly once.
 #ifndef WR_ENGINE_GATEWAY_LISTING_H_
 #define WR_ENGINE_GATEWAY_LISTING_H_
 

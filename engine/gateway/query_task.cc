@@ -220,7 +220,7 @@ Task* StartQuery(Gateway* gateway, const Caller& caller, Slice text,
     return nullptr;
   }
   query::Run run(*query, gateway->cluster->Table(caller.spread));
-  if (run.done()) {  // an `explain`, or a query without keys
+  if (run.done()) {  // no group needs to be asked
     *reply =
         ReplyTo(run.Finish(), query->select.by.has_value(), caller.protocol);
     return nullptr;

@@ -1,8 +1,9 @@
 // A run: commands of one connection that take effect together.
 //
-// A run of only reads is one read request, answered from one point in time. Any
-// other run is one batch: one log entry, executed completely and exactly once,
-// or not at all. A transaction (MULTI) is a run as well.
+// A run of only reads is one read request, answered from one point in time.
+// Only if its keys or values are too large for one message is it read in
+// several steps. Any other run is one batch: one log entry, executed completely
+// and exactly once, or not at all. A transaction (MULTI) is a run as well.
 //
 // A reply that is already known, like that of PING between two writes, keeps
 // its place in the run.
@@ -53,7 +54,7 @@ struct Run {
   std::size_t commands = 0;
   std::size_t ops = 0;
   std::size_t bytes = 0;
-  std::size_t rewrites = 0;  // operations that may write a stored value again
+  std::size_t rewrites = 0;  // operations like APPEND that rewrite a value
   bool writes = false;
   bool renames = false;      // execute it with StartRenames
   bool complete = false;     // takes no more commands

@@ -31,7 +31,7 @@ struct Total {
 
 class Totals {
  public:
-  // REQUIRES: select.verb is not kScan. `select` must outlive the totals.
+  // `select` must outlive the totals. Do not call Add if its verb is kScan.
   explicit Totals(const Selection& select) : select_(select) {}
 
   // Adds an item for which the condition holds, or the total of a group.

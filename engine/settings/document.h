@@ -34,7 +34,7 @@ struct DocValue {
   };
   Kind kind = Kind::kTable;
   Span span;                      // for a table: its [header], if any
-  std::string text;               // kString: the contents; else the raw text
+  std::string text;               // kString; kFloat and kDate as TOML text
   std::int64_t integer = 0;       // kInteger
   bool boolean = false;           // kBoolean
   std::vector<DocValue> items;    // kArray

@@ -90,8 +90,8 @@ DocValue Convert(const toml::node& node, std::uint32_t source) {
 
 // Finds the first line whose keys and brackets nest deeper than any scenario
 // needs. The parser recurses once per level, so deep nesting could overflow the
-// stack. Counts dots and brackets outside of strings and comments; this count
-// is never less than the real depth.
+// stack. Counts dots and brackets outside of strings and comments, and limits
+// each count separately.
 std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
   constexpr std::uint32_t kDeepest = 64;
   std::uint32_t line = 1;

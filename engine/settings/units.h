@@ -37,7 +37,7 @@ inline std::string DurationText(Nanos t) {
   return FormatQuantity(t, Dimension::kDuration);
 }
 
-// Parses "low..high", or a single quantity for both ends. Requires low <= high.
+// Parses "low..high", or a single quantity for both ends. Refuses low > high.
 Mistake ParseRange(Slice text, Dimension dimension, Range<std::int64_t>* range);
 std::string FormatRange(const Range<std::int64_t>& range, Dimension dimension);
 

@@ -29,7 +29,7 @@ enum class FaultClass : std::uint8_t {
   kPartition,  // cut, held and slowed links
   kClocks,     // pauses, clock steps, drift, freezes, slow disks
   kDamage,     // lost disks, damaged media, lost writes, I/O errors, full disks
-  kConfig,     // an operator promotes or changes members
+  kConfig,     // an operator changes the primary, members or shards
 };
 
 // The state of a node, ordered from healthy to everything lost.

@@ -122,7 +122,7 @@ struct FaultSpec {
   std::string id;
   FaultTrigger trigger;
   FaultKind kind = FaultKind::kCrash;
-  std::vector<Target> nodes;  // targets; empty for partition, link, heal
+  std::vector<Target> nodes;  // targets; empty unless the kind hits nodes
   // Unset: the fault lasts until a `heal` fault, or until settling begins.
   std::optional<NanosRange> duration;
   // The fault repeats at the interval `every`: `times` times in total, or until

@@ -8,8 +8,8 @@
 namespace wringer::sim {
 namespace {
 
-// Adds every `kRegions`-th node or client with the prefix `kind`: "n1", "n4",
-// ...
+// Adds the nodes or clients of `region` whose names begin with `kind`, such as
+// n1 and n4.
 void AddParties(const char* kind, std::uint32_t count, std::size_t region,
                 std::vector<Target>* out) {
   for (std::uint32_t i = 1; i <= count; ++i) {

@@ -15,7 +15,7 @@ namespace wringer::settings {}
 
 namespace wringer::sim {
 
-// Scenarios are written in the language of engine/settings.
+// Nearly all scenario code uses the types of engine/settings.
 using namespace settings;  // NOLINT(google-build-using-namespace)
 
 using SizeRange = Range<std::uint64_t>;

@@ -1,6 +1,7 @@
 // The world in which the design runs: network, disks, clocks, processors.
 //
-// A profile sets all other values of its table; explicit keys override it.
+// A network profile sets all values of LinkQuality; explicit keys override
+// them.
 #ifndef WR_SIM_SCENARIO_WORLD_SPEC_H_
 #define WR_SIM_SCENARIO_WORLD_SPEC_H_
 

@@ -1,5 +1,4 @@
-// Commands about the connection and the server. They return true information or
-// an error, never an invented value.
+// Commands about the connection and the server.
 #include <algorithm>
 #include <limits>
 #include <optional>
@@ -67,7 +66,7 @@ bool MayHavePassword(resp::CommandId id) {
 
 // Returns the error if a client may not give itself this name, else null.
 const char* WhyNoName(Slice name) {
-  // The memory limit of clients does not count names, so they need their own.
+  // Limit the length, because the memory limit of clients ignores names.
   if (name.size() > 1024) return "ERR Client names have at most 1024 bytes.";
   // CLIENT LIST separates its fields with spaces, and its clients with
   // newlines.

@@ -1,9 +1,10 @@
 // Checks that involve several tables.
 //
-// A check runs only if every value of the tables that it reads is valid, so it
-// may rely on types and bounds. Exception: CheckFaults also runs when some
-// faults have mistakes; its diagnostics about those faults are dropped. Rules
-// that depend on the replication model are in the model's file in sim/design.
+// A check is skipped if a table that CrossChecks (scenario_file.cc) lists for
+// it has a mistake, so it may rely on the types and bounds of those tables.
+// CheckFaults also runs when some faults have mistakes; its diagnostics about
+// those faults are dropped. Rules that depend on the replication model are in
+// the model's file in sim/design.
 #ifndef WR_SIM_SCENARIO_FILE_CHECKS_H_
 #define WR_SIM_SCENARIO_FILE_CHECKS_H_
 

@@ -1,5 +1,5 @@
 // The top-level keys, and the keys of [run], [workload], [expect],
-// [deployment], [regression] and [matrix].
+// [deployment], [regression], [matrix] and [capsule].
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
