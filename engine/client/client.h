@@ -60,7 +60,6 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OnMessage(NodeId from, Slice bytes) override;
 
   std::size_t outstanding() const { return pending_.size() + queued_.size(); }
-  const wire::SessionToken& token() const { return token_; }
   ClientId session() const { return client_; }
 
  private:

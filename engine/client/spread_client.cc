@@ -12,7 +12,6 @@ namespace {
 
 using txn::MultiRead;
 using txn::MultiReadResult;
-using txn::ReadItem;
 using wire::OpKind;
 using wire::ReadLevelKind;
 

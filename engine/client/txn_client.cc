@@ -196,32 +196,24 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
       !txn::DecodeStepResult(completion.reply.value, &result).ok()) {
     fate = Coordinator::Fate::kUnknown;
   }
-  if (fate != Coordinator::Fate::kAnswered) {
-    run.result.reason = completion.reason;
-  }
+  const bool asks_again = fate != Coordinator::Fate::kAnswered;
+  if (asks_again) run.result.reason = completion.reason;
   run.coordinator->OnAnswer(group, fate, std::move(result));
   for (const GroupId forgetful : run.coordinator->TakeForgetful()) {
     Forget(forgetful, run.coordinator->txn());
   }
-  const bool asks_again = fate != Coordinator::Fate::kAnswered;
   if (run.done) Conclude(id, run);
-  // Conclude may have restarted the run under a new id.
-  const auto same = runs_.find(id);
-  if (same == runs_.end()) return;
-  if (same->second.coordinator->done()) {
-    absl::AnyInvocable<void()> ended = std::move(same->second.ended);
-    if (same->second.timer.value() != 0) {
-      env_->fibers->CancelTimer(same->second.timer);
-    }
-    runs_.erase(same);
+  if (run.coordinator->done()) {
+    absl::AnyInvocable<void()> ended = std::move(run.ended);
+    if (run.timer.value() != 0) env_->fibers->CancelTimer(run.timer);
+    runs_.erase(id);
     if (ended) ended();
     return;
   }
-  if (!asks_again) return Ask(id, same->second);
-  if (same->second.timer.value() != 0) return;
-  const Nanos bound =
-      Doubled(kAskAgain, same->second.unanswered++, kAskAgainMost);
-  same->second.timer =
+  if (!asks_again) return Ask(id, run);
+  if (run.timer.value() != 0) return;
+  const Nanos bound = Doubled(kAskAgain, run.unanswered++, kAskAgainMost);
+  run.timer =
       env_->fibers->ArmTimer(pauses_.Between(bound / 2, bound), this, id);
 }
 

@@ -22,8 +22,6 @@ using wire::ReadLevelKind;
 constexpr Nanos kReadAgainAfter = 2 * kMillisecond;
 constexpr Nanos kReadAgainWithin = 50 * kMillisecond;
 
-bool OnlyReads(const std::vector<txn::Op>& writes) { return writes.empty(); }
-
 }  // namespace
 
 Updates::Updates(const UpdateOptions& options, env::Env* env,
@@ -152,7 +150,7 @@ void Updates::OnAllRead(std::uint64_t id) {
   for (txn::Op& write : update.result.writes) write.op = update.op;
   const bool one_moment = update.isolation == Isolation::kSnapshot ||
                           (update.isolation == Isolation::kSerializable &&
-                           OnlyReads(update.result.writes));
+                           update.result.writes.empty());
   if (one_moment && update.result.groups > 1 && !WR_PLANTED(kTxnReadsOnce)) {
     std::vector<OpId> tags;
     for (const txn::Version& version : update.result.read) {
@@ -164,7 +162,7 @@ void Updates::OnAllRead(std::uint64_t id) {
       return ReadKeys(id);
     }
   }
-  if (OnlyReads(update.result.writes)) return Finish(id, Fate::kOk);
+  if (update.result.writes.empty()) return Finish(id, Fate::kOk);
   Commit(id);
 }
 

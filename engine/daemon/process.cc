@@ -173,7 +173,6 @@ void Process::StartGateway() {
                      });
   gateway::GatewayOptions gateway;
   gateway.node = NodeName(self_);
-  gateway.version = WR_VERSION;
   gateway.password = options_.password;
   gateway.deadline = client.deadline;
   gateway.leaderless = client.leaderless;
@@ -474,10 +473,9 @@ void Process::WatchSpace() {
 
 void Process::OnServing(const replica::ReplicaView& view) {
   lanes_->Start();
-  const Nanos took = world_->loop().Monotonic() - started_;
   world_->log().Say(
       "node.serving",
-      absl::StrCat("after ", SecondsText(took), ", log up to ",
+      absl::StrCat("after ", SecondsText(uptime()), ", log up to ",
                    view.log_last.index.value(), "   clients ",
                    clients_->listens_on(), "   metrics ",
                    status_ == nullptr ? "off" : status_->listens_on()));
@@ -490,9 +488,9 @@ void Process::OnServing(const replica::ReplicaView& view) {
 
 void Process::OnRole(const replica::RoleChanged& change) {
   if (change.role != replication::Role::kLeader) return;
-  const Nanos took = world_->loop().Monotonic() - started_;
-  world_->log().Say("raft.leader", absl::StrCat("term=", change.term.value(),
-                                                " after ", SecondsText(took)));
+  world_->log().Say("raft.leader",
+                    absl::StrCat("term=", change.term.value(), " after ",
+                                 SecondsText(uptime())));
 }
 
 void Process::OnHalted(const replica::ReplicaHalted& halted) {
@@ -577,7 +575,6 @@ std::string Process::WhyBehind(const replica::Replica& replica) const {
 // ---- information for clients and monitoring ----
 
 std::vector<gateway::GatewayHost::Section> Process::Info() {
-  const Nanos up = world_->loop().Monotonic() - started_;
   const storage::EngineStats stats = replica_->engine_stats();
   return {
       {"Server",
@@ -585,7 +582,7 @@ std::vector<gateway::GatewayHost::Section> Process::Info() {
         absl::StrCat("wringer_model:", options_.model()),
         options_.redirect ? "redis_mode:cluster" : "redis_mode:standalone",
         absl::StrCat("process_id:", ::getpid()),
-        absl::StrCat("uptime_in_seconds:", up / kSecond)}},
+        absl::StrCat("uptime_in_seconds:", uptime() / kSecond)}},
       {"Memory", {absl::StrCat("used_memory_dataset:", stats.live_bytes)}},
       {"Persistence", {"loading:0", "aof_enabled:1"}},
       // In the leaderless model every node accepts writes, so it is a "master".

@@ -137,7 +137,7 @@ std::string Process::Metrics() const {
              "Unix time of the first start with this copy of the folder")
       .Add(std::uint64_t(folder_->FirstStartMs()));
   text.Gauge("uptime_seconds", "Since the start of the process")
-      .Add(std::uint64_t((world_->loop().Monotonic() - started_) / kSecond));
+      .Add(std::uint64_t(uptime() / kSecond));
   text.Gauge("connections", "Clients that are connected").Add(clients_->size());
   text.Counter("connections_total", "Clients that have connected")
       .Add(gateway_->stats.connections);

@@ -35,13 +35,11 @@ int FileWith(Slice text) {
 
 // Redirects the child's stdin and stdout. False if a file cannot be opened.
 bool Redirect(const Subprocess& program) {
-  int in = -1;
+  int in = STDIN_FILENO;
   if (!program.input.empty()) {
     in = FileWith(program.input);
   } else if (!program.in_file.empty()) {
     in = ::open(program.in_file.c_str(), O_RDONLY | O_CLOEXEC);
-  } else {
-    in = STDIN_FILENO;
   }
   const int out = program.out_file.empty()
                       ? STDOUT_FILENO

@@ -79,7 +79,6 @@ class Connection final : private TaskOwner {
   void Kill();
   // A line of CLIENT LIST.
   std::string Describe() const;
-  std::uint64_t id() const { return id_; }
 
  private:
   // A transaction between MULTI and EXEC.

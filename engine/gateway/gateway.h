@@ -38,7 +38,6 @@ struct User {
 
 struct GatewayOptions {
   std::string node;      // "n1"
-  std::string version;   // of wringer
   std::string password;  // empty: no password is needed
   std::vector<User> users{};
   RequestLimits limits;

@@ -256,8 +256,7 @@ absl::StatusOr<Answer> Run::Finish() {
                 .plan = std::move(plan_),
                 .examined = examined_,
                 .pages = pages_,
-                .placement = placement_,
-                .keys = KeysOf(query_)};
+                .placement = placement_};
   if (query_.explain) {
     AddIndexes(&answer.plan);
     return answer;

@@ -50,7 +50,6 @@ struct Answer {
   std::uint64_t examined = 0;  // keys that the groups read
   std::uint64_t pages = 0;
   shard::Placement placement = shard::Placement::kRange;  // of the shards
-  shard::KeyRange keys{};                                 // the requested range
 };
 
 struct Question {

@@ -89,14 +89,13 @@ absl::Status Split(Slice query, std::vector<Token>* tokens) {
       const auto* const sign =
           std::find_if(std::begin(kSigns), std::end(kSigns),
                        [&](Slice s) { return query.substr(i, s.size()) == s; });
-      token.size = 1;
+      token.kind = Token::Kind::kSign;
       if (sign == std::end(kSigns)) {
-        token.kind = Token::Kind::kSign;
+        token.size = 1;
         return Mistake(query, token, "unknown sign",
                        "put keys and texts with such letters into quotes: "
                        "'a b'");
       }
-      token.kind = Token::Kind::kSign;
       token.size = sign->size();
       token.text = std::string(*sign);
     }

@@ -144,11 +144,8 @@ std::optional<std::size_t> ReadChoice(const DocValue& value, const Field& field,
 
 std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue& value,
                                                         const Field& field,
-                                                        bool lone,
                                                         DiagnosticLog* log) {
-  if (lone && value.is_string()) {
-    return std::vector<const DocValue*>{&value};
-  }
+  if (value.is_string()) return std::vector<const DocValue*>{&value};
   if (!value.is_array()) {
     WrongType(value, field, "a list of strings",
               "write a list: [\"...\", \"...\"]", log);

@@ -48,10 +48,9 @@ std::optional<Range<std::int64_t>> ReadRange(const DocValue&, const Field&,
 // Returns the index of the value among the given names.
 std::optional<std::size_t> ReadChoice(const DocValue&, const Field&,
                                       const EnumNames&, DiagnosticLog*);
-// The strings of an array. A single string counts as a list of one if `lone` is
-// true.
+// The strings of an array. A single string counts as a list of one.
 std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue&,
-                                                        const Field&, bool lone,
+                                                        const Field&,
                                                         DiagnosticLog*);
 void UnknownWord(const DocValue& at, Slice what,
                  const std::vector<Slice>& known, DiagnosticLog* log);
@@ -238,7 +237,7 @@ struct FlagSetCodec {
   static void Read(const DocValue& value, const Field& field, T* out,
                    DiagnosticLog* log) {
     const FlagNames<T>& names = FlagsOf<T>();
-    const auto strings = ReadStrings(value, field, true, log);
+    const auto strings = ReadStrings(value, field, log);
     if (!strings) {
       return;
     }

@@ -3,7 +3,6 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "engine/settings/toml_text.h"
 
 namespace wringer::settings {
@@ -32,8 +31,7 @@ std::string InlineText(const Table& table, const void* object,
       parts.push_back(absl::StrCat(KeyText(field.key), " = ", *text));
     }
   }
-  return parts.empty() ? "{}"
-                       : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+  return InBraces(parts);
 }
 
 // Returns the part of `standard` with which the nested table `field` is

@@ -69,6 +69,11 @@ std::string QuotedList(const std::vector<std::string>& words) {
       "]");
 }
 
+std::string InBraces(const std::vector<std::string>& parts) {
+  if (parts.empty()) return "{}";
+  return absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+}
+
 std::string ValueText(const DocValue& value) {
   std::vector<std::string> parts;
   switch (value.kind) {
@@ -91,9 +96,7 @@ std::string ValueText(const DocValue& value) {
         parts.push_back(
             absl::StrCat(KeyText(entry.key), " = ", ValueText(entry.value)));
       }
-      return parts.empty()
-                 ? "{}"
-                 : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+      return InBraces(parts);
   }
   return "";
 }

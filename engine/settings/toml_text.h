@@ -18,6 +18,8 @@ std::string QuotedText(Slice text);
 std::string KeyText(Slice key);
 // ["a", "b"]
 std::string QuotedList(const std::vector<std::string>& words);
+// Joins parts such as "a = 1" into an inline table: { a = 1, b = 2 }.
+std::string InBraces(const std::vector<std::string>& parts);
 // Formats any value on one line.
 std::string ValueText(const DocValue& value);
 

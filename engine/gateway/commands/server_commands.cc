@@ -81,45 +81,45 @@ const char* WhyNoName(Slice name) {
 
 std::string Connection::Answer(const CommandInfo& command) {
   std::string reply;
-  std::optional<Writer> out(std::in_place, protocol_, &reply);
+  Writer out(protocol_, &reply);
   switch (command.id) {
     case CommandId::kAcl:
     case CommandId::kAuth:
-      Auth(*out);
+      Auth(out);
       break;
     case CommandId::kClient:
-      Client(*out);
+      Client(out);
       break;
     case CommandId::kCommand:
-      Command(*out);
+      Command(out);
       break;
     case CommandId::kCluster:
-      Cluster(*out);
+      Cluster(out);
       break;
     case CommandId::kConfig:
-      Config(*out);
+      Config(out);
       break;
     case CommandId::kEcho:
-      out->Bulk(parser_[1]);
+      out.Bulk(parser_[1]);
       break;
     case CommandId::kGroup:
-      Group(*out);
+      Group(out);
       break;
     case CommandId::kHello:
-      Hello(*out);
+      Hello(out);
       break;
     case CommandId::kInfo:
-      Info(*out);
+      Info(out);
       break;
     case CommandId::kLevels:
-      Levels(*out);
+      Levels(out);
       break;
     case CommandId::kReadonly:
     case CommandId::kReadwrite:
-      SetReadonly(command.id == CommandId::kReadonly, *out);
+      SetReadonly(command.id == CommandId::kReadonly, out);
       break;
     case CommandId::kQuit:
-      out->Simple("OK");
+      out.Simple("OK");
       closing_ = true;
       break;
     case CommandId::kReset:
@@ -133,19 +133,19 @@ std::string Connection::Answer(const CommandInfo& command) {
       write_level_ = gateway_->options.write_level;
       transaction_.reset();
       watched_ = nullptr;
-      out->Simple("RESET");
+      out.Simple("RESET");
       break;
     case CommandId::kSelect:
-      Select(*out);
+      Select(out);
       break;
     case CommandId::kSlowlog:
-      ShowSlow(*out);
+      ShowSlow(out);
       break;
     case CommandId::kTime:
-      Time(*out);
+      Time(out);
       break;
     default:
-      Ping(*out);
+      Ping(out);
   }
   return reply;
 }

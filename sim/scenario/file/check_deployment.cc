@@ -97,11 +97,6 @@ void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // Reports options that would harm real nodes, or that they do not support.
 void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const QuorumOptions& quorum = s.replication.quorum;
-  if (!quorum.observe_clocks) {
-    diagnostics->Error("replication.quorum.observe_clocks",
-                       "real nodes always observe the clocks of the others",
-                       "leave it out");
-  }
   const Nanos grace = quorum.gc_grace;
   const bool collects = !DesignOf(s).facts().has_log &&
                         quorum.versions == VersionScheme::kLww && grace > 0;

@@ -35,9 +35,7 @@ void CheckZones(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckWal(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const bool waits =
-      s.wal.sync == SyncPolicy::kGroup || s.wal.sync == SyncPolicy::kInterval;
-  if (waits && s.wal.delay == 0 && s.wal.sync == SyncPolicy::kInterval) {
+  if (s.wal.delay == 0 && s.wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.delay", "a sync interval cannot be 0s",
                        "give wal.delay, or sync = \"every\"");
   }

@@ -193,10 +193,8 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (e.converges && *e.converges > s.run.settle) {
     diagnostics->Error(
         "expect.converges",
-        absl::StrCat("the run settles for ",
-                     FormatQuantity(s.run.settle, Dimension::kDuration),
-                     " only; convergence after ",
-                     FormatQuantity(*e.converges, Dimension::kDuration),
+        absl::StrCat("the run settles for ", DurationText(s.run.settle),
+                     " only; convergence after ", DurationText(*e.converges),
                      " is never seen"),
         "raise run.settle, or lower converges");
   }

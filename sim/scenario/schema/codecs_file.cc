@@ -21,7 +21,7 @@ template <typename T, typename Find>
 void ReadNames(const DocValue& value, const Field& field, Slice what,
                const std::vector<Slice>& known, Find find, std::vector<T>* out,
                DiagnosticLog* log) {
-  const auto strings = ReadStrings(value, field, true, log);
+  const auto strings = ReadStrings(value, field, log);
   if (!strings) {
     return;
   }
@@ -137,7 +137,7 @@ std::string SeedCodec::Json(const Field&) {
 
 void TextListCodec::Read(const DocValue& value, const Field& field,
                          std::vector<std::string>* out, DiagnosticLog* log) {
-  const auto strings = ReadStrings(value, field, true, log);
+  const auto strings = ReadStrings(value, field, log);
   if (!strings) {
     return;
   }
@@ -163,7 +163,7 @@ std::string TextListCodec::Json(const Field&) { return JsonStrings({}); }
 void ConditionListCodec::Read(const DocValue& value, const Field& field,
                               std::vector<std::string>* out,
                               DiagnosticLog* log) {
-  const auto strings = ReadStrings(value, field, true, log);
+  const auto strings = ReadStrings(value, field, log);
   if (!strings) return;
   out->clear();
   for (const DocValue* text : *strings) out->push_back(text->text);
@@ -287,8 +287,7 @@ std::optional<std::string> AxesCodec::Write(
     parts.push_back(absl::StrCat(KeyText(axis.key), " = [",
                                  absl::StrJoin(axis.values, ", "), "]"));
   }
-  return parts.empty() ? "{}"
-                       : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+  return InBraces(parts);
 }
 std::string AxesCodec::Json(const Field&) {
   return "{\"type\": \"object\", \"additionalProperties\": "
@@ -314,8 +313,7 @@ std::optional<std::string> BaselineCodec::Write(const Settings& value) {
   for (const auto& [key, text] : value) {
     parts.push_back(absl::StrCat(KeyText(key), " = ", text));
   }
-  return parts.empty() ? "{}"
-                       : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+  return InBraces(parts);
 }
 std::string BaselineCodec::Json(const Field&) {
   return "{\"type\": \"object\"}";

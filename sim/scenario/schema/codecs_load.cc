@@ -106,8 +106,7 @@ std::string FormatDelay(const Delay& delay) {
   if (delay.tail == 0) {
     return body;
   }
-  return absl::StrCat(body, " + exp ",
-                      FormatQuantity(delay.tail, Dimension::kDuration));
+  return absl::StrCat(body, " + exp ", DurationText(delay.tail));
 }
 
 void DelayCodec::Read(const DocValue& value, const Field& field, Delay* out,
@@ -273,9 +272,7 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
 }
 std::optional<std::string> ReadLevelCodec::Write(const ReadLevelSpec& value) {
   if (value.kind == ReadLevelSpec::Kind::kBounded) {
-    return Quoted(absl::StrCat(
-        "bounded(", FormatQuantity(value.staleness, Dimension::kDuration),
-        ")"));
+    return Quoted(absl::StrCat("bounded(", DurationText(value.staleness), ")"));
   }
   return Quoted(kReadLevels[static_cast<std::size_t>(value.kind)]);
 }

@@ -118,8 +118,7 @@ std::optional<std::string> ZonesCodec::Write(const std::vector<Zone>& value) {
     parts.push_back(
         absl::StrCat(KeyText(zone.name), " = ", NodeListText(zone.nodes)));
   }
-  return parts.empty() ? "{}"
-                       : absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
+  return InBraces(parts);
 }
 std::string ZonesCodec::Json(const Field& field) {
   return absl::StrCat("{\"type\": \"object\", \"additionalProperties\": ",

@@ -6,9 +6,9 @@
 namespace wringer::sim {
 namespace {
 
-// Returns the fields `weight` and `for`, which all kinds have, plus `more`.
+// One kind of random fault: `weight`, `for`, and its own parameters `more`.
 template <typename S>
-std::vector<Field> KindFields(std::vector<Field> more) {
+Table KindTable(Slice about, std::vector<Field> more) {
   std::vector<Field> out = {
       ValueIn<S, Count32, &RandomFault::weight>(
           "weight", "how often, relative to the other kinds", "3")
@@ -18,13 +18,7 @@ std::vector<Field> KindFields(std::vector<Field> more) {
                                                              "\"100ms..5s\""),
   };
   out.insert(out.end(), more.begin(), more.end());
-  return out;
-}
-
-// One kind of random fault: weight, duration, and its own parameters.
-template <typename S>
-Table KindTable(Slice about, std::vector<Field> more) {
-  return InlineTable<S>(about, KindFields<S>(std::move(more)));
+  return InlineTable<S>(about, std::move(out));
 }
 
 const Table& PlainTable() {
