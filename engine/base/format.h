@@ -15,9 +15,9 @@
 // While a cluster is upgraded, some nodes run the old program and others the
 // new one, and all of them must execute every entry of the log alike. So the
 // format is a part of the replicated state. Every replica refuses a command of
-// a later format, just as an old program does that does not know it. When all
-// members of a group run the new program, the leader writes the next format
-// into the log (engine/replica/upgrader.h).
+// a later format, because an old program would refuse it too. When all members
+// of a group run the new program, the leader writes the next format into the
+// log (engine/replica/upgrader.h).
 //
 // To change what a log may contain: add a row above, and raise kNewestFormat.
 #ifndef WR_ENGINE_BASE_FORMAT_H_

@@ -6,10 +6,10 @@
 // in different files. So a vote that was submitted before an entry is never
 // lost while the entry is kept (openraft calls this "io ordering").
 //
-// Only Open and ReadEntries block the caller. The Submit functions queue work
-// for the writer fiber. `listener` is told, in order, how far the stream is
-// durable. This depends on the WAL's sync policy: with kNone and kInterval,
-// "durable" only means that the data is in the page cache.
+// Only Open, ReadEntries and NoteStateLost may yield. The Submit functions
+// queue work for the writer fiber. `listener` is told, in order, how far the
+// stream is durable. This depends on the WAL's sync policy: with kNone and
+// kInterval, "durable" only means that the data is in the page cache.
 //
 // After a failed write or sync the store calls OnLogError once and refuses all
 // later changes until the node restarts.

@@ -58,9 +58,10 @@ struct MetaContents {
   Incarnation incarnation{};
   wal::WalId wal{};
   NodeId node{};  // the node that wrote the cell; 0: unknown
-  // Set if the disk was found empty (`forgot`) or was restored from a copy
-  // (`copied`). Both stay set until the replication model stores new hard
-  // state, because until then it may not have handled the situation.
+  // `forgot`: the disk was found empty, or the replica's data is lost.
+  // `copied`: the disk was restored from a copy. Both stay set until the
+  // replication model stores new hard state, because until then it may not have
+  // handled the situation.
   bool forgot = false;
   bool copied = false;
   replication::Meta meta{};

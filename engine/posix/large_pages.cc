@@ -38,7 +38,7 @@ void UseLargePages() {
   if (std::align(kLargePage, kLargePage, first, bytes) != nullptr) {
     ::madvise(first, bytes, MADV_HUGEPAGE);
   }
-  // The block is never freed, so that later blocks are all in large pages.
+  // Keep the block: its start is in small pages, which must not be reused.
 }
 
 }  // namespace wringer::posix

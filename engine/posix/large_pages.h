@@ -4,9 +4,9 @@
 
 namespace wringer::posix {
 
-// Places all memory that is allocated from now on in pages of 2 MiB, if the
-// system has them. Large pages make a server's memtable twice as fast. Call it
-// first in main.
+// Places the next 256 MiB of the heap in pages of 2 MiB, if the system has
+// them. Large pages make a server's memtable twice as fast. Call it first in
+// main.
 void UseLargePages();
 
 }  // namespace wringer::posix

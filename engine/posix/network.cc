@@ -155,7 +155,7 @@ void Network::Drop(IncomingLink* link) {
                                });
   WR_CHECK(it != incoming_.end());
   // The link's own socket calls Drop, and the socket must exist until the call
-  // returns. So destroy the link in the next turn.
+  // returns. So destroy the link later.
   loop_->Post([dead = std::move(*it)]() mutable { dead.reset(); });
   incoming_.erase(it);
 }

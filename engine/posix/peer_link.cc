@@ -173,8 +173,7 @@ void PeerLink::Break(const absl::Status& why) {
   state_ = State::kWaiting;
   network_->loop_->CancelTimer(timer_);
   if (socket_ != nullptr) {
-    // The socket itself may have called Break, so destroy the socket in the
-    // next turn.
+    // The socket itself may have called Break, so destroy the socket later.
     network_->loop_->Post(
         [dead = std::move(socket_)]() mutable { dead.reset(); });
   }

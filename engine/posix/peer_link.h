@@ -47,7 +47,7 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
 
  private:
   enum class State : std::uint8_t {
-    kIdle,       // nothing was sent yet
+    kIdle,       // no connection, and nothing to send
     kResolving,  // looking up the address, on a fiber
     kDialling,   // connecting, or waiting for the other side's proof
     kOpen,

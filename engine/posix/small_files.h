@@ -1,5 +1,5 @@
-// Blocking calls for small files: settings, marks and identities. Errors are
-// those of errors.h.
+// Blocking calls for small files, such as settings and ids. Errors are those of
+// errors.h.
 #ifndef WR_ENGINE_POSIX_SMALL_FILES_H_
 #define WR_ENGINE_POSIX_SMALL_FILES_H_
 

@@ -11,7 +11,7 @@ namespace wringer::resp {
 namespace {
 
 constexpr Slice kLineEnd = "\r\n";
-// Limits against invalid input. Our server nests replies two deep.
+// Limits against invalid input.
 constexpr int kMostNested = 8;
 constexpr std::int64_t kMostBytes = 512 << 20;
 

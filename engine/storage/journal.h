@@ -58,7 +58,7 @@ class Journal final : private wal::WalListener {
   // Writes the batch and waits until it has the given `durability`. On an error
   // the batch must not be applied: kResourceExhausted (nothing was written),
   // kUnavailable (the outcome is unknown; now latched), kFailedPrecondition
-  // (latched before). Yields unless `durability` is kMemory.
+  // (latched before). May yield unless `durability` is kMemory.
   absl::Status Append(const WriteBatch& batch, SequenceNumber seq,
                       Durability durability);
   // Call after the whole contents were replaced durably. Later batches follow

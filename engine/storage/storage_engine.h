@@ -48,7 +48,7 @@ struct RecoveryReport {
   SequenceNumber recovered;
   // Size of the partly written tail that recovery truncated.
   std::uint64_t truncated_bytes = 0;
-  // Damaged parts, which the engine refuses to serve.
+  // Describes the damaged parts of the journal. Recovery did not need them.
   std::vector<std::string> quarantined;
 };
 

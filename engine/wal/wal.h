@@ -88,7 +88,8 @@ class Wal {
   // Recovers the records (see RecoverWal), makes them durable, and starts a new
   // segment. Call once, on a fiber. May yield. Damaged records are reported to
   // `sink`, not as an error: the caller decides whether the loss is acceptable.
-  // Returns kDataLoss, every time, if nothing is left of the `expected` WAL.
+  // Returns kDataLoss if nothing is left of the `expected` WAL; later starts
+  // then fail in the same way.
   absl::StatusOr<Recovered> Open(RecordSink* sink,
                                  std::optional<WalId> expected = std::nullopt);
 

@@ -59,7 +59,7 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
       Recovered found,
       RecoverWal(env_->files, directory_, expected,
                  keeps_promises ? Tail::kRewrite : Tail::kLeave, sink));
-  // Write nothing: with a new segment, the next start would miss the loss.
+  // Create no segment: the next start would find it, and not notice the loss.
   if (expected.has_value() && found.segments.empty() && found.damage.empty()) {
     return absl::DataLossError(
         absl::StrCat("the WAL in ", directory_, " is missing"));
@@ -429,7 +429,8 @@ void WalWriter::Close() {
 }
 
 void WalWriter::OnTimer(std::uint64_t cookie) {
-  // Also after an error: the writer may resume, and must arm the timer again.
+  // Clear the id even after an error, so that the writer can arm the timer
+  // again when it resumes.
   (cookie == kIntervalTimer ? interval_timer_ : marker_timer_) = env::TimerId{};
   if (closing_ || !status_.ok()) return;
   if (cookie == kIntervalTimer) {

@@ -8,7 +8,7 @@
 //   pointer (16 bytes)
 //     u32 page     the first page
 //     u32 crc      CRC-32C of all its bytes, padding included
-//     u64          entries below << 24 | level << 19 | pages << 1 | values
+//     u64          keys in subtree << 24 | level << 19 | pages << 1 | values
 //
 //   head: two slots, at 0 and 4096, each one record
 //     u64 magic   u32 version   u32 page bytes

@@ -4,7 +4,8 @@
 // The entries of each level are buffered until they fill two pages. Then the
 // first page of entries becomes a node, and the node's pointer becomes an entry
 // of the level above. So consecutive nodes are full. When a subtree is added,
-// the buffered entries are first split evenly into two nodes.
+// the buffered entries are written first. If they exceed one page, they are
+// split evenly.
 //
 // Invariant: a node is at least a quarter full, unless it is the last of its
 // level. If too few entries are buffered for that, CanAdd() is false: the

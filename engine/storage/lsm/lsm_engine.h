@@ -149,7 +149,7 @@ class LsmEngine : public StorageEngine {
   std::optional<std::uint64_t> needs_more_than_;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
-  // So do the tables that a manifest with a torn end does not list.
+  // If the manifest has a torn end, the tables that it does not list stay too.
   std::vector<std::uint64_t> doubtful_;
   // Set when a flush fails on a full disk. A write retries the flush only when
   // this many memtables are waiting.

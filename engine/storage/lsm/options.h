@@ -25,7 +25,7 @@ struct Options {
   Compaction compaction = Compaction::kLeveled;
   std::uint64_t level_bytes = 10 << 20;  // size limit of level 1
   std::uint32_t level_ratio = 10;  // size of level n + 1 / size of level n
-  // Numbers of tables in level 0 at which a compaction starts, writes slow
+  // Numbers of sorted runs in level 0 at which a compaction starts, writes slow
   // down, and writes stop.
   std::uint32_t level0_compact = 4;
   std::uint32_t level0_slow = 8;

@@ -53,7 +53,7 @@ class Table {
   Table(const Table&) = delete;
   Table& operator=(const Table&) = delete;
 
-  // REQUIRES: seq grows from call to call, and is above every pin.
+  // REQUIRES: `seq` never decreases from call to call, and is above every pin.
   void Apply(const WriteBatch& batch, SequenceNumber seq) {
     WriteBatch copy = batch;
     Consume(&copy, seq);
@@ -68,8 +68,8 @@ class Table {
   // been applied.
   const std::string* GetAt(Slice key, SequenceNumber at) const;
 
-  // Keeps the versions that a reader at `at` can see. REQUIRES: nothing newer
-  // was applied.
+  // Keeps the versions that a reader at `at` can see. REQUIRES: `at` is pinned
+  // already, or nothing newer has been applied.
   void Pin(SequenceNumber at) { ++pins_[at]; }
   // REQUIRES: `at` is pinned.
   void Unpin(SequenceNumber at);

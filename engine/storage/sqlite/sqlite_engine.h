@@ -35,9 +35,9 @@
 //   2. The state row holds the sequence number of the last batch committed.
 //   3. A batch is committed only after the replicated log is durable up to that
 //      batch (LogBarrier).
-//   4. Only the engine's destructor calls SQLite; other destructors do not. It
-//      first calls Vfs::Fence, so that no file changes, as if the process had
-//      died.
+//   4. Destroying a read view or an iterator does not call SQLite. The engine's
+//      destructor calls Vfs::Fence before the connections are closed, so that
+//      no file changes, as if the process had died.
 #ifndef WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 #define WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 

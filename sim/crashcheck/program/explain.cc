@@ -31,14 +31,14 @@ bool HasSeveralCommands(const Recording& recording) {
                      });
 }
 
-// Returns "  (save_state save.c:5)" if the source line is known. Otherwise
+// Returns "  (save.c:5 in save_state)" if the source line is known. Otherwise
 // returns "  (git pack-refs)", or "" if there is only one command.
 std::string CommandOf(const Recording& recording, const FileOperation& op) {
   const std::string& line = op.place.line;
   if (!line.empty()) return absl::StrCat("  (", line, ")");
   const std::string& command = recording.origins[op.origin];
   if (command.empty() || !HasSeveralCommands(recording)) return "";
-  // The program without its folder, and not too many arguments.
+  // Remove the folder of the program, and shorten a long command.
   const std::size_t program = command.substr(0, command.find(' ')).rfind('/');
   const std::string name =
       command.substr(program == std::string::npos ? 0 : program + 1);

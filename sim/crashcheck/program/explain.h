@@ -13,14 +13,15 @@ namespace wringer::sim {
 
 struct LossStory {
   std::vector<std::string> lost;
-  std::vector<std::string> kept;  // names that changed after the first loss
+  // The last change of a name that was kept after the first loss, if any.
+  std::vector<std::string> kept;
 };
 
 // `units` are the pending units of the replay's disk, with `kept` already set.
 LossStory TellLoss(const Recording& recording, Replay* replay,
                    const std::vector<CrashUnit>& units);
 
-// "rename of /a to /b (git pack-refs)"
+// "rename of a to b (git pack-refs)"
 std::string DescribeWithOrigin(const Recording& recording,
                                const FileOperation& operation);
 

@@ -7,8 +7,8 @@ namespace wringer::sim {
 
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state) {
-  std::vector<std::int64_t>
-      times;  // by file; 0: not written since its creation
+  // Indexed by file number. 0: the time in the file's attributes is right.
+  std::vector<std::int64_t> times;
   for (std::size_t i = recording.setup; i < operation; ++i) {
     const FileOperation& op = recording.operations[i];
     if (times.size() <= op.file) times.resize(op.file + 1);

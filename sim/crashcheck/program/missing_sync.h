@@ -12,7 +12,7 @@
 namespace wringer::sim {
 
 struct MissingSync {
-  std::string what;     // "sync /state.new before it is renamed"
+  std::string what;     // "sync a.new before it is renamed to a"
   Recording recording;  // with this sync at all similar places
 };
 

@@ -1,5 +1,5 @@
 // Runs a program on a real file system and cuts the power there: nothing is
-// simulated. It shows that a finding is no mistake of our model.
+// simulated. It shows that a finding is not a mistake of our model.
 //
 // The file system is stored in an image file, which is copied after each
 // promise. The copy equals the disk after a power loss. Then an unrelated file

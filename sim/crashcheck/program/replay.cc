@@ -218,7 +218,8 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
     return absl::OkStatus();
   }
   if (op.kind == Kind::kSyncFolder) {
-    // On ext4, the sync of any folder commits the journal.
+    // On XFS, the sync of an unchanged folder does nothing. On ext4, it still
+    // commits the journal.
     if (disk().options().profile.name == "xfs-like" && !HasUnsyncedChange(op)) {
       return absl::OkStatus();
     }

@@ -16,7 +16,7 @@ absl::Status WriteState(const DurableImage& state, const std::string& folder,
                         const DurableImage& before = {});
 
 // Returns "" if `folder` has exactly the names, bytes, modes and links of
-// `state`. Otherwise describes the first difference. Ignores sockets and pipes.
+// `state`. Otherwise describes the first difference.
 std::string DifferenceFrom(const DurableImage& state,
                            const std::string& folder);
 

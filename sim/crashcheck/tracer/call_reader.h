@@ -22,7 +22,7 @@ struct TracedCall {
   SourcePlace place;
   // ---- filled in by Begin ----
   MirrorFile* file = nullptr;  // set if the call takes a descriptor
-  bool acknowledges = false;   // it writes to the file of acknowledgements
+  bool acknowledges = false;   // the descriptor is the file of promises
   std::size_t covers = 0;      // operations completed before the call
   ByteRange synced;            // the range that msync syncs
 };
@@ -54,7 +54,7 @@ class CallReader {
   // Call it if the thread was killed during `call`. Any part of the call may
   // have taken effect.
   void EndOfKilled(const TracedCall& call);
-  // Reads acknowledgements that were written since the last call.
+  // Reads the promises that were written since the last call.
   void ReadAcks();
   std::size_t promises() const { return promises_; }
   // Call it after the last ReadAcks. Returns why promises were missed or seen
@@ -122,7 +122,7 @@ class CallReader {
   std::string line_;  // the last, incomplete line of the acks file
   std::size_t promises_ = 0;
   bool buffered_ = false;     // several promises arrived at once
-  bool overwritten_ = false;  // a write was not at the end of its file
+  bool overwritten_ = false;  // a promise was not appended at the end
 };
 
 }  // namespace wringer::sim

@@ -32,7 +32,7 @@ pid_t ForkWith(unsigned long flags) {
   return pid_t(::syscall(SYS_clone, flags | SIGCHLD, 0, 0, 0, 0));
 }
 
-// The flags that this process may use; 0: none.
+// Returns the namespace flags that this process may use; 0: none.
 unsigned long FindFlags() {
   for (const unsigned long flags :
        {kOwn | CLONE_NEWNET, kOwn | CLONE_NEWNET | CLONE_NEWUSER}) {
