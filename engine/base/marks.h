@@ -42,7 +42,6 @@ enum class Mutant : std::uint16_t {
 };
 
 inline constexpr std::size_t kMarkCount = std::size_t(Mark::kCount);
-inline constexpr std::size_t kMutantCount = std::size_t(Mutant::kCount);
 
 struct MarkInfo {
   Slice name;   // "wal.torn_tail", as scenarios write it

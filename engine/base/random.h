@@ -12,6 +12,7 @@
 #ifndef WR_ENGINE_BASE_RANDOM_H_
 #define WR_ENGINE_BASE_RANDOM_H_
 
+#include <bit>
 #include <cstdint>
 #include <limits>
 
@@ -96,21 +97,19 @@ class RandomStream : public Distributions<RandomStream> {
       : RandomStream(RandomKey(seed, purpose, entity, sub_entity)) {}
 
   std::uint64_t Next() {
-    const std::uint64_t result = Rotate(state_[0] + state_[3], 23) + state_[0];
+    const std::uint64_t result =
+        std::rotl(state_[0] + state_[3], 23) + state_[0];
     const std::uint64_t t = state_[1] << 17;
     state_[2] ^= state_[0];
     state_[3] ^= state_[1];
     state_[1] ^= state_[2];
     state_[0] ^= state_[3];
     state_[2] ^= t;
-    state_[3] = Rotate(state_[3], 45);
+    state_[3] = std::rotl(state_[3], 45);
     return result;
   }
 
  private:
-  static constexpr std::uint64_t Rotate(std::uint64_t x, int k) {
-    return (x << k) | (x >> (64 - k));
-  }
   std::uint64_t state_[4];
 };
 

@@ -97,7 +97,7 @@ absl::StatusOr<posix::NetworkOptions> Process::NetworkOptionsOf() const {
   WR_ASSIGN_OR_RETURN(const posix::Address address,
                       posix::ResolveAddress(network.listen));
   if (!options_.tls.authority.empty()) network.tls = tls_;
-  if (!address.loopback && network.tls == nullptr) {
+  if (!posix::IsLoopback(address.storage) && network.tls == nullptr) {
     return absl::InvalidArgumentError(absl::StrCat(
         "members has ", NodeName(self_), "=", network.listen,
         ", which other machines can reach: set tls.certificate, tls.key and "

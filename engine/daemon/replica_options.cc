@@ -90,7 +90,7 @@ absl::Status CheckListening(const NodeFile& file) {
   };
   WR_ASSIGN_OR_RETURN(const posix::Address clients,
                       resolve("listen.clients", file.listen.clients));
-  if (!clients.loopback && file.password.empty()) {
+  if (!posix::IsLoopback(clients.storage) && file.password.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "listen.clients is ", file.listen.clients,
         ", which other machines can reach: set a password, or listen on "

@@ -105,7 +105,6 @@ class Mutex {
   void Lock();
   // Does not yield.
   void Unlock();
-  bool held() const { return held_; }
 
  private:
   bool held_ = false;

@@ -32,10 +32,8 @@ void UnmapStacks(std::byte* memory, std::size_t bytes) {
 }
 
 void SetUpStack(std::byte* low, std::size_t bytes, std::size_t guard) {
-  if (guard > 0) {
-    WR_CHECK_MSG(::mprotect(low, guard, PROT_NONE) == 0,
-                 "guard page refused: raise vm.max_map_count");
-  }
+  WR_CHECK_MSG(::mprotect(low, guard, PROT_NONE) == 0,
+               "guard page refused: raise vm.max_map_count");
 #ifdef VALGRIND_STACK_REGISTER
   // We never deregister the stack from Valgrind, because the memory is used
   // only for stacks until it is unmapped.

@@ -52,7 +52,7 @@ Stack StackPool::Carve() {
   // Starts at the top, because the kernel maps new slabs below older ones.
   const std::size_t place = kStacksPerSlab - ++carved_;
   std::byte* low = slab.memory + place * options_.stack_bytes;
-  const std::size_t guard = options_.guard_page ? StackPageBytes() : 0;
+  const std::size_t guard = StackPageBytes();
   if (carved_ > slab.guarded) {
     slab.guarded = carved_;
     SetUpStack(low, options_.stack_bytes, guard);

@@ -54,7 +54,6 @@ struct StackPoolOptions {
   // Address space of one stack, including the guard page. A multiple of the
   // page size.
   std::size_t stack_bytes = kStackBytesDefault;
-  bool guard_page = true;
   StackReserve* reserve = nullptr;  // null: the pool unmaps its slabs
 };
 

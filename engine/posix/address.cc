@@ -60,7 +60,6 @@ absl::StatusOr<Address> ResolveAddress(Slice text) {
   Address address;
   std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
   address.size = found->ai_addrlen;
-  address.loopback = IsLoopback(address.storage);
   ::freeaddrinfo(found);
   return address;
 }

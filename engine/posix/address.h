@@ -15,7 +15,6 @@ namespace wringer::posix {
 struct Address {
   sockaddr_storage storage{};
   socklen_t size = 0;
-  bool loopback = false;
 };
 
 // Returns kInvalidArgument, with the reason, if `text` is not HOST:PORT. Does

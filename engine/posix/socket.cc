@@ -286,7 +286,6 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
   WR_CHECK(shorter.size() < sizeof local.sun_path);
   std::memcpy(local.sun_path, shorter.data(), shorter.size());
   Address address;
-  address.loopback = true;
   address.size = sizeof local;
   std::memcpy(&address.storage, &local, sizeof local);
   ::unlink(path.c_str());
@@ -327,7 +326,6 @@ void Listener::OnReady(std::uint32_t) {
     const int fd =
         ::accept4(fd_, Plain(&from), &from.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      from.loopback = IsLoopback(from.storage);
       on_accept_(fd, from);
       continue;
     }
@@ -339,10 +337,7 @@ void Listener::OnReady(std::uint32_t) {
 void Listener::TurnAway() {
   if (reserve_ >= 0) ::close(reserve_);
   const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC);
-  if (fd >= 0) {
-    ::close(fd);
-    ++turned_away_;
-  }
+  if (fd >= 0) ::close(fd);
   reserve_ = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
 }
 

@@ -118,7 +118,6 @@ class Listener final : private Watcher {
 
   // The address with the actual port, also if port 0 was requested.
   const Address& address() const { return address_; }
-  std::uint64_t turned_away() const { return turned_away_; }
 
  private:
   Listener(Loop* loop, int fd, const Address& address,
@@ -134,7 +133,6 @@ class Listener final : private Watcher {
   const Address address_;
   std::string file_;  // path of the socket file; empty if there is none
   absl::AnyInvocable<void(int fd, const Address& from)> on_accept_;
-  std::uint64_t turned_away_ = 0;
 };
 
 }  // namespace wringer::posix

@@ -147,12 +147,11 @@ std::size_t TlsStream::Encrypt(Slice plain) {
   return n > 0 ? std::size_t(n) : 0;
 }
 
-bool TlsStream::End() {
-  if (closed_ || !open()) return false;
+void TlsStream::End() {
+  if (closed_ || !open()) return;
   closed_ = true;
   ::SSL_shutdown(ssl_);
   Collect();
-  return true;
 }
 
 }  // namespace wringer::posix

@@ -62,9 +62,8 @@ class TlsStream {
   bool ended() const { return ended_; }
   // Encrypts a prefix of `plain`, and returns the length of that prefix.
   std::size_t Encrypt(Slice plain);
-  // Queues TLS close_notify. Returns false if it was queued before, or if the
-  // handshake is not done.
-  bool End();
+  // Queues TLS close_notify once. Does nothing before the handshake is done.
+  void End();
 
   // The encrypted bytes to send next. Call Sent() with the number of bytes that
   // were sent.

@@ -89,9 +89,7 @@ absl::Status Journal::Open(const Base& base, Replay replay,
   std::optional<wal::WalId> expected;
   if (base.wal != wal::WalId{}) expected = base.wal;
   Replayer replayer(this, replay);
-  WR_ASSIGN_OR_RETURN(const wal::Recovered found,
-                      wal_->Open(&replayer, expected));
-  report->truncated_bytes = found.torn_bytes;
+  WR_RETURN_IF_ERROR(wal_->Open(&replayer, expected).status());
   report->quarantined = replayer.TakeRanges();
   if (!replayer.lost().empty()) return absl::DataLossError(replayer.lost());
   // With SyncPolicy::kNone the journal makes nothing durable, even at boot.

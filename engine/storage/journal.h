@@ -80,7 +80,6 @@ class Journal final : private wal::WalListener {
 
   // The last batch that survives a power loss through the journal alone.
   SequenceNumber synced() const { return synced_; }
-  SequenceNumber last() const { return last_; }
   std::uint64_t generation() const { return generation_; }
   wal::WalId id() const;
   wal::WalStats stats() const;

@@ -46,8 +46,6 @@ enum class Durability : std::uint8_t {
 struct RecoveryReport {
   // The last sequence number the recovered state contains.
   SequenceNumber recovered;
-  // Size of the partly written tail that recovery truncated.
-  std::uint64_t truncated_bytes = 0;
   // Describes the damaged parts of the journal. Recovery did not need them.
   std::vector<std::string> quarantined;
 };

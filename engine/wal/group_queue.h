@@ -77,7 +77,6 @@ class GroupQueue {
   void Recycle(std::string bytes);
 
   Lsn submitted() const { return lsn_; }
-  SegmentNumber segment() const { return segment_; }
 
  private:
   WorkItem& OpenGroup();

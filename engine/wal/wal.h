@@ -65,7 +65,6 @@ enum class Promise : std::uint8_t {
 };
 
 struct WalStats {
-  std::uint64_t records = 0;
   std::uint64_t groups = 0;
   std::uint64_t syncs = 0;
   std::uint64_t bytes_written = 0;

@@ -94,7 +94,7 @@ absl::Status WalWriter::StartSegment(const Recovered& found) {
   stamped_ = synced_data_ = synced_;
   proving_ = proven_ = synced_;
   segments_.assign(found.segments.begin(), found.segments.end());
-  if (syncs_groups() || options_.sync == SyncPolicy::kInterval) {
+  if (options_.sync != SyncPolicy::kNone) {
     WR_RETURN_IF_ERROR(SealLast(found, header.number));
   }
   RemoveEmpty(found);
@@ -142,7 +142,6 @@ RecordPlace WalWriter::Submit(Promise promise, Slice head, Slice body) {
     if (!preamble.empty()) queue_.PushRecord(spec, preamble, Slice());
   }
   stamped_ = std::max(stamped_, spec.stamp);
-  ++stats_.records;
   const RecordPlace place = queue_.PushRecord(spec, head, body);
   wake_.WakeOne();
   return place;
@@ -238,7 +237,7 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   WR_CHECK(item.begin == written_);
   WR_CHECK(item.segment == segments_.back().number);
   if (WR_MUTANT(kWalAckBeforeSync)) Report(item.end);
-  const bool syncs = syncs_groups() && item.records > 0;
+  const bool syncs = SyncsBeforeAck(options_) && item.records > 0;
   if (syncs && options_.prefill > 0) {
     WR_RETURN_IF_ERROR(Prefill(item));
     if (closing_) return absl::OkStatus();
@@ -268,7 +267,7 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
     ArmMarker();
     return absl::OkStatus();
   }
-  if (syncs_groups()) return absl::OkStatus();
+  if (SyncsBeforeAck(options_)) return absl::OkStatus();
   Report(written_);
   if (options_.sync == SyncPolicy::kInterval && !interval_timer_.value()) {
     interval_timer_ =

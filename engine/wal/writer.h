@@ -71,10 +71,6 @@ class WalWriter : public env::TimerTarget {
   void Latch(const absl::Status& status);
   void ArmMarker();
   void PushMarker();
-  bool syncs_groups() const {
-    return options_.sync == SyncPolicy::kEvery ||
-           options_.sync == SyncPolicy::kGroup;
-  }
 
   const WalOptions options_;
   const std::string directory_;

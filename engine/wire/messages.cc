@@ -21,14 +21,6 @@ absl::Status Malformed(Slice what) {
   return absl::InvalidArgumentError(absl::StrCat("malformed ", what));
 }
 
-// Reads an enumerator from `first` to `last`. Fails on any other value.
-template <typename Enum>
-Enum EnumIn(Reader& in, Enum first, Enum last) {
-  const std::uint8_t v = in.U8();
-  if (v < std::uint8_t(first) || v > std::uint8_t(last)) in.Fail();
-  return in.ok() ? Enum{v} : first;
-}
-
 void Encode(const WriteLevel& level, Writer& out) {
   out.U8(std::uint8_t(level.kind));
   if (level.kind == WriteLevelKind::kCopies) out.Varint(level.copies);
@@ -36,7 +28,7 @@ void Encode(const WriteLevel& level, Writer& out) {
 
 WriteLevel DecodeWriteLevel(Reader& in) {
   WriteLevel level;
-  level.kind = EnumIn(in, WriteLevelKind::kMem, WriteLevelKind::kAny);
+  level.kind = in.Enum(WriteLevelKind::kAny);
   if (level.kind == WriteLevelKind::kCopies) {
     level.copies = in.Varint32();
   }
@@ -52,7 +44,7 @@ void Encode(const ReadLevel& level, Writer& out) {
 
 ReadLevel DecodeReadLevel(Reader& in) {
   ReadLevel level;
-  level.kind = EnumIn(in, ReadLevelKind::kLocal, ReadLevelKind::kStrong);
+  level.kind = in.Enum(ReadLevelKind::kStrong);
   if (level.kind == ReadLevelKind::kBounded) {
     const std::uint64_t bound = in.Varint();
     if (bound > std::uint64_t(std::numeric_limits<Nanos>::max())) in.Fail();
@@ -122,8 +114,8 @@ absl::Status DecodeFrame(Slice bytes, FrameHeader* header, Slice* body) {
   Reader in(covered);
   if (in.U32() != kFrameMagic) return Malformed("frame: magic");
   if (in.U8() != kFrameVersion) return Malformed("frame: version");
-  header->kind = EnumIn(in, FrameKind::kClientRequest, FrameKind::kFormat);
-  if (!in.ok()) return Malformed("frame: kind");
+  header->kind = in.Enum(FrameKind::kFormat);
+  if (header->kind < FrameKind::kClientRequest) return Malformed("frame: kind");
   header->cluster = in.U64();
   header->incarnation = Incarnation{in.U32()};
   header->group = GroupId{in.U32()};
@@ -153,7 +145,7 @@ std::string WithTime(Slice command, std::int64_t time) {
 
 absl::Status DecodeCommand(Slice bytes, CommandView* command) {
   Reader in(bytes);
-  command->kind = EnumIn(in, OpKind::kGet, OpKind::kExpire);
+  command->kind = in.Enum(OpKind::kExpire);
   command->client = in.As<ClientId>();
   command->seq = in.As<RequestSeq>();
   command->op = in.As<OpId>();
@@ -235,7 +227,7 @@ void EncodeReply(const ClientReply& reply, std::string* out) {
 
 absl::Status DecodeReply(Slice body, ClientReply* reply) {
   Reader in(body);
-  reply->outcome = EnumIn(in, Outcome::kOk, Outcome::kOtherBoot);
+  reply->outcome = in.Enum(Outcome::kOtherBoot);
   reply->client = in.As<ClientId>();
   reply->seq = in.As<RequestSeq>();
   DecodeAttempt(in, &reply->attempt, &reply->boot);

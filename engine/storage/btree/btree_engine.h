@@ -153,10 +153,6 @@ class BtreeEngine : public StorageEngine {
   Nanos stalled_ = 0;
 };
 
-std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,
-                                         env::Env* env,
-                                         LogBarrier barrier = nullptr);
-
 }  // namespace wringer::storage::btree
 
 #endif  // WR_ENGINE_STORAGE_BTREE_BTREE_ENGINE_H_

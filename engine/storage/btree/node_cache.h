@@ -91,8 +91,6 @@ class NodeCache {
     return spares_.empty() ? std::string() : std::move(spares_.back()->image);
   }
 
-  std::size_t bytes() const { return bytes_; }
-
  private:
   static constexpr std::size_t kFrameBytes = 200;  // memory without the image
   static constexpr std::size_t kUsualNode = 4 << 10;

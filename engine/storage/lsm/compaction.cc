@@ -78,15 +78,6 @@ std::uint64_t BytesOf(const Tables& tables) {
   return bytes;
 }
 
-std::vector<RunRef> RunsFrom(const TableSet& tables, std::uint32_t level) {
-  std::vector<RunRef> runs;
-  for (; level < kLevels; ++level) {
-    const std::vector<RunRef>& more = tables.levels[level];
-    runs.insert(runs.end(), more.begin(), more.end());
-  }
-  return runs;
-}
-
 // The table of `from` that overlaps the fewest bytes of `into`, in relation to
 // its own size.
 std::shared_ptr<Table> CheapestTable(const Run& from, const Run* into) {
@@ -253,6 +244,17 @@ std::optional<CompactionPlan> PickTiered(const TableSet& tables,
   return PickDeletionsTiered(tables);
 }
 
+}  // namespace
+
+std::vector<RunRef> RunsFrom(const TableSet& tables, std::uint32_t level) {
+  std::vector<RunRef> runs;
+  for (; level < kLevels; ++level) {
+    const std::vector<RunRef>& more = tables.levels[level];
+    runs.insert(runs.end(), more.begin(), more.end());
+  }
+  return runs;
+}
+
 std::vector<std::unique_ptr<Source>> SourcesOf(
     const std::vector<RunRef>& runs) {
   std::vector<std::unique_ptr<Source>> sources;
@@ -261,8 +263,6 @@ std::vector<std::unique_ptr<Source>> SourcesOf(
   }
   return sources;
 }
-
-}  // namespace
 
 std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
                                           std::uint64_t number) {

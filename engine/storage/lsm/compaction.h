@@ -42,6 +42,11 @@ struct CompactionPlan {
   bool measures = false;
 };
 
+// The sorted runs of `level` and of all older levels, newest first.
+std::vector<RunRef> RunsFrom(const TableSet& tables, std::uint32_t level);
+// Sources for a merge. They do not fill the block cache.
+std::vector<std::unique_ptr<Source>> SourcesOf(const std::vector<RunRef>& runs);
+
 // Returns nullopt if no compaction is needed. Has no side effects.
 std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);

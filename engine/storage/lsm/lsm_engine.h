@@ -116,7 +116,6 @@ class LsmEngine : public StorageEngine {
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
   }
-  MemTable& memtable() { return *memtable_; }
 
   const EngineOptions options_;
   env::Env* const env_;
@@ -160,10 +159,6 @@ class LsmEngine : public StorageEngine {
   std::uint64_t merged_bytes_ = 0;
   Nanos stalled_ = 0;
 };
-
-std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,
-                                         env::Env* env,
-                                         LogBarrier barrier = nullptr);
 
 }  // namespace wringer::storage::lsm
 

@@ -17,14 +17,6 @@ constexpr std::uint64_t kStepBytes = 256 << 10;
 constexpr std::uint64_t kWhole = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t kRemovalsPerStep = 8;
 
-std::vector<RunRef> AllRuns(const TableSet& tables) {
-  std::vector<RunRef> all;
-  for (const std::vector<RunRef>& runs : tables.levels) {
-    all.insert(all.end(), runs.begin(), runs.end());
-  }
-  return all;
-}
-
 // The ranges that the runs delete. May yield.
 absl::StatusOr<KeyRanges> DeletedBy(const std::vector<RunRef>& runs) {
   KeyRanges deleted;
@@ -112,7 +104,7 @@ absl::Status LsmEngine::ReplaceBy(std::vector<TableMeta>* tables,
   flush_.reset();
   EndCompaction();
   frozen_.clear();
-  for (const RunRef& run : AllRuns(*state_->tables)) {
+  for (const RunRef& run : RunsFrom(*state_->tables, 0)) {
     for (const auto& table : run->tables) table->Retire();
   }
   auto next = std::make_shared<State>();
@@ -197,7 +189,7 @@ absl::Status LsmEngine::Flush(std::uint64_t budget) {
     sources.push_back(std::make_unique<MemTableSource>(table, ordinal_));
     flush_ = std::make_unique<MergeJob>(space_, std::move(sources),
                                         table->ranges().All(ordinal_),
-                                        AllRuns(*state_->tables));
+                                        RunsFrom(*state_->tables, 0));
     if (Traced()) Trace("storage.flush", "begins");
   }
   auto done = flush_->Step(budget);
@@ -289,15 +281,11 @@ void LsmEngine::EndCompaction() {
 }
 
 absl::Status LsmEngine::StartCompaction() {
-  std::vector<std::unique_ptr<Source>> sources;
-  for (const RunRef& run : plan_.inputs) {
-    sources.push_back(std::make_unique<RunSource>(run, /*fill_cache=*/false));
-  }
   compaction_.reset();
   WR_ASSIGN_OR_RETURN(const KeyRanges deleted, DeletedBy(plan_.inputs));
   WR_ASSIGN_OR_RETURN(KeyRanges hidden, DeletedBy(plan_.newer));
-  compaction_ = std::make_unique<MergeJob>(space_, std::move(sources), deleted,
-                                           plan_.older, plan_.newer,
+  compaction_ = std::make_unique<MergeJob>(space_, SourcesOf(plan_.inputs),
+                                           deleted, plan_.older, plan_.newer,
                                            std::move(hidden), plan_.measures);
   if (Traced()) Trace("storage.compaction", "begins");
   return absl::OkStatus();

@@ -85,7 +85,6 @@ void DirectedMerger<kBackward>::Settle() {
     }
     if (heap_.empty()) return;
     if (ranged_.empty() || !Hidden(heap_.front())) return FindSecond();
-    if (heap_.empty()) return;
     Advance(0);
   }
 }

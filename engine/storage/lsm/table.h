@@ -54,7 +54,6 @@ class OpenTables {
   void Add(Table* table);
   // Unregisters an open table that is about to be closed or destroyed.
   void Remove(Table* table);
-  std::size_t size() const { return ring_.size(); }
 
  private:
   const std::size_t most_;

@@ -119,10 +119,6 @@ class MemoryEngine : public StorageEngine {
   std::uint64_t checkpoint_syncs_ = 0;
 };
 
-std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,
-                                         env::Env* env,
-                                         LogBarrier barrier = nullptr);
-
 }  // namespace wringer::storage::memory
 
 #endif  // WR_ENGINE_STORAGE_MEMORY_MEMORY_ENGINE_H_

@@ -66,12 +66,9 @@ void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
     by_key_.emplace(node->key, node);
     map_.emplace(node->key, std::move(owned));
     ++shape_;
-  } else {
-    Preserve(*node);
-  }
-  if (fresh) {
     node->value = *value;  // a copy has no unused capacity
   } else {
+    Preserve(*node);
     node->value.swap(*value);
   }
   node->seq = seq;

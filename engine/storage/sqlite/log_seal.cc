@@ -132,15 +132,9 @@ absl::Status LogSeal::Write(std::uint64_t length) {
   }
   std::string bytes = salt_;
   bytes.resize(kLogSaltBytes);
-  {
-    Writer writer(&bytes);
-    writer.U64(length);
-  }
+  Writer(&bytes).U64(length);
   const std::uint32_t crc = Crc32c(bytes);
-  {
-    Writer writer(&bytes);
-    writer.U32(crc);
-  }
+  Writer(&bytes).U32(crc);
   return file_->WriteAt(0, bytes);
 }
 

@@ -167,10 +167,6 @@ class SqliteEngine final : public StorageEngine {
   std::size_t verified_page_bytes_ = 0;
 };
 
-std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,
-                                         env::Env* env,
-                                         LogBarrier barrier = nullptr);
-
 }  // namespace wringer::storage::sqlite
 
 #endif  // WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_

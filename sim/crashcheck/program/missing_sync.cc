@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "sim/crashcheck/program/check_states.h"
 
 namespace wringer::sim {
@@ -139,12 +140,7 @@ std::optional<MissingSync> ProposeSync(const Recording& recording,
     }
   }
   if (repairs.empty()) return std::nullopt;
-  MissingSync out;
-  for (const std::string& repair : repairs) {
-    absl::StrAppend(&out.what, out.what.empty() ? "" : "; ", repair);
-  }
-  out.recording = writer.Take();
-  return out;
+  return MissingSync{absl::StrJoin(repairs, "; "), writer.Take()};
 }
 
 }  // namespace wringer::sim

@@ -164,7 +164,6 @@ absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
   WR_ASSIGN_OR_RETURN(run.process, StartInSandbox(sandbox));
   run.handle = int(::syscall(SYS_pidfd_open, run.process, 0));
   running_.push_back(run);
-  ++checks_;
   return absl::OkStatus();
 }
 

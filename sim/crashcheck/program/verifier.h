@@ -64,7 +64,6 @@ class Verifier {
   // Calls Start and then Wait. REQUIRES: running() == 0.
   absl::StatusOr<CheckOutcome> Check(const DurableImage& state,
                                      const std::string& promises);
-  std::uint64_t checks() const { return checks_; }
 
   // A cache of verdicts, because repeated searches find the same states again.
   // Known returns null if the state is not in the cache.
@@ -85,7 +84,6 @@ class Verifier {
 
   VerifierOptions options_;
   std::vector<Run> running_;
-  std::uint64_t checks_ = 0;
   absl::flat_hash_map<std::uint64_t, CheckOutcome> known_;  // by digest
 };
 
