@@ -16,7 +16,7 @@ enum ExitCode : int {
   kFinding = 1,  // a run failed a check, or the engine crashed
   kUsage = 2,    // wrong usage or a wrong scenario; nothing ran
   kNotDeterministic = 3,
-  kInconclusive = 4,  // a budget ran out before there was a verdict
+  kInconclusive = 4,  // no verdict: a budget ran out, or nothing was tested
   kToolFailed = 5,
   kSelfTestFailed = 6,
   kCannotJudge = 125,  // tells `git bisect run` to skip this revision
@@ -25,7 +25,7 @@ enum ExitCode : int {
 
 enum class ColorMode : std::uint8_t { kAuto, kAlways, kNever };
 
-// Flags that every command understands.
+// Flags that all commands except `help` and `playground` understand.
 struct CommonOptions {
   ColorMode color = ColorMode::kAuto;
   bool ascii = false;

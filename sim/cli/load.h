@@ -18,8 +18,8 @@ namespace wringer::cli {
 // into their results. The table does not change a simulated run.
 sim::ParseResult WithoutPasswords(sim::ParseResult result);
 
-// Reads a scenario, WithoutPasswords. If it has errors, prints them and returns
-// nullopt.
+// Reads a scenario and applies WithoutPasswords. If the file has errors, prints
+// them and returns nullopt.
 std::optional<sim::Scenario> LoadOrComplain(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);

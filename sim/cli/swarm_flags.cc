@@ -23,8 +23,8 @@ sim::ParseResult LoadBase(const std::string& path,
                             options);
 }
 
-// Apply each setting separately and ignore invalid ones, because a setting may
-// name a fault that this seed did not draw.
+// Applies each setting separately and ignores invalid ones, because a setting
+// may name a fault that this seed did not draw.
 void Apply(const std::vector<std::string>& settings, sim::Scenario* scenario) {
   sim::ParseOptions options;
   options.across = false;

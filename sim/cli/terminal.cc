@@ -43,7 +43,8 @@ bool ColorFor(ColorMode mode, int fd) {
          ::isatty(fd) != 0;
 }
 
-// On a narrower terminal, lines wrap instead of being cut.
+// Output is formatted for at least this many columns. A narrower terminal wraps
+// the lines.
 constexpr int kNarrowest = 80;
 
 // The width of the terminal behind `fd`, 0 if it is not a terminal. COLUMNS

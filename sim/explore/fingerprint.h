@@ -17,7 +17,7 @@ namespace wringer::sim {
 
 struct FailureSignature {
   std::string violation;  // "safety/lost-ack"
-  std::string rule;       // "oracle promise", "linearizable stale-read"
+  std::string rule;       // "oracle promise", "check linearizable"
   std::string role;       // empty if no node is to blame
   std::string phase;      // empty if the phase does not matter
 };

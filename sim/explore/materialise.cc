@@ -68,8 +68,8 @@ bool IsDrawn(Role role) {
   return role == Role::kAny || role == Role::kMinority;
 }
 
-// "old-leader" depends on how the earlier faults name their targets. So if this
-// returns true, all faults must keep their targets.
+// Which node "old-leader" means depends on whether earlier faults name their
+// targets by role. So if this returns true, no role may be replaced by a node.
 bool NeedsOldLeader(const FaultSpec& fault) {
   const auto is_old_leader = [](Role role) { return role == Role::kOldLeader; };
   return HasRole(fault, is_old_leader) ||

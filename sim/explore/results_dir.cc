@@ -79,7 +79,7 @@ bool IsIdle(const std::string& path) {
 bool HasUnreportedFailure(const fs::path& folder) {
   std::error_code error;
   if (!fs::exists(folder / "invocation.json", error)) return false;
-  // The earliest possible time if the file does not exist.
+  // If findings.json does not exist, `reported` is the earliest possible time.
   const auto reported = fs::last_write_time(folder / "findings.json", error);
   bool failed = false;
   const auto note = [&failed](const RunRecord& record) {

@@ -33,8 +33,8 @@
 namespace wringer::sim {
 
 // Creates the directory `root`/DATE-TIME-`label` and points the link
-// `root`/latest to it. Characters of the label that paths cannot contain become
-// dashes. Returns kUnavailable on an I/O error.
+// `root`/latest to it. Each '/' and '+' in the label becomes a dash. Returns
+// kUnavailable on an I/O error.
 absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
                                             Slice label);
 

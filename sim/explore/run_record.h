@@ -78,8 +78,8 @@ struct RunRecord {
 
   std::string model;  // replication model: "raft"
   // How many answers the clients got, and how many of them were checked. Both
-  // are 0 if the scenario sets expect.consistency or expect.lost_acks, or if no
-  // check had anything to test.
+  // are 0 if the scenario sets expect.violation, expect.consistency or
+  // expect.lost_acks, or if no check had anything to test.
   RunCoverage coverage;
 
   std::uint64_t digest = 0;

@@ -1,9 +1,9 @@
 // The totals of a campaign: runs, speed, kinds of failure, effects of faults
 // and reached marks.
 //
-// The totals do not depend on the order of the run records, except for which
-// run showed a kind first. So a resumed campaign has the same totals as one
-// without interruption.
+// The totals do not depend on the order of the run records, except for the
+// example run of a kind if several runs have equally few events. So a resumed
+// campaign has the same totals as one without interruption.
 #ifndef WR_SIM_EXPLORE_TALLY_H_
 #define WR_SIM_EXPLORE_TALLY_H_
 
@@ -112,8 +112,8 @@ class Tally {
   std::vector<std::string> Untested() const;
   // Lists, as "PATH: name", the mutants that no run of their scenario executed.
   std::vector<std::string> UnreachedMutants() const;
-  // Kinds of fault that could have had an effect at least `fired` times, but
-  // never had one.
+  // Kinds of fault that never had an effect, although they were idle (see
+  // FaultCounts::idle) at least `fired` times.
   std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
   // Lists, as "PATH: id", the timeline faults that fired in no run of their
   // scenario.

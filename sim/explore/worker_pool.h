@@ -62,7 +62,7 @@ class WorkerPool {
   // Called in the parent. Returns the next job, or nullopt if none is left.
   using Next = std::function<std::optional<std::uint64_t>()>;
   using Done = std::function<void(const JobResult& result)>;
-  // Called about ten times a second while waiting; false stops the pool.
+  // Called at least ten times a second while jobs run; false stops the pool.
   // Running jobs are then abandoned and not reported.
   using Tick = std::function<bool()>;
 

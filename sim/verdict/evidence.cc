@@ -105,8 +105,8 @@ bool IsStated(const ExpectSpec& expect, const std::string& id) {
   if (id == "regular") return expect.consistency == Consistency::kRegular;
   if (id == "lost-acks") return expect.lost_acks.has_value();
   if (id == "convergence") {
-    // A file that expects a violation is an exception, because it may be a
-    // shrunk run with no data left to compare.
+    // A file that expects a violation does not require this check, because it
+    // may be a shrunk run with no data left to compare.
     return !expect.violation &&
            (expect.converges || expect.consistency == Consistency::kEventual);
   }

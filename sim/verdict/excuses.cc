@@ -115,7 +115,7 @@ bool ForksExplain(const RunResult& result) {
   };
   const auto& faults = result.ledger.entries();
   for (const LedgerEntry& one : faults) {
-    // Its copy was taken while `one` waited to restore an older copy.
+    // True if `other` copied a disk while `one` waited to restore its own copy.
     const auto overlaps = [&](const LedgerEntry& other) {
       return &other != &one && restored(other) &&
              one.fired_at <= other.fired_at && other.fired_at <= one.ended_at;

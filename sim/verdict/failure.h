@@ -45,8 +45,8 @@ Failure FailureOf(const JobResult& death);
 // The finding of the failure; null if it did not come from a history check.
 const reports::Finding* FindingOf(const Verdict& verdict,
                                   const Failure& failure);
-// When the failure was seen, on the clock of the scenario; -1 if only at the
-// end.
+// When the failure was seen, on the clock of the scenario; -1 if it was seen
+// only after the load.
 Nanos SeenAt(const RunResult& result, const Verdict& verdict,
              const Failure& failure);
 

@@ -41,8 +41,9 @@ std::string WithoutText(const RunResult& result) {
   return text;
 }
 
-// Whether scans and transactions must be right. A weaker `consistency` speaks
-// of single keys, so it does not remove what the design promises for these.
+// Whether scans and transactions must be right. A weaker `consistency` applies
+// only to single keys, so it does not cancel what the design promises for scans
+// and transactions.
 bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
   return expect.consistency == Consistency::kLinearizable ||
          (expect.consistency != Consistency::kNone && (may & kLin) == 0);
@@ -286,7 +287,7 @@ class Judgement {
       coverage = {.answers = copies->answers, .judged = copies->judged};
     }
     // Report no coverage if the scenario states its own expectations, because
-    // the count does not include the answers that these judge.
+    // `coverage` counts only the answers judged by the promises of the design.
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
@@ -408,7 +409,8 @@ class Judgement {
     for (const std::string& defect : result_.defects) {
       Add("engine/defect", defect);
     }
-    // The checks would hold such a read only to the level of its answer.
+    // The checks judge a read by the level that its answer names. So they do
+    // not notice if a strong read was answered at a weak level.
     const auto lowered = [](const auto& read) {
       using reports::ReadLevel;
       return read.read_asked >= ReadLevel::kLeader &&
@@ -771,7 +773,8 @@ class Judgement {
     if (!verdict_.violations.empty() || expect.violation) return;
     if (expect.converges || !expect.marks.empty() || Tested()) return;
     // A shrunk regression scenario has almost no load. It still tests for its
-    // original violation, if that can be found without answers to clients.
+    // original violation if that violation can be detected without client
+    // operations.
     if (const auto& old = scenario_.regression) {
       const Slice id = old->violation;
       if (IsFoundByOracle(id) || id == "liveness/detector") return;

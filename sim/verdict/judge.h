@@ -25,8 +25,8 @@ struct Verdict {
   // there was none.
   std::optional<Nanos> excused_from;
   // How many answers were judged, which means that an unexplained loss or a
-  // wrong result would have failed the run. Unset if the scenario states its
-  // own expectations.
+  // wrong result would have failed the run. Unset if the scenario sets
+  // expect.violation, expect.consistency or expect.lost_acks.
   std::optional<Coverage> coverage;
   // Why the other answers are not judged: "faults excuse the others".
   std::string not_judged;

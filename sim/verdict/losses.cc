@@ -125,7 +125,7 @@ TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
   const Successors successors = SuccessorsOf(result.history);
   const std::set<KeyVersion> kept = KeptVersions(scenario, result);
   std::vector<TxnWrite> open;
-  std::size_t writes = 0;  // that are not provably kept
+  std::size_t writes = 0;  // counts those that are not provably kept
   for (const auto& [version, txns] : successors) {
     const reports::KeyId key = version.first;
     // Without a loss, each version is replaced at most once. If the chain does

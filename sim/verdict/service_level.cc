@@ -49,7 +49,8 @@ void AddUnmeasured(std::string name, bool outside_faults, Verdict* verdict) {
       verdict);
 }
 
-// The parts of the load that no fault touches, ascending like `faults`.
+// The parts of the load that no fault touches, ascending. `faults` must be
+// sorted.
 std::vector<reports::Interval> TimesWithout(
     const std::vector<reports::Interval>& faults, Nanos load_ended) {
   std::vector<reports::Interval> times;
@@ -195,7 +196,7 @@ Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
 }
 
 // Clients start when the cluster is ready, so they do not see an earlier
-// outage. That matters only to expectations that include the times of faults.
+// outage. This matters only for expectations that include the times of faults.
 void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
                       Verdict* verdict) {
   const LatencySpec& latency = expect.latency;

@@ -53,8 +53,8 @@ bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
          InfoOf(kind).breaks == FaultClass::kDamage;
 }
 
-// The bursts of load after which there is enough time to judge the cluster. The
-// others count as normal load, so that they do not turn the check off.
+// The bursts of load after which there is enough time to judge the cluster.
+// Other bursts count as normal load; otherwise no time would be left to judge.
 std::vector<Interval> Bursts(const Scenario& scenario, Nanos end,
                              Nanos repair) {
   const auto all = PlannedLoadOf(scenario.workload, end).bursts;
@@ -98,8 +98,8 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
 }
 
 // Returns the quiet times, the latest first. Each begins after the repair time.
-// If the latest is too short to judge, appends one that is `early`: it begins
-// as soon as the last fault ends.
+// If the latest is too short to judge, appends an `early` quiet time, which
+// begins as soon as the last fault ends.
 std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
                               Nanos repair) {
   const Nanos end = result.load_ended;
@@ -290,8 +290,8 @@ class Serving {
     const Interval before{
         0, first < quiet_.time.from_ns ? first : quiet_.faults->from_ns};
     if (ServedIn(before)) return true;
-    // The first fault may have come too early to tell. So also look at the
-    // times between the faults.
+    // The time before the first fault may be too short to judge. So also look
+    // at the times between the faults.
     const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
     return absl::c_any_of(
         QuietTimes(scenario_, result_, repair), [&](const Quiet& other) {

@@ -24,8 +24,8 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 // burst of load counts as a fault if enough time follows to judge the cluster.
 //
 // A stream (streams.h) is not served if almost none of its operations succeed.
-// If that holds for a whole part, or for an end of it that is at least as long
-// as the repair time, the function adds one of these violations:
+// If that holds for a whole part, or for at least the repair time at the end of
+// a part, the function adds one of these violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason

@@ -18,8 +18,8 @@ using reports::Interval;
 using reports::ServedStream;
 
 constexpr std::size_t kSpellsMost = 8;
-// Finding the cause of a delay reads the whole history, so the number is
-// limited.
+// The cause is searched for at most this many delays, because each search reads
+// the whole history.
 constexpr std::size_t kExplainedMost = 100;
 // Delays with a longer gap between them are separate spells.
 constexpr Nanos kGapMost = kSecond;
@@ -37,7 +37,7 @@ struct Found {
   std::string what;
   const ServedStream* stream = nullptr;
   Nanos wait = 0;   // the length that `what` names
-  Interval waited;  // the outage or the call whose cause is told
+  Interval waited;  // the outage or the call that `reason` explains
   Reason reason{};
   std::size_t delays = 1;  // how many were merged into this one
 };
@@ -71,7 +71,8 @@ struct Slowest {
   const ServedStream* stream = nullptr;  // null if there is none
 };
 
-// For each bucket, the slowest call that succeeded, or that did not.
+// For each bucket, the slowest call that succeeded if `ok` is true, else the
+// slowest call that did not succeed.
 std::vector<Slowest> SlowestOf(const RunResult& result, const Streams& streams,
                                const reports::Buckets& buckets, bool ok) {
   std::vector<Slowest> all(buckets.list.size());

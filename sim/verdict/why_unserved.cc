@@ -169,10 +169,10 @@ struct Away {
   std::string text;
 };
 
-// Leaves out a node if the cluster has already served well without it: it may
-// have been removed or replaced. Such a node still counts if the group lost its
-// leader (not `led`) and never served well without all the absent nodes,
-// because then it may be missing for a majority.
+// Leaves out an absent node if the cluster has already served well without it,
+// because the node may have been removed or replaced. But lists all absent
+// nodes if the group lost its leader (`led` is false) and never served well
+// while all of them were absent. Then the group may have lost its majority.
 Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
             bool led, const Wait& wait, const Interval& time) {
   Away away;
@@ -255,7 +255,8 @@ Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
 }
 
 // Returns when a fault stopped delaying clients, or `open` if it did not stop.
-// Returns its beginning if it delays no client, or if AwayOf reports it.
+// Returns the start of the fault if its kind delays no client, or stops a node
+// (AwayOf reports these).
 Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
                   Nanos open) {
   constexpr FaultKind kDelaying[] = {
@@ -316,8 +317,8 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
 }
 
 // Adds the causes that are not faults, but part of the workload or the network.
-// They are always present, so they get the span of the first fault: that fault
-// is not more likely than they are.
+// These causes are always present. They get the span of the first fault, so
+// that Told does not rank them below that fault.
 void AddConditions(const Scenario& scenario, const RunResult& result,
                    const ServedStream& stream, const Wait& wait,
                    std::vector<Suspect>* suspects) {
@@ -598,8 +599,8 @@ std::string MissingText(const Scenario& scenario, bool reads,
   return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
 }
 
-// What the nodes and the clients showed. A `vague` symptom is told only if no
-// cause is known.
+// What the nodes and the clients showed. A `vague` symptom is reported only if
+// no cause is known.
 struct Symptom {
   Reason::Kind kind;
   std::string text;

@@ -155,7 +155,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
     return kFinding;
   }
   // A file that is a regression already is copied unchanged, unless it has
-  // passwords. Then it differs from `scenario`, which has none.
+  // passwords. With passwords it differs from `scenario`, from which they were
+  // removed.
   const auto own = ReadFile(file);
   if (!own.ok()) return Complain(own.status().message());
   std::string text = *own;

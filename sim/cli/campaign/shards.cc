@@ -26,8 +26,8 @@ std::string QuotedWords(const std::vector<std::string>& words) {
   return absl::StrJoin(quoted, " ");
 }
 
-// The shell command that runs a shard. `number` is inserted as the shard's
-// number.
+// The shell command that runs a shard. `number` is not quoted, because it may
+// be a placeholder such as $SLURM_ARRAY_TASK_ID.
 std::string CommandOf(const ShardFlags& flags, const ShardedCampaign& sharded,
                       const std::string& number, int workers) {
   return absl::StrCat(ShellQuoted(OwnPath()), " ", QuotedWords(sharded.words),

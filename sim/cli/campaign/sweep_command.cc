@@ -37,7 +37,7 @@ namespace {
 constexpr std::size_t kVerifiedKinds = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 // For at most this many runs, the scenario is drawn again to see whether the
-// settings held.
+// swarm changed a value given with --set.
 constexpr std::size_t kSampledRuns = 500;
 
 // Errors in the arguments are reported as wrong usage, all others as failures
@@ -195,7 +195,8 @@ class Sweep {
     return absl::OkStatus();
   }
 
-  // Reads the arguments and creates the results directory.
+  // Checks the arguments, makes the plan, and opens or creates the results
+  // directory.
   int Prepare() {
     const int flags =
         CheckShardFlags(options_.shards, !options_.resume.empty());

@@ -39,8 +39,8 @@ absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir& results,
                           SweepOutcome* outcome);
 
-// Writes findings.json, summary.json, summary.md, report.html, junit.xml and
-// the description of the sweep.
+// Writes findings.json, summary.json, summary.md, report.html and junit.xml,
+// and the files that --junit, --html and --github ask for.
 absl::Status WriteSummaries(const SweepOptions& options,
                             const sim::ResultsDir& results,
                             const SweepOutcome& outcome);

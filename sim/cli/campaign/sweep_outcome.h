@@ -21,7 +21,7 @@ struct SweepOutcome {
   const sim::Tally* tally = nullptr;
   std::uint64_t resumed = 0;
   std::uint64_t torn = 0;
-  // Runs without a record, because their worker was killed from outside twice.
+  // Runs without a record; see Campaign::lost.
   std::vector<sim::PlannedRun> lost;
   // Shards that did not end.
   std::vector<sim::Shard> missing;
@@ -43,7 +43,7 @@ struct SweepOutcome {
   std::vector<std::string> undecided_replays;
   // Paths of the HTML pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;
-  // Kinds whose repeated run had a different digest.
+  // Kinds of failure whose repeated run had another digest or fingerprint.
   std::vector<std::string> unstable;
 
   // Kinds of fault that fired and never had an effect.
@@ -67,7 +67,7 @@ struct SweepOutcome {
   std::size_t NeverRan() const;
   // The number of kinds that make the sweep fail.
   std::size_t Blamed() const;
-  // True if a setting held in none of the sampled runs.
+  // True if the swarm changed one of the settings in every sampled run.
   bool SettingNeverHeld() const;
   bool SelfTestFailed() const {
     return !without_effect.empty() || !marks_missed.empty() ||

@@ -135,7 +135,7 @@ std::string ResultsLine(const SweepOutcome& o) {
 }
 
 // Returns one line with the rule, role and phase of the failure. Returns "" if
-// the run killed its worker, because these are unknown then.
+// the rule is unknown, for example because the run hung.
 std::string SignatureText(const sim::FailureKind& kind) {
   if (kind.rule.empty()) return "";
   std::string text = absl::StrCat("rule: ", kind.rule);

@@ -50,8 +50,9 @@ constexpr Measure kUsualBest[] = {
 
 // Returns the default conditions, which are added to those of the user
 // (`given`). The best design must keep all acknowledged writes, and transfers
-// between accounts must keep the sum of the accounts. Both conditions are left
-// out if `given` allows lost writes.
+// between accounts must keep the sum of the accounts. A condition is left out
+// if `given` has one on the same subject. Both are left out if `given` allows
+// lost writes.
 std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   ComparedRun one_lost;
   one_lost.values[std::size_t(Measure::kLostAcks)] = 1;
@@ -374,8 +375,7 @@ class Compare {
     return limits;
   }
 
-  // Opens the results folder. It is needed only if the runs are split into
-  // shards.
+  // Opens the results folder. Only --resume and --shards need it.
   absl::Status OpenFolder() {
     if (!options_.resume.empty()) {
       WR_ASSIGN_OR_RETURN(sim::ResultsDir results,

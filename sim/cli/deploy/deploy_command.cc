@@ -159,7 +159,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .say = Out,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
-  // Remove a final slash, because names like FOLDER.rescued are made from this.
+  // Remove a final slash, because names like FOLDER.rescued are built from it.
   while (order.spec.folder.ends_with('/')) order.spec.folder.pop_back();
   if (!order.spec.hosts.empty() && order.spec.certificates.empty()) {
     order.deployment.authority = order.spec.folder + "/authority";
@@ -200,7 +200,7 @@ int CarryOutTask(const DeployOptions& options) {
   return result.ok() ? kHeld : kFinding;
 }
 
-// Returns false if another command is in the way.
+// Returns false if another `deploy` command holds the lock.
 bool Lock(const Verb& verb, const std::string& folder) {
   if (verb.name == "plan" || verb.name == "status") return true;
   // A backup may take hours. So it has its own lock, and blocks only backups.
@@ -208,7 +208,7 @@ bool Lock(const Verb& verb, const std::string& folder) {
   return deploy::LockDeployment(backs_up ? folder + "/backup" : folder);
 }
 
-// Whether the command must wait for the end of a `rescue` or `restore`.
+// Whether the command is refused while a `rescue` or `restore` is unfinished.
 bool NeedsWholeData(const Verb& verb) {
   return verb.name != "status" && verb.run != deploy::Down &&
          verb.run != deploy::Rescue && verb.run != deploy::Restore;

@@ -292,10 +292,10 @@ Nanos LastAnswer(const reports::History& history) {
   return last;
 }
 
-// If a run has no story, the page animates the time after a fault. Returns this
-// fault: the one with the id `wanted`, else the first one. If the run failed,
-// the default is instead the first fault after the last successful answer.
-// Returns null if no fault fired.
+// If a run has no story, the page animates the time after a fault. Returns the
+// fault with the id `wanted`, or else the first fault. For a run that failed,
+// it prefers the first fault after the last successful answer, and then the
+// last fault. Returns null if no fault fired.
 const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
                                Slice wanted) {
   const Nanos after =

@@ -29,7 +29,7 @@ class Reporter {
  public:
   // The objects that `run` points to must outlive the reporter. For a run
   // without a failure, the page animates the time after a fault. `fault` is the
-  // id of this fault; if no id matches, the first fault is used.
+  // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }

@@ -21,7 +21,7 @@ constexpr Word kWords[] = {
 
 }  // namespace
 
-// Passes on the reports of one group.
+// Forwards the events of one group to the SecondLook.
 class SecondLook::GroupLook final : public sim::Oracle {
  public:
   GroupLook(GroupId group, SecondLook* look) : group_(group), look_(look) {}

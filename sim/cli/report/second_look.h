@@ -37,7 +37,8 @@ class SecondLook final : public sim::RunWitness {
   void OnTrace(const sim::TraceLine& line);
 
   // Returns one copy for each node of the entry's group, in the order of
-  // `nodes`; none if they are unknown. Call this after the end of the run.
+  // `nodes`. Returns an empty list if the copies are unknown. Call this after
+  // the end of the run.
   std::vector<reports::ReportCopy> CopiesOf(std::size_t story) const;
   // Call this once, after the end of the run.
   std::vector<reports::ReportWork> TakeWorks() { return std::move(works_); }

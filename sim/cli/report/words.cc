@@ -225,7 +225,7 @@ std::string FailHead(const PrintedRun& run) {
   return Capital(absl::StrCat(first.summary, "."));
 }
 
-// The damage of a run that passes: lost writes, or a cluster that did not
+// What went wrong in a run that passes: lost writes, or a cluster that did not
 // recover. Empty if there is none.
 std::string AllowedDamage(const PrintedRun& run) {
   const std::string lost = LostWrites(run);

@@ -135,7 +135,8 @@ class ShrinkSession {
   sim::Sight JudgeOne(const sim::Scenario& scenario) const {
     const auto result = sim::Run(scenario, OptionsOf(scenario));
     if (!result.ok()) return {};
-    // A scenario without load would be inconclusive once the bug is fixed.
+    // Reject a scenario without load: it would be inconclusive once the bug is
+    // fixed.
     if (had_load_ && sim::CountLoad(*result).asked() == 0) return {};
     return SightOf(*result, Judge(scenario, *result), failure_);
   }

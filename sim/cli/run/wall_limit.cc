@@ -19,8 +19,8 @@
 namespace wringer::cli {
 namespace {
 
-// After the limit, the timer ends the process if the run has used this much CPU
-// time since it last checked the limit.
+// The timer ends the process if the limit passed this long ago, and the run has
+// used this much CPU time since it last checked the limit.
 constexpr std::int64_t kGrace = 2'000'000'000;
 // If the run uses less CPU time than kGrace, the machine is busy and the
 // database is not the cause. Then the timer ends the process only this long

@@ -9,9 +9,8 @@
 //                 checks are weak
 //   detected      a run fails with the mutant and passes without it
 //
-// Every seed also has a clean run. If that run fails, it is a false alarm: the
-// seed is ignored for all mutants, and the command fails. The seed is also
-// ignored if the clean run reached a limit and is therefore inconclusive.
+// Every seed also has a clean run. If that run fails, it is a false alarm, and
+// the command fails. A seed can detect a mutant only if its clean run passes.
 #ifndef WR_SIM_CLI_SCORE_SCORE_BOARD_H_
 #define WR_SIM_CLI_SCORE_SCORE_BOARD_H_
 

@@ -42,8 +42,8 @@ Scenario Renumbered(const Scenario& scenario);
 // ---- nodes ----
 
 // Removes one replica: later nodes get lower numbers, faults no longer target
-// it, and quorum sizes become a majority of the remaining nodes. Returns
-// nullopt if the replica cannot be removed.
+// it, and read and write quorums shrink to at most a majority of the copies.
+// Returns nullopt if the replica cannot be removed.
 std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node);
 
 // ---- time ----

@@ -11,7 +11,7 @@ namespace {
 
 using Edit = void (*)(FaultSpec* fault);
 
-// Edits that each reset one parameter to a neutral value.
+// Edits that each make one parameter weaker or simpler.
 constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) {  // the fault fires only once
       f->every.reset();
@@ -102,7 +102,7 @@ bool TakeFrom(FaultSpec* fault, NodeId gone) {
     emptied += had && targets->empty();
     for (Target& target : *targets) MoveUp(&target, gone);
   });
-  // A partition is still valid without exceptions.
+  // A partition stays valid if its `except` list becomes empty.
   DropTarget(&fault->partition.except, gone);
   for (Target& target : fault->partition.except) MoveUp(&target, gone);
   std::optional<Target>& watched = fault->trigger.node;

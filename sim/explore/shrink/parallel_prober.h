@@ -33,7 +33,7 @@ class ParallelProber final : public Prober {
   // Judges a worker that died, hung or used too much memory. Called in the
   // parent.
   using JudgeDeath = std::function<Sight(const JobResult&)>;
-  // Called in the parent ten times a second; false stops the search.
+  // Called in the parent at least ten times a second; false stops the search.
   using Tick = std::function<bool()>;
 
   ParallelProber(const ParallelProberOptions& options, Judge judge,
@@ -54,8 +54,8 @@ class ParallelProber final : public Prober {
   }
 
  private:
-  // Returns the answers for the proposals; those not tried are missing. With
-  // `first_only`, proposals after the first hit are not waited for.
+  // Returns one answer per proposal; nullopt for a proposal that was not tried.
+  // With `first_only`, proposals after the first hit are not waited for.
   std::vector<std::optional<Sight>> Ask(const std::vector<Scenario>& proposals,
                                         bool first_only);
   bool KeepOn();

@@ -16,7 +16,7 @@ namespace wringer::sim {
 struct TimeRange {
   Nanos first = 0;
   Nanos last = 0;
-  bool to_the_end = false;  // `last` is the end of the run
+  bool to_the_end = false;  // `last` is the latest time that was tried
 };
 
 struct Tolerance {
@@ -29,8 +29,8 @@ struct Tolerance {
   std::vector<std::string> engines;
 };
 
-// Runs about twenty proposals for each fault and operation. If the prober
-// stops, returns what is known so far.
+// Runs about twenty proposals for each fault and operation; they move its time
+// by up to one second. If the prober stops, returns what is known so far.
 Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober);
 
 // Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".

@@ -19,8 +19,9 @@ struct ChangedSetting {
 };
 
 // Covers the tables cluster, storage, wal, replication, network, disk, clocks,
-// cpu and workload. Leaves out settings that would make it another system or
-// another test (the replication model, the number of nodes and clients).
+// cpu and workload. Leaves out the replication model, which must not change,
+// and settings that have shrinking passes of their own, such as the number of
+// nodes.
 std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario);
 
 // Resets these settings to their defaults. Returns nullopt if the result would

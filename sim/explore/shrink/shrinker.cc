@@ -122,9 +122,9 @@ void Shrinker::ShrinkFaults() {
   Minimise(best_.faults.timeline.size(), WithFaults);
 }
 
-// Tries the greatest simplifications first: only the operations that prove the
-// failure, with or without the other operations on their key; then everything
-// up to the time when the failure is seen.
+// Tries to keep, in this order: only the operations that prove the failure;
+// those on their key, until the failure is seen or until the end; all
+// operations until the failure is seen.
 void Shrinker::KeepProofOnly() {
   const auto sight = prober_->Look(best_);
   if (!sight || !sight->same) return;

@@ -4,11 +4,12 @@
 //   Shrinker shrinker(&prober, &log);
 //   ShrinkResult result = shrinker.Run(Materialise(scenario, run));
 //
-// The order of the passes makes runs cheap early: faults, clients, operations,
-// the length of the run, nodes, settings (reset to defaults), then details
-// (kinds, values, times, numbers). A round runs all passes. Rounds repeat until
-// one changes nothing, at most kRoundsMost times. Every step must keep the
-// violation and the fingerprint, so the search cannot switch to another bug.
+// The order of the passes makes runs cheap early: faults, operations and their
+// clients, the length of the run, nodes, settings (reset to defaults), then
+// details (kinds, values, times, the seed). A round runs all passes. Rounds
+// repeat until one changes nothing, at most kRoundsMost times. Every step must
+// keep the violation and the fingerprint, so the search cannot switch to
+// another bug.
 //
 // If the script is empty, operations are drawn at random and cannot be removed
 // one by one. The shrinker can then only use fewer clients and a shorter run.

@@ -113,7 +113,7 @@ void DrawHangs(std::uint64_t seed, RandomFaultsSpec* random) {
   random->io_hang.weight = on ? draw.Count(1, 3) : 0;
 }
 
-// Called only with `beyond`, which allows damage to several disks.
+// Called only with SwarmOptions::beyond, which allows damage to several disks.
 void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kDamage, 101);
   const bool on = draw.Percent(15);
@@ -385,9 +385,9 @@ void ClearFaults(Scenario* s) {
   s->faults.timeline.clear();
 }
 
-// Removes all faults except disk damage. Some designs survive a lost or damaged
-// disk only if nothing else fails, and almost every run draws other faults, so
-// this case needs its own draw.
+// In some runs, removes all faults except disk damage. Some designs survive a
+// lost or damaged disk only if nothing else fails, and almost every run draws
+// other faults, so this case needs its own draw.
 void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 105);
   const Design& design = DesignOf(*s);

@@ -472,7 +472,7 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
 
 struct Situation {
   void (*draw)(Draw, Scenario*);
-  // Its own random stream, numbered after those of draw_moments.cc.
+  // The number of its random stream; higher than those of draw_moments.cc.
   std::uint64_t stream;
 };
 

@@ -83,8 +83,9 @@ FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s);
 // The SwarmGroup to which a timeline fault belongs.
 SwarmGroup GroupOf(const FaultSpec& fault);
 
-// Uses one group if the design has no shards; otherwise adds groups until every
-// node can hold a replica.
+// Uses one group if the design has no shards, the WAL does not sync, or there
+// are fewer than three nodes. Otherwise adds groups until every node can hold a
+// replica.
 void FitGroups(Scenario* scenario);
 // Makes the parts fit together, so that the scenario is valid and, unless
 // `beyond`, the design promises to survive all faults.

@@ -93,8 +93,8 @@ bool NamesMissingNode(const FaultSpec& fault, const Scenario& s) {
   });
 }
 
-// Removes faults for missing nodes and changes that the model does not
-// support.
+// Removes changes that the model does not support, and partitions that name a
+// missing node. Other faults for a missing node get the last node instead.
 void FitTimeline(bool beyond, Scenario* s) {
   std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
     const bool change = GroupOf(fault) == SwarmGroup::kMembership;
@@ -122,8 +122,8 @@ void FitTimeline(bool beyond, Scenario* s) {
   }
 }
 
-// Widens the drift bound that leases assume to the drift that can happen: two
-// clocks may differ by twice the drift of one.
+// Leases assume a maximum clock drift. Raises it to the drift that this run can
+// have. Two clocks may drift in opposite directions, so the bound is doubled.
 void WidenDriftBound(Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
   const std::int64_t faulty =
@@ -238,8 +238,8 @@ void LetMarkersBeWritten(Scenario* s) {
   DropDependents(&timeline);
 }
 
-// Leaves out faults that are allowed, but end in a state that the checks
-// cannot tell from a bug; --beyond draws them.
+// Leaves out faults after which a correct design can end in a state that the
+// checks report as a bug. Only --beyond draws these faults.
 void LeaveOutRefusals(Scenario* s) {
   // Without syncs, recovery cannot distinguish damage from a torn tail.
   if (!SyncsBeforeAck(s->wal)) {

@@ -48,8 +48,8 @@ class SeedGuide {
   bool Advance();
 
  private:
-  // Yield holds the results of the runs with one trait, in fixed-point units of
-  // 1/kOne. Older rounds count less.
+  // A Yield counts the runs with one trait, and what they found. The counts are
+  // fixed-point numbers in which kOne means 1. Older rounds count less.
   static constexpr std::uint64_t kOne = 1 << 16;
   struct Yield {
     std::uint64_t runs = 0;

@@ -10,8 +10,8 @@
 //
 // Every group of options has its own random stream, keyed by (seed, group),
 // and always draws all its values. So a group that the base sets does not
-// change the draws of another. Reconcile then makes the groups fit together
-// (for example, no more owners than nodes); it draws nothing.
+// change the random values of another. Reconcile then makes the groups fit
+// together (for example, no more owners than nodes); it draws nothing.
 //
 // Pure functions: equal arguments give an equal scenario.
 #ifndef WR_SIM_EXPLORE_SWARM_SWARM_H_
