@@ -261,9 +261,8 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
 
 void Campaign::HandleDeath(const JobResult& result, const OnRecord& on_record) {
   if (const auto written = Written(result)) {
-    Take(*written,
-         on_record);  // the run was complete; only the answer got lost
-    return;
+    // The run was complete; only the answer got lost.
+    return Take(*written, on_record);
   }
   if (KilledFromOutside(result)) {
     if (++kills_[result.job] < kKillsForLost) {

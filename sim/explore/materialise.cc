@@ -1,8 +1,8 @@
 #include "sim/explore/materialise.h"
 
-#include <algorithm>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "sim/workload/op_source.h"
 
@@ -59,8 +59,8 @@ bool HasRole(const FaultSpec& fault, const Matches& matches) {
       &partition.to, &link.between,      &link.from,        &link.to};
   for (const auto& side : partition.sides) lists.push_back(&side);
   return (partition.bridge && holds(*partition.bridge)) ||
-         std::any_of(lists.begin(), lists.end(), [&holds](const auto* list) {
-           return std::any_of(list->begin(), list->end(), holds);
+         absl::c_any_of(lists, [&holds](const auto* list) {
+           return absl::c_any_of(*list, holds);
          });
 }
 
@@ -103,7 +103,7 @@ std::vector<FaultSpec> FaultsOf(const Scenario& scenario,
     faults.push_back(CanBePinned(scenario, planned, *entry) ? entry->fault
                                                             : planned);
   }
-  const bool keep = std::any_of(faults.begin(), faults.end(), NeedsOldLeader);
+  const bool keep = absl::c_any_of(faults, NeedsOldLeader);
   return keep ? plan : faults;
 }
 
@@ -121,10 +121,9 @@ std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
       rows.push_back(RowOf(source.Make(client, i), client, due[i]));
     }
   }
-  std::stable_sort(rows.begin(), rows.end(),
-                   [](const ScriptedOp& a, const ScriptedOp& b) {
-                     return std::tie(a.at, a.client) < std::tie(b.at, b.client);
-                   });
+  absl::c_stable_sort(rows, [](const ScriptedOp& a, const ScriptedOp& b) {
+    return std::tie(a.at, a.client) < std::tie(b.at, b.client);
+  });
   return rows;
 }
 

@@ -161,11 +161,7 @@ std::string EncodeRecord(const RunRecord& r) {
   if (!r.untested.empty()) json.Field("untested", Slice(r.untested));
   json.Key("checks");
   WriteCounts(r.checks, &json);
-  if (!r.unfired.empty()) {
-    json.Key("unfired").Array();
-    for (const std::string& id : r.unfired) json.String(id);
-    json.End();
-  }
+  if (!r.unfired.empty()) json.Field("unfired", r.unfired);
   json.Key("marks");
   WriteCounts(r.marks, &json);
   json.Key("mutants");

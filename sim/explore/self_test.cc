@@ -1,8 +1,8 @@
 #include "sim/explore/self_test.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "sim/run/run.h"
 
@@ -123,8 +123,7 @@ FaultCheck CheckFault(FaultKind kind) {
   const auto inert = Run(scenario, options);
   if (!inert.ok()) return bite;
   const std::vector<FaultKind> without_effect = inert->ledger.WithoutEffect();
-  bite.inert_noticed = std::find(without_effect.begin(), without_effect.end(),
-                                 kind) != without_effect.end();
+  bite.inert_noticed = absl::c_linear_search(without_effect, kind);
   return bite;
 }
 

@@ -45,8 +45,9 @@ reports::Finding LostFinding(const reports::History& history,
 }
 
 bool Tells(const CheckResult& check, reports::KeyId key) {
-  return std::any_of(check.findings.begin(), check.findings.end(),
-                     [key](const reports::Finding& f) { return f.key == key; });
+  return absl::c_any_of(check.findings, [key](const reports::Finding& f) {
+    return f.key == key;
+  });
 }
 
 void AddLost(const reports::History& history,
@@ -126,8 +127,7 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   std::uint32_t place = 0;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (!entry.fired) continue;
-    const bool hits = std::find(entry.nodes.begin(), entry.nodes.end(), node) !=
-                      entry.nodes.end();
+    const bool hits = absl::c_linear_search(entry.nodes, node);
     if (hits && entry.effect.count > 0 && TakesData(entry)) {
       faults.push_back(place);
     }
@@ -144,10 +144,8 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
   std::uint8_t may = MayViolate(scenario, {*kind});
   const std::vector<NodeId>& losers = result.silent_losers;
   const bool silent =
-      TakesData(entry) &&
-      std::any_of(losers.begin(), losers.end(), [&entry](NodeId node) {
-        return std::find(entry.nodes.begin(), entry.nodes.end(), node) !=
-               entry.nodes.end();
+      TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
+        return absl::c_linear_search(entry.nodes, node);
       });
   if (silent || entry.effect.silent_losses > 0) may |= kSilentLoss;
   return may;
@@ -159,9 +157,9 @@ std::optional<FaultKind> Felt(const LedgerEntry& entry) {
   if (entry.verdict() != FaultVerdict::kEffective) return {};
   const FaultKind kind = entry.fault.kind;
   // Paused clients do not weaken the promises of any design.
-  const bool clients = kind == FaultKind::kPause &&
-                       std::all_of(entry.nodes.begin(), entry.nodes.end(),
-                                   [](NodeId node) { return IsClient(node); });
+  const bool clients =
+      kind == FaultKind::kPause &&
+      absl::c_all_of(entry.nodes, [](NodeId node) { return IsClient(node); });
   if (clients) return {};
   // No data was lost: the disk wrote everything before the next crash.
   if (kind == FaultKind::kIgnoredSync && entry.effect.silent_losses == 0) {
@@ -250,8 +248,8 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
                    std::vector<CheckResult>* checks) {
   if (result.refusing.empty()) return;
   const auto& replicas = result.history.final_state().replicas;
-  const auto agree = std::count_if(
-      replicas.begin(), replicas.end(),
+  const auto agree = absl::c_count_if(
+      replicas,
       [](const reports::FinalReplica& replica) { return replica.reachable; });
   std::string names;
   for (const NodeId node : result.refusing) {
@@ -321,10 +319,9 @@ bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result) {
 bool GroupsServe(const RunResult& result) {
   if (result.shards.empty()) return false;
   const std::vector<shard::Row>& rows = result.shards.back().table.rows();
-  return std::any_of(rows.begin(), rows.end(), [&](const shard::Row& row) {
-    return std::none_of(
-        result.dead.begin(), result.dead.end(),
-        [&](const auto& dead) { return dead.group == row.group; });
+  return absl::c_any_of(rows, [&](const shard::Row& row) {
+    return absl::c_none_of(
+        result.dead, [&](const auto& dead) { return dead.group == row.group; });
   });
 }
 

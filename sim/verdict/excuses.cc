@@ -1,6 +1,5 @@
 #include "sim/verdict/excuses.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -43,8 +42,7 @@ class Excuses {
     const std::vector<Term>& kept = result.forks->kept;
     for (const NodeEvent& event : history_.node_events()) {
       if (event.kind != NodeEventKind::kLeader) continue;
-      const bool abandoned =
-          std::find(kept.begin(), kept.end(), Term(event.term)) == kept.end();
+      const bool abandoned = !absl::c_linear_search(kept, Term(event.term));
       leaderships_.push_back({event.ns, event.node, abandoned});
     }
   }
@@ -102,8 +100,8 @@ class Excuses {
 
 Coverage CoverageOf(const History& history, bool judged) {
   Coverage coverage;
-  coverage.answers = static_cast<std::uint64_t>(
-      std::count_if(history.ops().begin(), history.ops().end(), Promises));
+  coverage.answers =
+      static_cast<std::uint64_t>(absl::c_count_if(history.ops(), Promises));
   if (judged) coverage.judged = coverage.answers;
   return coverage;
 }

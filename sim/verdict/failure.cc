@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "sim/explore/fingerprint.h"
@@ -16,12 +16,6 @@ using reports::Violation;
 Slice KindOf(const std::string& id) {
   const std::size_t slash = id.find('/');
   return slash == std::string::npos ? Slice(id) : Slice(id).substr(slash + 1);
-}
-
-bool Has(const Verdict& verdict, Slice prefix) {
-  return std::any_of(
-      verdict.violations.begin(), verdict.violations.end(),
-      [prefix](const Violation& v) { return absl::StartsWith(v.id, prefix); });
 }
 
 std::uint64_t KeyNumber(const std::string& key) {
@@ -47,7 +41,9 @@ Failure FailureOf(const Verdict& verdict) {
   if (verdict.violations.empty()) return failure;
   failure.fingerprint =
       FingerprintOf({verdict.id(), verdict.rule, verdict.role, verdict.phase});
-  failure.stuck = Has(verdict, "liveness/stuck");
+  failure.stuck = absl::c_any_of(verdict.violations, [](const Violation& v) {
+    return v.id.starts_with("liveness/stuck");
+  });
   failure.id = verdict.violations[0].id;
   failure.summary = verdict.violations[0].summary;
   // If an unexpected violation fails the run, it is the first one in the list.

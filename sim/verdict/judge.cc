@@ -194,10 +194,9 @@ std::string IdOf(const CheckResult& check) {
 bool Shows(const CheckResult& check, const std::string& id) {
   if (check.status != CheckStatus::kViolated) return false;
   if (check.findings.empty()) return IdOf(check) == id;
-  return std::any_of(check.findings.begin(), check.findings.end(),
-                     [&id](const reports::Finding& finding) {
-                       return absl::StrCat("safety/", finding.kind) == id;
-                     });
+  return absl::c_any_of(check.findings, [&id](const reports::Finding& finding) {
+    return absl::StrCat("safety/", finding.kind) == id;
+  });
 }
 
 class Judgement {
@@ -381,9 +380,7 @@ class Judgement {
   // True if the scenario says that this violation may appear.
   bool Named(const std::string& id) const {
     const ExpectSpec& expect = scenario_.expect;
-    return expect.violation == id ||
-           std::find(expect.also.begin(), expect.also.end(), id) !=
-               expect.also.end();
+    return expect.violation == id || absl::c_linear_search(expect.also, id);
   }
 
   // An expected violation excuses only the violations that the file names.
@@ -391,9 +388,8 @@ class Judgement {
     if (!scenario_.expect.violation) return;
     verdict_.expected = *scenario_.expect.violation;
     verdict_.expected_seen = Seen(verdict_.expected);
-    std::stable_partition(verdict_.violations.begin(),
-                          verdict_.violations.end(),
-                          [](const Violation& v) { return !v.excused; });
+    absl::c_stable_partition(verdict_.violations,
+                             [](const Violation& v) { return !v.excused; });
   }
 
   // Checks are listed only if they are promised, violated or inconclusive.
@@ -456,9 +452,8 @@ class Judgement {
       }
     }
     // A lost acknowledgement explains the stale reads that follow from it.
-    const auto lost = std::find_if(
-        found.begin(), found.end(),
-        [](const Violation& v) { return v.id == "safety/lost-ack"; });
+    const auto lost = absl::c_find_if(
+        found, [](const Violation& v) { return v.id == "safety/lost-ack"; });
     if (lost != found.end()) std::rotate(found.begin(), lost, lost + 1);
     for (Violation& violation : found) {
       verdict_.violations.push_back(std::move(violation));
@@ -472,9 +467,8 @@ class Judgement {
             std::vector<Violation>* found) const {
     violation.excused =
         !check.promised || (Named(violation.id) && check.id != "staleness");
-    const auto known =
-        std::find_if(found->begin(), found->end(),
-                     [&](const Violation& v) { return v.id == violation.id; });
+    const auto known = absl::c_find_if(
+        *found, [&](const Violation& v) { return v.id == violation.id; });
     if (known == found->end()) {
       found->push_back(std::move(violation));
     } else if (known->excused && !violation.excused) {
@@ -492,11 +486,8 @@ class Judgement {
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
       return Add("liveness/no-answer", "no operation was ever answered");
     }
-    if (scenario_.expect.violation) return;
-    const LoadCounts load = CountLoad(result_);
-    if (load.asked() == 0) {
-      return Inconclusive("workload",
-                          "no client asked for anything during the load");
+    if (!scenario_.expect.violation && CountLoad(result_).asked() == 0) {
+      Inconclusive("workload", "no client asked for anything during the load");
     }
   }
 
@@ -581,11 +572,10 @@ class Judgement {
     // Do not report the delay twice: the convergence check may have reported
     // it.
     const bool reported =
-        std::any_of(verdict_.violations.begin(), verdict_.violations.end(),
-                    [this](const Violation& v) {
-                      return v.id == "safety/late-convergence" &&
-                             (!v.excused || Named(v.id));
-                    });
+        absl::c_any_of(verdict_.violations, [this](const Violation& v) {
+          return v.id == "safety/late-convergence" &&
+                 (!v.excused || Named(v.id));
+        });
     if (reported) return false;
     absl::StrAppend(text, "   (limit ", reports::ShortDuration(*limit), ")");
     Add("liveness/slow-convergence", *text);
@@ -727,8 +717,8 @@ class Judgement {
     const auto& faults = result_.ledger.entries();
     const CopyPromises promises =
         DesignOf(scenario_).PromisesOfCopies(scenario_);
-    const bool disks_failed = std::any_of(
-        faults.begin(), faults.end(), [&](const LedgerEntry& entry) {
+    const bool disks_failed =
+        absl::c_any_of(faults, [&](const LedgerEntry& entry) {
           const std::optional<FaultKind> kind = Felt(entry);
           if (!kind) return false;
           return DamagesDisk(*kind) ||
@@ -754,9 +744,8 @@ class Judgement {
   void TellRegression() {
     if (!scenario_.regression) return;
     const std::string& id = scenario_.regression->violation;
-    const bool shown =
-        std::any_of(verdict_.checks.begin(), verdict_.checks.end(),
-                    [&id](const CheckResult& c) { return Shows(c, id); });
+    const bool shown = absl::c_any_of(
+        verdict_.checks, [&id](const CheckResult& c) { return Shows(c, id); });
     if (!shown || Seen(id)) return;
     verdict_.lines.push_back(
         {LineSign::kWarning, "regression",
@@ -787,23 +776,21 @@ class Judgement {
 
   bool Tested() const {
     return verdict_.inconclusive ||
-           std::any_of(verdict_.checks.begin(), verdict_.checks.end(),
-                       [](const CheckResult& check) {
-                         return check.status == CheckStatus::kHolds ||
-                                check.status == CheckStatus::kViolated;
-                       }) ||
-           std::any_of(verdict_.lines.begin(), verdict_.lines.end(),
-                       [](const reports::VerdictLine& line) {
-                         return line.sign == LineSign::kHolds &&
-                                line.name != "settles";
-                       });
+           absl::c_any_of(verdict_.checks,
+                          [](const CheckResult& check) {
+                            return check.status == CheckStatus::kHolds ||
+                                   check.status == CheckStatus::kViolated;
+                          }) ||
+           absl::c_any_of(verdict_.lines, [](const reports::VerdictLine& line) {
+             return line.sign == LineSign::kHolds && line.name != "settles";
+           });
   }
 
   void JudgeMarks() {
     for (Mark mark : scenario_.expect.marks) {
-      const bool reached = std::any_of(
-          result_.marks.begin(), result_.marks.end(),
-          [&](const auto& m) { return m.first == mark && m.second > 0; });
+      const bool reached = absl::c_any_of(result_.marks, [&](const auto& m) {
+        return m.first == mark && m.second > 0;
+      });
       if (reached) continue;
       const std::string name(Info(mark).name);
       verdict_.lines.push_back({LineSign::kViolated, "mark",
@@ -828,8 +815,8 @@ class Judgement {
   }
 
   bool Seen(const std::string& id) const {
-    return std::any_of(verdict_.violations.begin(), verdict_.violations.end(),
-                       [&](const Violation& v) { return v.id == id; });
+    return absl::c_any_of(verdict_.violations,
+                          [&](const Violation& v) { return v.id == id; });
   }
 
   const Scenario& scenario_;

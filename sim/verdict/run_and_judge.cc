@@ -1,7 +1,6 @@
 #include "sim/verdict/run_and_judge.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/explore/fingerprint.h"
@@ -125,8 +124,8 @@ RunRecord RunAndJudge(const OneRun& run) {
   }
   record.model = std::string(settings::NameOf(run.scenario.replication.model));
   // If no check had anything to check, no answer was judged.
-  const bool tested = std::any_of(record.checks.begin(), record.checks.end(),
-                                  [](const auto& c) { return c.second > 0; });
+  const bool tested =
+      absl::c_any_of(record.checks, [](const auto& c) { return c.second > 0; });
   if (verdict.coverage && tested) {
     record.coverage = {verdict.coverage->answers, verdict.coverage->judged};
   }

@@ -271,12 +271,11 @@ class Serving {
 
   bool ServedLater() const {
     const Interval later{quiet_.time.to_ns, result_.load_ended};
-    return later.length() > 0 && std::all_of(unserved_.begin(), unserved_.end(),
-                                             [&](const ServedStream* stream) {
-                                               const Tally tally =
-                                                   stream->service.Open(later);
-                                               return tally.ok * 10 > tally.all;
-                                             });
+    return later.length() > 0 &&
+           absl::c_all_of(unserved_, [&](const ServedStream* stream) {
+             const Tally tally = stream->service.Open(later);
+             return tally.ok * 10 > tally.all;
+           });
   }
 
   bool ServedBefore() const {
@@ -304,11 +303,10 @@ class Serving {
     // An overloaded cluster also answers until its queue is full. That does not
     // count as having served.
     if (HadBacklog(result_, before)) return false;
-    return std::any_of(unserved_.begin(), unserved_.end(),
-                       [&](const ServedStream* stream) {
-                         const Tally tally = stream->service.Open(before);
-                         return tally.all > 0 && 2 * tally.ok > tally.all;
-                       });
+    return absl::c_any_of(unserved_, [&](const ServedStream* stream) {
+      const Tally tally = stream->service.Open(before);
+      return tally.all > 0 && 2 * tally.ok > tally.all;
+    });
   }
 
   const Scenario& scenario_;

@@ -11,7 +11,6 @@ namespace wringer::cli {
 
 using deploy::Ended;
 using deploy::RunProgram;
-using deploy::Subprocess;
 
 // Whether the program is on PATH.
 bool IsOnPath(const std::string& program);

@@ -258,8 +258,7 @@ class Sweep {
   }
 
   int Workers() const {
-    if (options_.workers > 0) return options_.workers;
-    return Cores();
+    return options_.workers > 0 ? options_.workers : Cores();
   }
 
   sim::CampaignOptions CampaignLimits() const {

@@ -113,8 +113,7 @@ std::vector<std::string> ChangeIn(const DeployOptions& options) {
   if (options.verb != "plan") words.insert(words.begin(), options.verb);
   constexpr Slice kChanges[] = {"add", "replace", "remove"};
   const bool changes =
-      !words.empty() && std::find(std::begin(kChanges), std::end(kChanges),
-                                  words.front()) != std::end(kChanges);
+      !words.empty() && absl::c_linear_search(kChanges, words.front());
   return changes ? words : std::vector<std::string>{};
 }
 
@@ -190,8 +189,7 @@ int CarryOutTask(const DeployOptions& options) {
   // Tasks that get stdin as `input`. `import` is not listed, because it reads
   // /dev/stdin itself.
   constexpr Slice kWithInput[] = {"format", "certify", "write", "start"};
-  if (std::find(std::begin(kWithInput), std::end(kWithInput), words[0]) !=
-      std::end(kWithInput)) {
+  if (absl::c_linear_search(kWithInput, words[0])) {
     input.assign(std::istreambuf_iterator<char>(std::cin), {});
   }
   const absl::StatusOr<std::string> result =

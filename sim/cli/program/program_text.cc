@@ -255,15 +255,9 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
                         const std::vector<std::string>& folders) {
   std::string out;
   reports::JsonWriter json(&out);
-  const auto list = [&json](const char* name,
-                            const std::vector<std::string>& words) {
-    json.Key(name).Array();
-    for (const std::string& word : words) json.String(word);
-    json.End();
-  };
   json.Object().Field("format", "wringer-program-check-1");
   json.Field("run", Slice(options.run)).Field("verify", Slice(options.verify));
-  list("file_systems", options.profiles);
+  json.Field("file_systems", options.profiles);
   json.Field("passed", ExitCodeOf(result) == kHeld);
   json.Field("operations", result.operations).Field("syncs", result.syncs);
   json.Field("acknowledgements", result.promises);
@@ -273,7 +267,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("checked", result.verified).Field("failed", result.failed);
   json.Field("unstable", result.flaky);
   json.Field("search_us", result.search_us);
-  list("not_followed", result.unfollowed);
+  json.Field("not_followed", result.unfollowed);
   json.Field("written_outside", Slice(result.outside));
   json.Field("asynchronous_refused", result.asynchronous);
   json.Key("findings").Array();
@@ -285,15 +279,15 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
     json.Field("during", Slice(finding.during));
     json.Field("needs_power_loss", finding.needs_power_loss);
     json.Field("after", Slice(finding.when));
-    list("lost", finding.lost);
-    list("kept", finding.kept);
+    json.Field("lost", finding.lost);
+    json.Field("kept", finding.kept);
     json.Key("steps").Array();
     for (const sim::ProgramStep& step : finding.steps) {
       json.Object().Field("text", Slice(step.text));
       json.Field("lost", step.lost).End();
     }
     json.End();
-    list("seen_on_real", finding.seen_on);
+    json.Field("seen_on_real", finding.seen_on);
     json.Field("missing_sync", Slice(finding.cure.what));
     json.Field("advice", Slice(finding.advice));
     json.Field("checked_with_sync", finding.cure.checked);

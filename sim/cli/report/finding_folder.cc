@@ -74,16 +74,6 @@ std::string ReadmeText(const sim::Scenario& capsule,
 
 }  // namespace
 
-absl::StatusOr<SavedFinding> SaveFinding(const std::string& folder,
-                                         const sim::Scenario& scenario,
-                                         const sim::RunResult& result,
-                                         const sim::Verdict& verdict) {
-  const fs::path place =
-      fs::path(folder) / "findings" / FindingName(verdict, FailureOf(verdict));
-  WR_RETURN_IF_ERROR(MakeFolder(place));
-  return SaveFindingIn(place.string(), scenario, result, verdict);
-}
-
 absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
                                            const sim::Scenario& scenario,
                                            const sim::RunResult& result,
@@ -91,7 +81,6 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   const sim::Failure failure = FailureOf(verdict);
   const fs::path place(folder);
   SavedFinding saved;
-  saved.folder = place.string();
   saved.capsule = (place / "capsule.toml").string();
   const sim::Scenario capsule = sim::MakeCapsule(
       scenario, result, CapsuleVerdictOf(result, verdict), BuildLine());
@@ -132,12 +121,14 @@ absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
   WR_ASSIGN_OR_RETURN(
       const std::string folder,
       sim::MakeDatedFolder(common.out, absl::StrCat("run-", Build().commit)));
+  const std::string place = absl::StrCat(
+      folder, "/findings/", FindingName(verdict, FailureOf(verdict)));
+  WR_RETURN_IF_ERROR(MakeFolder(place));
   WR_ASSIGN_OR_RETURN(const SavedFinding saved,
-                      SaveFinding(folder, scenario, result, verdict));
+                      SaveFindingIn(place, scenario, result, verdict));
   *replay = absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule));
   *said = absl::StrCat(
-      "\nSaved    ", saved.folder,
-      "/     (report.html, capsule, history, trace)\n",
+      "\nSaved    ", place, "/     (report.html, capsule, history, trace)\n",
       saved.verified ? "Verified replayed once: same digest, same verdict.\n"
                      : style.Paint(reports::Color::kBad,
                                    "NOT DETERMINISTIC: a second run was "

@@ -22,22 +22,15 @@
 namespace wringer::cli {
 
 struct SavedFinding {
-  std::string folder;
   std::string capsule;
   // Whether running the capsule gave the same digest and verdict.
   bool verified = false;
 };
 
-// Saves a failing run in a new folder below `folder`/findings. Runs its capsule
-// once to record the trace and to verify that the capsule repeats the run.
+// Saves a failing run in an existing folder. Runs its capsule once to record
+// the trace and to verify that the capsule repeats the run.
 // REQUIRES: the verdict has a failure.
-absl::StatusOr<SavedFinding> SaveFinding(const std::string& folder,
-                                         const sim::Scenario& scenario,
-                                         const sim::RunResult& result,
-                                         const sim::Verdict& verdict);
-
-// Like SaveFinding, but writes the files into the existing folder `place`.
-absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& place,
+absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
                                            const sim::Scenario& scenario,
                                            const sim::RunResult& result,
                                            const sim::Verdict& verdict);

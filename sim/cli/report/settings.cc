@@ -1,9 +1,9 @@
 #include "sim/cli/report/settings.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/scenario/schema/schema.h"
 
@@ -30,8 +30,7 @@ void Walk(const Table& table, const void* object, const void* standard,
           const std::string& path, std::vector<reports::ReportSetting>* out) {
   for (const Field& field : table.fields) {
     const bool top = path.empty();
-    if (top && std::find(std::begin(kElsewhere), std::end(kElsewhere),
-                         field.key) != std::end(kElsewhere)) {
+    if (top && absl::c_linear_search(kElsewhere, field.key)) {
       continue;
     }
     const std::string key =

@@ -277,11 +277,7 @@ std::string RegressionToml(const ShrinkStory& story) {
   absl::StrAppend(&out, "#\n");
   const auto comment = [&out](const std::string& text) {
     for (const Slice line : absl::StrSplit(text, '\n')) {
-      if (line.empty()) {
-        absl::StrAppend(&out, "#\n");
-      } else {
-        absl::StrAppend(&out, "# ", line, "\n");
-      }
+      absl::StrAppend(&out, line.empty() ? "#" : "# ", line, "\n");
     }
   };
   comment(NeededText(story));

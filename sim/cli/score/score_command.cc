@@ -117,12 +117,11 @@ class Score {
 
   // Skips mutants that were detected already.
   std::optional<std::uint64_t> Next() {
-    while (next_ < jobs_.size()) {
-      const bool detected =
-          jobs_[next_].mutant && board_.Detected(*jobs_[next_].mutant);
-      if (!detected && TimeIsUp()) return std::nullopt;
-      const Job& job = jobs_[next_++];
-      if (!job.mutant || !board_.Detected(*job.mutant)) return next_ - 1;
+    for (; next_ < jobs_.size(); ++next_) {
+      const Job& job = jobs_[next_];
+      if (job.mutant && board_.Detected(*job.mutant)) continue;
+      if (TimeIsUp()) break;
+      return next_++;
     }
     return std::nullopt;
   }

@@ -1,8 +1,8 @@
 #include "sim/explore/shrink/settings_list.h"
 
-#include <algorithm>
 #include <string_view>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
@@ -21,16 +21,11 @@ constexpr std::string_view kKept[] = {
     "workload.script_of", "workload.keys.count", "workload.operations",
     "cluster.zones"};
 
-template <typename List>
-bool Has(const List& list, std::string_view word) {
-  return std::find(std::begin(list), std::end(list), word) != std::end(list);
-}
-
 void Walk(const Table& table, const void* object, const void* standard,
           const std::string& path, std::vector<ChangedSetting>* out) {
   for (const Field& field : table.fields) {
     const std::string at = absl::StrCat(path, ".", field.key);
-    if (Has(kKept, at)) continue;
+    if (absl::c_linear_search(kKept, at)) continue;
     if (field.form == Field::Form::kTable) {
       const void* inner = field.find(object);
       const void* other = field.find(standard);
@@ -96,7 +91,7 @@ std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario) {
   const void* standard = top.defaults();
   for (const Field& field : top.fields) {
     const std::string_view key(field.key.data(), field.key.size());
-    if (!Has(kSections, key)) continue;
+    if (!absl::c_linear_search(kSections, key)) continue;
     Walk(field.table(), field.find(&scenario), field.find(standard),
          std::string(key), &out);
   }

@@ -114,14 +114,6 @@ void Shrinker::Pass(const char* name, const Measure& measure,
   if (listener_) listener_(report);
 }
 
-void Shrinker::ShrinkMutants() {
-  if (best_.mutants.size() > 1) Minimise(best_.mutants.size(), WithMutants);
-}
-
-void Shrinker::ShrinkFaults() {
-  Minimise(best_.faults.timeline.size(), WithFaults);
-}
-
 // Tries to keep, in this order: only the operations that prove the failure;
 // those on their key, until the failure is seen or until the end; all
 // operations until the failure is seen.
@@ -131,8 +123,7 @@ void Shrinker::KeepProofOnly() {
   const std::vector<ScriptedOp>& script = best_.workload.script;
   const Nanos end = sight->seen_at >= 0 ? sight->seen_at : best_.run.length;
   const auto in_story = [&](const ScriptedOp& op) {
-    return std::find(sight->story.begin(), sight->story.end(), op.id) !=
-           sight->story.end();
+    return absl::c_linear_search(sight->story, op.id);
   };
   const auto on_key = [&](const ScriptedOp& op) {
     return op.key == sight->story_key;
@@ -369,8 +360,8 @@ void Shrinker::Round() {
     return reports::DurationText(s.run.length);
   };
   Pass("faults", faults, [this] {
-    ShrinkMutants();
-    ShrinkFaults();
+    if (best_.mutants.size() > 1) Minimise(best_.mutants.size(), WithMutants);
+    Minimise(best_.faults.timeline.size(), WithFaults);
   });
   if (options_.faults_only) {
     return Pass("faults", faults, [this] { WeakenFaults(); });

@@ -106,8 +106,6 @@ class Shrinker {
   template <typename Body, typename Measure>
   void Pass(const char* name, const Measure& measure, const Body& body);
 
-  void ShrinkMutants();
-  void ShrinkFaults();
   void ShrinkOperations();
   void ShrinkDrawnClients();
   void KeepProofOnly();

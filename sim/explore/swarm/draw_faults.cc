@@ -53,8 +53,7 @@ void DrawPace(std::uint64_t seed, const SwarmOptions& options,
   // Random faults shall overlap the drawn timeline. ReconcileFaults removes the
   // combinations that a design need not survive.
   random->at_most.with_timeline = false;
-  const Ppm config = draw.Count(0, 40) * 10'000;
-  random->config = config;
+  random->config = draw.Count(0, 40) * 10'000;
 }
 
 void DrawProcess(std::uint64_t seed, RandomFaultsSpec* random) {
@@ -152,7 +151,6 @@ FaultSpec At(std::string id, FaultKind kind, NodeId node, Nanos at) {
   fault.id = std::move(id);
   fault.kind = kind;
   fault.nodes = {Target::Node(node)};
-  fault.trigger.kind = FaultTrigger::Kind::kAt;
   fault.trigger.at = at;
   return fault;
 }

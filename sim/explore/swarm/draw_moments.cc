@@ -187,7 +187,6 @@ void DrawBlackout(std::uint64_t seed, Scenario* s) {
   fault.id = kBlackoutId;
   fault.kind = FaultKind::kPowerLoss;
   fault.nodes = {Target::Of(Role::kAll)};
-  fault.trigger.kind = FaultTrigger::Kind::kAt;
   fault.trigger.at = draw.Moment(s->run.length - 1);
   const Nanos dark = draw.Between(5, 800) * kMillisecond;
   fault.duration = NanosRange{dark, dark};

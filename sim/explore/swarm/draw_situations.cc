@@ -55,11 +55,6 @@ FaultSpec Fault(std::string name, FaultKind kind, Nanos length) {
   return fault;
 }
 
-void StrikesAt(Nanos at, FaultSpec* fault) {
-  fault->trigger.kind = FaultTrigger::Kind::kAt;
-  fault->trigger.at = at;
-}
-
 // Triggers `fault` when `first` fires (kFault) or ends (kEnd), plus `after`.
 void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
              FaultSpec* fault) {
@@ -73,7 +68,7 @@ void DrawLateAnswers(Draw draw, Scenario* s) {
   if (!on || !DesignOf(*s).facts().leader_changes) return;
   FaultSpec late =
       Fault("late", FaultKind::kLink, draw.Between(20, 300) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length / 2), &late);
+  late.trigger.at = draw.Moment(s->run.length / 2);
   late.link.from = {Target::Of(Role::kOthers)};
   late.link.to = {Target::Of(Role::kLeader)};
   const Nanos delay = draw.Between(800, 2500) * kMillisecond;
@@ -104,7 +99,7 @@ void DrawClientPauses(Draw draw, Scenario* s) {
                             draw.Between(1000, 4000) * kMillisecond);
     const std::uint32_t client = draw.Count(1, s->workload.clients);
     pause.nodes = {Target::Node(NodeId(kClientNodeBase + client))};
-    StrikesAt(draw.Moment(s->run.length - 1), &pause);
+    pause.trigger.at = draw.Moment(s->run.length - 1);
     s->faults.timeline.push_back(std::move(pause));
   }
 }
@@ -114,7 +109,7 @@ void DrawQuietPhase(Draw draw, Scenario* s) {
   FaultSpec quiet =
       Fault("quiet", FaultKind::kPause, draw.Between(500, 2500) * kMillisecond);
   quiet.nodes = {Target::Of(Role::kClients)};
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &quiet);
+  quiet.trigger.at = draw.Moment(s->run.length * 2 / 3);
   if (on) s->faults.timeline.push_back(std::move(quiet));
 }
 
@@ -125,7 +120,7 @@ void DrawBridgeRestart(Draw draw, Scenario* s) {
                         draw.Between(600, 2000) * kMillisecond);
   cut.partition.shape = PartitionShape::kBridge;
   cut.partition.bridge = bridge;
-  StrikesAt(draw.Moment(s->run.length * 3 / 4), &cut);
+  cut.trigger.at = draw.Moment(s->run.length * 3 / 4);
   const Nanos down = draw.Between(5, 300) * kMillisecond;
   FaultSpec restart =
       Fault("bridge-restart",
@@ -158,7 +153,7 @@ void DrawRollingFailures(Draw draw, Scenario* s) {
     falls.nodes = {Target::Node(NodeId(1 + (first + i) % s->cluster.nodes))};
     const Nanos after = draw.Between(0, 60) * kMillisecond;
     if (i == 0) {
-      StrikesAt(draw.Moment(s->run.length / 2), &falls);
+      falls.trigger.at = draw.Moment(s->run.length / 2);
     } else {
       Follows(last, FaultTrigger::Kind::kEnd, after, &falls);
     }
@@ -175,7 +170,7 @@ void DrawSlowWork(Draw draw, Scenario* s) {
                            draw.Between(500, 2000) * kMillisecond);
     slow.nodes = {node};
     slow.factor = draw.Count(50, 400);
-    StrikesAt(draw.Moment(s->run.length * 3 / 4), &slow);
+    slow.trigger.at = draw.Moment(s->run.length * 3 / 4);
     FaultSpec dies = Fault(absl::StrCat("slow-dies-", i), FaultKind::kCrash,
                            draw.Between(5, 300) * kMillisecond);
     dies.nodes = {node};
@@ -194,7 +189,7 @@ void DrawSlowCpu(Draw draw, Scenario* s) {
   const bool leader = draw.Percent(50) && DesignOf(*s).facts().has_leader;
   hot.nodes = {leader ? Target::Of(Role::kLeader) : Target::Node(node)};
   hot.factor = draw.Count(20, 1000);
-  StrikesAt(draw.Moment(s->run.length * 3 / 4), &hot);
+  hot.trigger.at = draw.Moment(s->run.length * 3 / 4);
   if (on) s->faults.timeline.push_back(std::move(hot));
 }
 
@@ -227,7 +222,7 @@ void DrawReturn(Draw draw, Scenario* s) {
                         draw.Between(300, 2000) * kMillisecond);
   cut.partition.shape = PartitionShape::kIsolate;
   cut.partition.isolate = {Target::Of(Role::kLeader)};
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &cut);
+  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
   const Nanos down = draw.Between(200, 1500) * kMillisecond;
   FaultSpec fails =
       Fault("return-fails",
@@ -244,7 +239,7 @@ void DrawOutrun(Draw draw, Scenario* s) {
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec cut =
       Fault("outrun", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &cut);
+  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
   cut.link.from = {Target::Of(Role::kOthers)};
   cut.link.to = {node};
   cut.link.loss = 1'000'000;
@@ -264,7 +259,7 @@ void DrawAmnesia(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   FaultSpec late = Fault("amnesia", FaultKind::kLink,
                          draw.Between(200, 1500) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &late);
+  late.trigger.at = draw.Moment(s->run.length * 2 / 3);
   late.link.from = {Target::Of(Role::kOthers)};
   late.link.to = {Target::Of(Role::kLeader)};
   const Nanos delay = draw.Between(20, 400) * kMillisecond;
@@ -326,7 +321,7 @@ void DrawDeafMoves(Draw draw, Scenario* s) {
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
     FaultSpec deaf = Fault(absl::StrCat("deaf-", i), FaultKind::kLink,
                            draw.Between(50, 600) * kMillisecond);
-    StrikesAt(draw.Moment(s->run.length - 1), &deaf);
+    deaf.trigger.at = draw.Moment(s->run.length - 1);
     deaf.link.from = {Target::Of(Role::kAll)};
     deaf.link.to = {Target::Of(Role::kClients)};
     deaf.link.loss = 1'000'000;
@@ -347,7 +342,7 @@ void DrawLateCopies(Draw draw, Scenario* s) {
   const bool on = draw.Percent(12);
   FaultSpec copies =
       Fault("copies", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length * 2 / 3), &copies);
+  copies.trigger.at = draw.Moment(s->run.length * 2 / 3);
   copies.link.from = {Target::Of(Role::kClients)};
   copies.link.to = {Target::Of(Role::kAll)};
   copies.link.duplicate = draw.Count(20, 100) * 10'000;
@@ -364,7 +359,7 @@ void DrawLateParts(Draw draw, Scenario* s) {
   // A transaction reads first. The fault must outlast that delayed read.
   FaultSpec parts = Fault("parts", FaultKind::kLink,
                           delay + draw.Between(400, 2000) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length / 3), &parts);
+  parts.trigger.at = draw.Moment(s->run.length / 3);
   parts.link.from = {Target::Of(Role::kClients)};
   parts.link.to = {Target::Of(Role::kLeader)};
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
@@ -378,7 +373,7 @@ void DrawTableErrors(Draw draw, Scenario* s) {
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec error = Fault("tables", FaultKind::kIoError,
                           draw.Between(20, 500) * kMillisecond);
-  StrikesAt(draw.Moment(s->run.length * 3 / 4), &error);
+  error.trigger.at = draw.Moment(s->run.length * 3 / 4);
   error.nodes = {node};
   error.files = FileClass::kStorage;
   error.on.write = draw.Percent(50);
@@ -404,7 +399,7 @@ void DrawLeftOut(Draw draw, Scenario* s) {
   // primary.
   cut.partition.isolate = {Target::Node(NodeId(s->cluster.nodes))};
   cut.partition.except = {Target::Of(Role::kClients)};
-  StrikesAt(draw.Moment(s->run.length / 2), &cut);
+  cut.trigger.at = draw.Moment(s->run.length / 2);
   const DesignFacts& facts = DesignOf(*s).facts();
   const bool chain = facts.leader_changes && !facts.votes &&
                      replication::IsChain(s->replication.primary_backup.ship);
@@ -421,7 +416,7 @@ void DrawTightLeases(Draw draw, Scenario* s) {
   FaultSpec slow = Fault("tight-slow", FaultKind::kClockDrift, s->run.length);
   slow.nodes = {Target::Of(Role::kLeader)};
   slow.rate = -static_cast<std::int64_t>(bound);
-  StrikesAt(draw.Moment(s->run.length / 3), &slow);
+  slow.trigger.at = draw.Moment(s->run.length / 3);
   FaultSpec fast = Fault("tight-fast", FaultKind::kClockDrift, s->run.length);
   fast.nodes = {Target::Of(Role::kOthers)};
   fast.rate = bound;

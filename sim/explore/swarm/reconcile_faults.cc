@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/design/design.h"
@@ -46,7 +47,7 @@ void DropDependents(std::vector<FaultSpec>* timeline) {
 }
 
 bool HasOtherThanDamage(const std::vector<FaultSpec>& timeline) {
-  return std::any_of(timeline.begin(), timeline.end(), [](const FaultSpec& f) {
+  return absl::c_any_of(timeline, [](const FaultSpec& f) {
     return GroupOf(f) != SwarmGroup::kDamage;
   });
 }
@@ -88,7 +89,7 @@ bool WaitsForShard(const FaultSpec& fault) {
 // True if a side of the partition names a node that does not exist.
 bool NamesMissingNode(const FaultSpec& fault, const Scenario& s) {
   const auto& sides = fault.partition.sides;
-  return std::any_of(sides.begin(), sides.end(), [&](const auto& side) {
+  return absl::c_any_of(sides, [&](const auto& side) {
     return side.back().node.value() > s.cluster.nodes;
   });
 }
@@ -138,7 +139,7 @@ void WidenDriftBound(Scenario* s) {
 // Removes the rolling failures if a node loses its disk. Both happen at fixed
 // times, which may overlap, but only one node at a time may be down.
 void OneNodeDown(std::vector<FaultSpec>* timeline) {
-  if (std::none_of(timeline->begin(), timeline->end(), LosesDisk)) return;
+  if (absl::c_none_of(*timeline, LosesDisk)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
     return absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "rolling"));
   });
@@ -147,11 +148,10 @@ void OneNodeDown(std::vector<FaultSpec>* timeline) {
 // Partitions at fixed times may overlap, but the limits allow only one at a
 // time. If there are several, removes the situations "return" and "left-out".
 void OnePartition(std::vector<FaultSpec>* timeline) {
-  const auto cuts = std::count_if(
-      timeline->begin(), timeline->end(), [](const FaultSpec& fault) {
-        return fault.kind == FaultKind::kPartition &&
-               fault.trigger.kind == FaultTrigger::Kind::kAt;
-      });
+  const auto cuts = absl::c_count_if(*timeline, [](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kPartition &&
+           fault.trigger.kind == FaultTrigger::Kind::kAt;
+  });
   if (cuts < 2) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
     return absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "return")) ||
@@ -183,26 +183,25 @@ void LoseNoUnnoticedPages(Scenario* s) {
     s->faults.random->ignored_sync.weight = 0;
   }
   const auto& timeline = s->faults.timeline;
-  const bool loses =
-      std::any_of(timeline.begin(), timeline.end(), [](const FaultSpec& f) {
-        return f.kind == FaultKind::kLostWrite &&
-               (f.files == FileClass::kStorage || f.files == FileClass::kAny);
-      });
+  const bool loses = absl::c_any_of(timeline, [](const FaultSpec& f) {
+    return f.kind == FaultKind::kLostWrite &&
+           (f.files == FileClass::kStorage || f.files == FileClass::kAny);
+  });
   if (loses) std::erase_if(s->faults.timeline, IsLostWrite);
 }
 
 // Removes lost writes if there is other damage, so that only one disk is hit.
 void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
-  const bool damaged = std::any_of(
-      timeline->begin(), timeline->end(),
-      [](const FaultSpec& f) { return IsDamage(f) && !IsLostWrite(f); });
+  const bool damaged = absl::c_any_of(*timeline, [](const FaultSpec& f) {
+    return IsDamage(f) && !IsLostWrite(f);
+  });
   if (damaged) std::erase_if(*timeline, IsLostWrite);
 }
 
 // If a node loses writes, it later loses power at a fixed time. Only one node
 // at a time may be down, so remove the other node failures at fixed times.
 void FailAlone(std::vector<FaultSpec>* timeline) {
-  if (std::none_of(timeline->begin(), timeline->end(), IsLostWrite)) return;
+  if (absl::c_none_of(*timeline, IsLostWrite)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
     return absl::StartsWith(fault.id, kAbsencePrefix) ||
            absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "rolling"));
@@ -217,14 +216,12 @@ void LetMarkersBeWritten(Scenario* s) {
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   // Without a replicated log, the log is the journal of the storage engine.
   const bool journal = !DesignOf(*s).facts().has_leader;
-  const bool rots =
-      std::any_of(timeline.begin(), timeline.end(), [&](const FaultSpec& f) {
-        return (f.kind == FaultKind::kBitRot ||
-                f.kind == FaultKind::kBadSector ||
-                f.kind == FaultKind::kLostWrite) &&
-               (f.files == FileClass::kWal || f.files == FileClass::kAny ||
-                (f.files == FileClass::kStorage && journal));
-      });
+  const bool rots = absl::c_any_of(timeline, [&](const FaultSpec& f) {
+    return (f.kind == FaultKind::kBitRot || f.kind == FaultKind::kBadSector ||
+            f.kind == FaultKind::kLostWrite) &&
+           (f.files == FileClass::kWal || f.files == FileClass::kAny ||
+            (f.files == FileClass::kStorage && journal));
+  });
   if (!rots) return;
   RandomFaultsSpec& random = *s->faults.random;
   random.clock_freeze.weight = random.io_error.weight = 0;
@@ -294,8 +291,8 @@ void OneAbsence(std::vector<FaultSpec>* timeline) {
   for (std::size_t i = timeline->size(); i-- > 0;) {
     const FaultSpec& absence = (*timeline)[i];
     if (!absl::StartsWith(absence.id, kAbsencePrefix)) continue;
-    const bool overlaps = std::any_of(
-        timeline->begin(), timeline->end(), [&](const FaultSpec& other) {
+    const bool overlaps =
+        absl::c_any_of(*timeline, [&](const FaultSpec& other) {
           return &other != &absence && fails(other) &&
                  other.trigger.at <= end_of(absence) &&
                  absence.trigger.at <= end_of(other);
@@ -321,9 +318,8 @@ void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
   }
   if (!options.beyond) KeepWithinContract(s);
   const auto kinds = RandomKindsOf(&random);
-  const bool any = std::any_of(kinds.begin(), kinds.end(), [](const auto& k) {
-    return k.second->weight > 0;
-  });
+  const bool any =
+      absl::c_any_of(kinds, [](const auto& k) { return k.second->weight > 0; });
   if (!any) s->faults.random.reset();
 }
 

@@ -69,7 +69,6 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   if (s.name.empty()) s.name = absl::StrCat("swarm ", seed);
   s.replication.model = swarm::DrawModel(seed);
   swarm::DrawReplication(seed, &s.replication);
-  KeepReplication(base.replication, options, &s.replication);
   swarm::DrawRun(seed, &s.run);
   s.run.limits = base.run.limits;
   const CoreRule core = swarm::DrawCore(seed);
@@ -82,18 +81,14 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   swarm::DrawGroups(seed, &s.cluster);
   KeepCluster(base.cluster, &s.cluster);
   swarm::DrawStorage(seed, &s.storage);
-  KeepStorage(base.storage, &s.storage);
   swarm::DrawWal(seed, &s.wal);
   Keep(base.wal, &s.wal, settings::DefaultWal());
   swarm::DrawWorkload(seed, &s.workload);
   swarm::DrawLevels(seed, &s.workload.levels);
-  KeepWorkload(base.workload, &s.workload);
   swarm::DrawNetwork(seed, &s.network);
-  Keep(base.network, &s.network);
   swarm::DrawLargeState(seed, &s.workload);
   KeepWorkload(base.workload, &s.workload);
   swarm::DrawDisk(seed, &s.disk);
-  Keep(base.disk, &s.disk);
   swarm::FitLargeState(&s);
   KeepReplication(base.replication, options, &s.replication);
   KeepStorage(base.storage, &s.storage);
