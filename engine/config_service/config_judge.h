@@ -5,7 +5,7 @@
 //
 // Its state is neither replicated nor durable. Each new leader of the config
 // group begins with an empty judge. The judge produces a ConfigCommand, which
-// takes effect only when it is executed on the ConfigState.
+// takes effect only when it is executed (config_state.h).
 //
 // Failover rule. If no primary has claimed to lead the current epoch for
 // `failover_after`, the service appoints an in-sync member with a recent

@@ -1,7 +1,8 @@
 // SWIM (Das, Gupta, Motivala: "SWIM: Scalable Weakly-consistent Infection-style
 // Process Group Membership Protocol", DSN 2002), for a fixed set of members.
+// The numbers below are sections of the paper.
 //
-//   4.1  In each protocol period one member is pinged. If it does not answer
+//   3.1  In each protocol period one member is pinged. If it does not answer
 //        within a third of the period, `indirect` other members are asked to
 //        ping it (ping-req). So one broken link alone causes no suspicion.
 //   4.2  A member that still does not answer is suspected, not declared dead.

@@ -1,7 +1,7 @@
 // Balances data size and load between the groups. It periodically measures all
 // groups (a "survey"), lets the policy in engine/shard/balancer.h decide, and
-// writes the resulting command into the directory. ShardManager uses it while
-// this node leads group 1 and has no other task.
+// writes the resulting Order into the directory. ShardManager uses it while
+// this node leads group 1 and fewer than kMovesAtOnce tasks exist.
 #ifndef WR_ENGINE_NODE_SHARD_BALANCER_H_
 #define WR_ENGINE_NODE_SHARD_BALANCER_H_
 
@@ -33,7 +33,7 @@ class ShardBalancer {
 
  private:
   struct Shard {
-    Nanos rests_until = 0;  // not moved again before this time
+    Nanos rests_until = 0;  // not changed again before this time
     Nanos busy_until = 0;   // not merged before this time
   };
 

@@ -69,8 +69,8 @@ class Answers {
   // Builds the reply for a waiter that was added after its index was executed.
   // The client has not acknowledged the result, so it is still in the session
   // table, unless the session was evicted or has too many later results; the
-  // reply is then kUnknown. `term_at` is the term of the log
-  // entry at that index; 0 if the log no longer has it.
+  // reply is then kUnknown. `term_at` is the term of the log entry at that
+  // index; 0 if the log no longer has it.
   wire::ClientReply ReplyFromSession(const replication::ReplyAfterApply& waiter,
                                      Term term_at,
                                      const session::SessionTable& sessions);
@@ -88,8 +88,8 @@ class Answers {
   std::function<void(const wire::ClientReply&)> own_;
   Tickets tickets_;
   ApplyWaiters waiters_;
-  // The last entries that met a lock or a moved shard. Sessions do not store
-  // these results, but ReplyFromSession needs them.
+  // The last entries that were refused because of a lock or a moved shard.
+  // Sessions do not store these results, but ReplyFromSession needs them.
   std::map<LogIndex, wire::Outcome> refusals_;
   std::string body_;
 };

@@ -20,8 +20,8 @@ constexpr std::size_t kMostBytesAtOnce = 2 << 20;
 constexpr std::size_t kMostKeysInEntry = 500;
 // The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
-// Timeout for retrying a proposal. It may be lost in a leader change, and it
-// has no effect on keys that are locked or are moving to another group.
+// A proposal that is not executed within this time is repeated, because it may
+// have been lost in a leader change.
 constexpr Nanos kOrderAgain = 1 * kSecond;
 
 }  // namespace

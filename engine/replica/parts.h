@@ -1,4 +1,4 @@
-// The parts of a replica, in the order in which they are built.
+// The parts of a replica. Replica::Build creates them.
 #ifndef WR_ENGINE_REPLICA_PARTS_H_
 #define WR_ENGINE_REPLICA_PARTS_H_
 

@@ -108,7 +108,8 @@ absl::Status CheckJournalExists(env::FileSystem* files,
 
 absl::StatusOr<replication::Start> RecoverState(Parts& parts,
                                                 log_store::Recovery recovery) {
-  // A model stores its hard state only after the engine was opened.
+  // A model stores its hard state only after the engine was opened. So if there
+  // is hard state, the engine's files must exist.
   if (!parts.has_log() && !recovery.log.blank && !recovery.meta.bytes.empty()) {
     WR_RETURN_IF_ERROR(
         CheckJournalExists(parts.env->files, parts.options.engine));

@@ -381,9 +381,9 @@ bool Replica::LacksSpace(const wire::Command& command) {
   return !may || free_bytes_ < reserve / 4;
 }
 
-// Works only with Raft; with other models, the config service appoints another
-// leader. If the next voter's disk is also full, that voter transfers
-// leadership again, so each voter is tried.
+// Works only with Raft. With primary-backup, the config service appoints
+// another primary (ConfigLink::SendRequest). If the next voter's disk is also
+// full, that voter transfers leadership again, so each voter is tried.
 void Replica::HandOverFullDisk() {
   constexpr Nanos kHandOverEvery = 5 * kSecond;
   const Nanos now = parts_.env->clock->Monotonic();

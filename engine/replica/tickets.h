@@ -22,7 +22,7 @@ struct OpenRequest {
   std::uint32_t attempt = 0;
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
-  std::string read;  // kRead, kQuery: the encoded request
+  std::string read;  // kRead, kQuery, kMeasure: the encoded request
   ShardEpoch epoch;  // epoch of the client's shard table
   wire::WriteLevel write_asked;
   // Reads: the level that the reply claims, and whether the model must confirm

@@ -15,8 +15,10 @@ struct Result {
   wire::Outcome outcome = wire::Outcome::kOk;
   bool found = false;
   bool cas_applied = false;
-  OpId tag;                // version tag that the command read or wrote
-  std::string value;       // the current value if a compare failed
+  OpId tag;  // version tag that the command read or wrote
+  // The current value if a compare failed. For a batch, a transaction step or a
+  // shard change: its encoded result.
+  std::string value;
   bool is_record = false;  // `value` is an encoded record of fields
   LogPosition position;
   bool operator==(const Result&) const = default;

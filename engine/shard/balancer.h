@@ -29,8 +29,8 @@ namespace wringer::shard {
 
 struct ShardLoad {
   Load load;
-  // The shard was changed a short time ago. Its load is not known well yet, so
-  // the balancer does not change it again.
+  // The balancer must not change the shard: a task is about to change it, or it
+  // was moved a short time ago and its load is not known well yet.
   bool resting = false;
   // No client has used its keys for a long time. Only idle shards are merged.
   bool idle = true;

@@ -12,7 +12,9 @@ namespace wringer::shard {
 struct BalancerOptions {
   bool on = false;            // whether the balancer changes shards
   Nanos every = 1 * kSecond;  // how often it checks the groups
-  Nanos rest = 10 * kSecond;  // a changed shard is left alone for this long
+  // A moved shard is not changed again for this long. Only shards without
+  // requests for this long are merged.
+  Nanos rest = 10 * kSecond;
   std::uint64_t split_above = 64 << 20;  // bytes; a larger shard is split
   // The load of two groups may differ by this many requests per second.
   std::uint32_t hot = 500;

@@ -16,8 +16,8 @@
 // A value is a string or a record of fields (record.h).
 //
 // Every replica must get the same result, so execution depends only on the
-// batch and on the values it reads. That is why these limits are constants, not
-// options.
+// batch and on the values it reads. That is why the limits below are constants,
+// not options.
 #ifndef WR_ENGINE_TXN_BATCH_H_
 #define WR_ENGINE_TXN_BATCH_H_
 
@@ -82,7 +82,7 @@ struct Op {
     kAddField = 8,  // adds `number` to the one field in `fields`, like kAdd
     // Times to live (TTL). They need the time of the log entry: Batch::now.
     kExpire = 9,     // sets the expiry time to `end`, or removes it
-    kPutUntil = 10,  // kPut; sets the expiry time only if `end` has one
+    kPutUntil = 10,  // kPut with expiry time `end`; 0 keeps the old time
     kEnd = 11,       // reads only the expiry time
     // The following kinds exist since format 2 (engine/base/format.h).
     // Writes `value` into the string at byte offset `number`. Fills a gap with
@@ -181,9 +181,10 @@ struct Version {
   bool operator==(const Version&) const = default;
 };
 
-// Calls `read` once for each key (again only if the values read exceed
-// kMostWrittenBytes), and `write` once for each changed key, in key order and
-// after all reads. Fails only if `read` does; then nothing is written.
+// Calls `read` once for each key whose old version is needed (again only if the
+// values read exceed kMostWrittenBytes), and `write` once for each changed key,
+// in key order and after all reads. Fails only if `read` does; then nothing is
+// written.
 absl::StatusOr<BatchResult> Execute(
     const Batch& batch, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,
     absl::FunctionRef<void(Slice key, const Version&)> write);

@@ -65,8 +65,8 @@ class Coordinator {
   // True if no group needs to be told the outcome any more.
   bool done() const;
 
-  // Returns the questions to send now. An unanswered question is returned
-  // again; the caller should wait before it retries.
+  // Returns the questions to send now. An unanswered kVote or kDecide step is
+  // returned again; the caller should wait before it retries.
   std::vector<Question> TakeQuestions();
   void OnAnswer(GroupId group, Fate fate, StepResult result);
   // Returns the groups that may now delete their record of the transaction.

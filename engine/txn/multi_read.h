@@ -35,7 +35,7 @@ struct MultiRead {
 struct ReadItem {
   // Set only for a range read. For a list of keys, the items are in list order.
   std::string key{};
-  bool found = false;  // always true for a range read
+  bool found = false;  // always true for a range without `moving_after`
   OpId tag{};          // of the value, or of the deletion
   std::string value{};
   bool is_record = false;    // `value` is an encoded record of fields
@@ -46,7 +46,7 @@ struct ReadItem {
 struct MultiReadResult {
   std::vector<ReadItem> items;
   bool more = false;
-  std::string next{};  // if `more`: the first key not returned
+  std::string next{};  // a range with `more`: the first key not read
   // With `moving_after`: the number and the hash of all keys that were read,
   // even those not returned (Contents in engine/shard/change.h).
   std::uint64_t count = 0;

@@ -106,7 +106,7 @@ LogIndex Applier::IndexAt(SequenceNumber sequence) const {
 }
 
 LogPosition Applier::PositionAt(SequenceNumber sequence) const {
-  // A batch may be visible before Apply has returned.
+  // A batch may be visible before the engine's Consume has returned.
   if (sequence == applying_sequence_) return applying_;
   return applied_;
 }

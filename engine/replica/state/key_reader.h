@@ -26,7 +26,8 @@ struct ReadJob {
   LogIndex at_least;
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;  // kGet
-  // kRead: the encoded txn::MultiRead; kQuery: the encoded query::Page.
+  // kRead: the encoded txn::MultiRead; kQuery: the encoded query::Page;
+  // kMeasure: the encoded key ranges.
   std::string read;
   ShardEpoch epoch;  // epoch of the client's shard table
   // Whether to refuse keys that a transaction has locked, because the

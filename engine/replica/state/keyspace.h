@@ -15,7 +15,7 @@
 //   \0 t txn(8, BE)         a transaction over several groups
 //                           (engine/txn/participant.h)
 //   \0 u time(8, BE) key    an expiry time of the key, in ms since 1970. If the
-//                           value is replaced, this record stays until then
+//                           value is replaced, this record may stay until then
 //   \0 x length(1) name place    an entry of index `name`; `place` is the
 //                                key of a record in that index
 //   \1 key                  user data

@@ -1,6 +1,7 @@
 // The store of leaderless models: versioned values that are merged, not ordered
-// by a log. A merge keeps the greater version, so merges may be repeated and
-// reordered. A merge is answered when it is durable.
+// by a log. A merge keeps the greater version, or joins concurrent values
+// (replication/dotted.h). So merges may be repeated and reordered. A merge is
+// answered when it is durable.
 //
 // One fiber writes: it takes all waiting merges (a "group"), makes one batch of
 // them and applies it durably, so that they share one sync. Another fiber
@@ -11,8 +12,6 @@
 // A read that has waited beyond its deadline is dropped. Otherwise a slow disk
 // would collect reads whose coordinators have given up, and new reads would
 // wait behind them until they are too late as well.
-//
-//   merge(held, incoming) = the greater of the two versions
 #ifndef WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
 

@@ -1,8 +1,9 @@
 // The bytes of a replica snapshot.
 //
 // The stream holds every record of the engine, ascending: the applied cursor
-// first, then sessions, membership and user data. So it carries the whole
-// replicated state, which replaces the state of the receiver completely.
+// first, then the other system records (keyspace.h) and the user data. So it
+// carries the whole replicated state, which replaces the state of the receiver
+// completely.
 //
 //   record: bytes key · bytes value        (engine/base/coding.h)
 //   end:    bytes "" · varint records · u32 CRC-32C of everything before it

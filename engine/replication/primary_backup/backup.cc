@@ -128,8 +128,9 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
                          view_.primary != kNoNode &&
                          view_.primary != options_.self;
   if (chained() && may_lack_acked_) CompareAfterRestart(caught_up, ready);
-  // After a restart, the primary's `safe` is only its last checkpoint. Any
-  // entry before its epoch may be acknowledged, so the backup needs them all.
+  // A restarted primary reports only its last checkpoint as `safe`, but later
+  // entries may be acknowledged too. So the backup has all acknowledged entries
+  // only if it holds an entry of the current epoch.
   if (!forgot_ || !caught_up ||
       !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
     return;

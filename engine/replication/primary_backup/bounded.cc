@@ -24,7 +24,8 @@ constexpr Nanos kHeartbeatsToAnswer = 8;
 void PrimaryBackup::SubmitBounded(Ticket ticket, wire::ReadLevel level,
                                   Ready& ready) {
   WR_CHECK(!leads());
-  // Reads of a chain come here too. They must never rely on an earlier answer.
+  // Lease reads of chain replication come here too. They must never rely on an
+  // earlier answer.
   const bool fresh = level.kind == wire::ReadLevelKind::kBounded &&
                      fresh_at_ >= 0 && !wants_snapshot_ &&
                      now_.monotonic - fresh_at_ <= level.bound;

@@ -561,7 +561,8 @@ void PrimaryBackup::FailPending(Ready& ready) {
     Refuse(write.ticket, wire::Outcome::kUnknown, ready);
   }
   for (const PendingRead& read : reads_) {
-    // Ticket 0 means that a backup asked. It will ask again.
+    // Ticket 0 means that a backup asked. That question times out at the
+    // backup.
     if (read.ticket == Ticket{0}) continue;
     Refuse(read.ticket, wire::Outcome::kNotLeader, ready);
   }

@@ -108,8 +108,8 @@ bool QuorumReplicator::InScope(NodeId owner) const {
 }
 
 // A change of a counter or set must see all earlier writes of this node
-// (dotted.h). If its own store does not have them, it asks so many owners that
-// one of them took part in each of these writes.
+// (dotted.h). If this node's store lacks these writes, ask enough owners that
+// at least one of them has each write.
 std::size_t QuorumReplicator::ReadsBeforeWrite(const Operation& op) const {
   const bool merges = op.change || IsCounterOrSet(op.value.value);
   if (q_.versions != VersionScheme::kMerge || !merges) return q_.r;

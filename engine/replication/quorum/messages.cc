@@ -98,7 +98,6 @@ struct Encoder {
   }
 };
 
-// Decodes a message body; selected by its index in Message.
 struct Decoder {
   Reader& r;
 

@@ -345,7 +345,7 @@ class Raft : public Replicator {
   // The log agrees with that of this term's leader up to here.
   LogIndex agreed_;
   LogIndex leader_commit_;
-  LogIndex asked_for_;  // by AskForCommit
+  LogIndex asked_for_;  // the highest index that AskForCommit asked about
   std::uint64_t round_seen_ = 0;
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;

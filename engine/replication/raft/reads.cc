@@ -184,8 +184,8 @@ void Raft::AskLeader(Ticket ticket, ReadLevel level, Ready& ready) {
 }
 
 // A follower learns that an entry is committed from the leader's next message,
-// which may be a heartbeat. A question starts a round of heartbeats at once.
-// Its answer is not needed.
+// which may be a heartbeat. So send a ReadIndexRequest, which makes the leader
+// send heartbeats at once. The reply to the request is not needed.
 void Raft::AskForCommit(LogIndex index, Ready& ready) {
   if (leads() || status_.leader == kNoNode ||
       index <= std::max({commit_, leader_commit_, asked_for_})) {
