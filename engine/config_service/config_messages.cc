@@ -11,11 +11,6 @@ constexpr std::uint8_t kLeads = 1;
 constexpr std::uint8_t kForgot = 2;
 constexpr std::uint8_t kWantsLease = 4;
 
-absl::Status Finish(const Reader& r, const char* what) {
-  if (r.done()) return absl::OkStatus();
-  return absl::InvalidArgumentError(what);
-}
-
 }  // namespace
 
 void EncodeConfigRequest(const ConfigRequest& request, std::string* out) {
@@ -56,7 +51,7 @@ absl::Status DecodeConfigRequest(Slice body, ConfigRequest* request) {
     request->propose->expected = r.As<Epoch>();
     request->propose->view = DecodeView(r);
   }
-  return Finish(r, "malformed config request");
+  return r.Finish("config request");
 }
 
 // Most replies contain only the view, so the other fields are left out if none
@@ -88,7 +83,7 @@ absl::Status DecodeConfigReply(Slice body, ConfigReply* reply) {
   } else if (reply->leader == kNoNode) {
     r.Fail();  // the encoder leaves out empty fields
   }
-  return Finish(r, "malformed config reply");
+  return r.Finish("config reply");
 }
 
 }  // namespace wringer::config_service

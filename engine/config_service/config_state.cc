@@ -8,6 +8,8 @@
 namespace wringer::config_service {
 
 using replication::ClusterView;
+using replication::DecodeNodes;
+using replication::EncodeNodes;
 
 bool Contains(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
@@ -76,17 +78,6 @@ constexpr std::uint8_t kJumps = 0x80;
 
 }  // namespace
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
-  w.Varint(nodes.size());
-  for (NodeId node : nodes) w.Id(node);
-}
-
-std::vector<NodeId> DecodeNodes(Reader& r) {
-  std::vector<NodeId> nodes(r.Count(1));
-  for (NodeId& node : nodes) node = r.As<NodeId>();
-  return nodes;
-}
-
 void EncodeView(const ClusterView& view, Writer& w) {
   w.Id(view.epoch);
   w.Id(view.primary);
@@ -131,8 +122,7 @@ absl::Status DecodeConfigCommand(Slice bytes, ConfigCommand* command) {
     command->above = r.As<Epoch>();
     if (command->above == Epoch{0}) r.Fail();
   }
-  if (r.done()) return absl::OkStatus();
-  return absl::InvalidArgumentError("malformed config command");
+  return r.Finish("config command");
 }
 
 }  // namespace wringer::config_service

@@ -73,8 +73,6 @@ ConfigVerdict Execute(const ConfigCommand& command,
 bool Contains(const std::vector<NodeId>& nodes, NodeId node);
 bool IsSubset(const std::vector<NodeId>& part, const std::vector<NodeId>& all);
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w);
-std::vector<NodeId> DecodeNodes(Reader& r);
 void EncodeView(const replication::ClusterView& view, Writer& w);
 replication::ClusterView DecodeView(Reader& r);
 void EncodeConfigCommand(const ConfigCommand& command, std::string* out);

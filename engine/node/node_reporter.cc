@@ -7,10 +7,12 @@
 
 #include "engine/base/marks.h"
 #include "engine/node/node_frames.h"
+#include "engine/replication/majority.h"
 
 namespace wringer::node {
 namespace {
 
+using replication::Contains;
 using Nodes = std::vector<NodeId>;
 
 // Returns the nodes of `a` that are not in `b`. Both lists must be sorted.
@@ -26,10 +28,6 @@ Nodes Joined(const Nodes& a, const Nodes& b) {
   std::set_union(a.begin(), a.end(), b.begin(), b.end(),
                  std::back_inserter(out));
   return out;
-}
-
-bool Contains(const Nodes& nodes, NodeId node) {
-  return std::binary_search(nodes.begin(), nodes.end(), node);
 }
 
 }  // namespace

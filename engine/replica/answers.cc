@@ -49,7 +49,6 @@ void Answers::Answer(Ticket ticket, Outcome outcome, NodeId hint) {
 
 void Answers::Refuse(NodeId from, const ClientRequest& request, Outcome outcome,
                      std::uint32_t boot) {
-  ++counters_->requests_refused;
   ClientReply reply;
   reply.client = request.command.client;
   reply.seq = request.command.seq;

@@ -512,8 +512,7 @@ void Driver::StopParts() {
   }
   halted_ = true;
   collecting_->Clear();
-  promises_.DropAll(&broken_);
-  broken_.clear();
+  promises_.DropAll();
   answers_.FailAll();
   parts_->maintenance->Stop();
   if (parts_->expirer != nullptr) parts_->expirer->Stop();
@@ -605,12 +604,9 @@ void Driver::ReportHalt(const absl::Status& why) {
   WR_MARK(kNodeHalted);
   parts_->env->trace->Log(Component::kNode, "node.halt", why.ToString());
   NoticeRole();
-  parts_->observer->OnHalted(
-      {.node = parts_->options.replication.self,
-       .incarnation = parts_->outbox->incarnation(),
-       .why = why,
-       .wants_crash =
-           parts_->options.on_failure == ReplicaOptions::OnFailure::kCrash});
+  parts_->observer->OnHalted({.node = parts_->options.replication.self,
+                              .incarnation = parts_->outbox->incarnation(),
+                              .why = why});
 }
 
 }  // namespace wringer::replica

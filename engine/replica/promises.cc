@@ -88,7 +88,6 @@ void Promises::Hold(Output output) {
       return InsertOrdered(by_meta_, promise.meta, std::move(output));
     case Wait::kMerge:
       by_merge_[promise.merge].push_back(std::move(output));
-      ++wait_for_merges_;
       return;
     case Wait::kNone:
     case Wait::kBroken:
@@ -145,7 +144,6 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
     std::erase_if(outputs, [&](Output& output) {
       if (!lost(output)) return false;
       broken->push_back(std::move(output));
-      --wait_for_merges_;
       return true;
     });
   }
@@ -154,7 +152,6 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
 void Promises::TakeMerge(replication::StoreOp op, Outputs* out) {
   const auto waiting = by_merge_.find(op);
   if (waiting == by_merge_.end()) return;
-  wait_for_merges_ -= waiting->second.size();
   for (Output& output : waiting->second) out->push_back(std::move(output));
   by_merge_.erase(waiting);
 }
@@ -169,20 +166,11 @@ void Promises::OnMergeFailed(replication::StoreOp op, Outputs* broken) {
   TakeMerge(op, broken);
 }
 
-void Promises::DropAll(Outputs* broken) {
-  for (auto& [index, output] : by_written_) {
-    broken->push_back(std::move(output));
-  }
-  for (auto& [index, output] : by_log_) broken->push_back(std::move(output));
-  for (auto& [meta, output] : by_meta_) broken->push_back(std::move(output));
-  for (auto& [merge, outputs] : by_merge_) {
-    for (Output& output : outputs) broken->push_back(std::move(output));
-  }
+void Promises::DropAll() {
   by_written_.clear();
   by_log_.clear();
   by_meta_.clear();
   by_merge_.clear();
-  wait_for_merges_ = 0;
 }
 
 }  // namespace wringer::replica

@@ -54,11 +54,12 @@ class Promises {
   void OnMerged(replication::StoreOp op);
   void OnMergeFailed(replication::StoreOp op, Outputs* broken);
 
-  // Moves all outputs to `*broken`: nothing more will become durable.
-  void DropAll(Outputs* broken);
+  // Call when nothing more will become durable.
+  void DropAll();
   std::size_t held() const {
-    return by_written_.size() + by_log_.size() + by_meta_.size() +
-           wait_for_merges_;
+    std::size_t count = by_written_.size() + by_log_.size() + by_meta_.size();
+    for (const auto& [merge, outputs] : by_merge_) count += outputs.size();
+    return count;
   }
 
  private:
@@ -82,8 +83,7 @@ class Promises {
   // Outputs by merge. Thousands may wait while one group of merges is written,
   // and each merge of the group releases only its own.
   std::map<replication::StoreOp, Outputs> by_merge_;
-  std::size_t wait_for_merges_ = 0;  // outputs in by_merge_
-  Outputs merged_;                   // outputs whose merge is done
+  Outputs merged_;  // outputs whose merge is done
   std::set<replication::StoreOp> merging_;
   Outputs ready_;  // a member to reuse its memory
 };

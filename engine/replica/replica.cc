@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
 #include "engine/base/random.h"
@@ -97,7 +98,7 @@ absl::Status Replica::Build() {
   log_store::LogStoreOptions log = p.options.log;
   log.bootstrap = p.options.replication.bootstrap;
   p.log = log_store::NewLogStore(log, p.env);
-  p.outbox = std::make_unique<Outbox>(p.options, p.env, &p.counters);
+  p.outbox = std::make_unique<Outbox>(p.options, p.env);
   driver_ = std::make_unique<Driver>(&p);
   Driver* const host = driver_.get();
   p.config = std::make_unique<ConfigLink>(
@@ -235,8 +236,7 @@ void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
     case FrameKind::kClientRequest:
       return OnClientRequest(from, body);
     case FrameKind::kReplication:
-      return driver_->Give(replication::Receive{
-          .from = from, .incarnation = header.incarnation, .body = body});
+      return driver_->Give(replication::Receive{.from = from, .body = body});
     case FrameKind::kConfigReply:
       if (driver_->halted()) return;
       if (!parts_.config->OnReply(from, body)) ++counters.frames_malformed;
@@ -344,9 +344,7 @@ bool Replica::ReadNow(Slice key, StoredValue* found) {
 }
 
 bool Replica::Offers(wire::OpKind kind) const {
-  const auto& operations = capabilities().operations;
-  return std::find(operations.begin(), operations.end(), kind) !=
-         operations.end();
+  return absl::c_linear_search(capabilities().operations, kind);
 }
 
 bool Replica::Overloaded() const {
@@ -412,11 +410,7 @@ bool Replica::WithinLimits(const wire::ClientRequest& request) const {
          request.command.value.size() <= value_bytes;
 }
 
-// ---- notifications and commands ----
-
-void Replica::OnPeerChanged(NodeId peer, bool alive) {
-  driver_->Step(replication::PeerChanged{.peer = peer, .alive = alive});
-}
+// ---- commands ----
 
 Slice Replica::ChangeMembers(replication::ChangeMembers change) {
   driver_->Step(std::move(change));

@@ -52,8 +52,7 @@ class Replica {
   // `found->value` is valid until the next event.
   bool ReadNow(Slice key, StoredValue* found);
 
-  // Notifications and commands from outside the protocol. None yields.
-  void OnPeerChanged(NodeId peer, bool alive);
+  // Commands from outside the protocol. None yields.
   // A command returns an empty text if it was accepted. Otherwise it returns
   // the reason, as the rest of a sentence that starts with the node's name.
   Slice ChangeMembers(replication::ChangeMembers change);

@@ -31,7 +31,6 @@ struct Part {
   std::string value;
 
   auto name() const { return std::tie(dot, place); }
-  bool operator==(const Part&) const = default;
 };
 
 bool ByName(const Part& x, const Part& y) { return x.name() < y.name(); }

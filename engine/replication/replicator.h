@@ -120,8 +120,7 @@ struct Submit {
 
 struct Receive {
   NodeId from;
-  Incarnation incarnation;  // of the sender at the time of sending
-  Slice body;               // a message of the model; invalid ones are ignored
+  Slice body;  // a message of the model; invalid ones are ignored
 };
 
 struct Timer {
@@ -409,6 +408,13 @@ struct Ready {
   void Clear();
   bool empty() const;
 };
+
+inline void Arm(std::uint8_t timer, Nanos after, Ready& ready) {
+  ready.timers.push_back({timer, true, after});
+}
+inline void Disarm(std::uint8_t timer, Ready& ready) {
+  ready.timers.push_back({timer, false, 0});
+}
 
 // ---- Introspection ----------------------------------------------------------
 

@@ -76,8 +76,7 @@ Result DecodeResult(Reader& in) {
   result.tag = in.As<OpId>();
   result.position.term = in.As<Term>();
   result.position.index = in.As<LogIndex>();
-  const Slice value = in.Bytes();
-  result.value.assign(value.data(), value.size());
+  result.value = in.String();
   return result;
 }
 

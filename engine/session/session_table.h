@@ -58,8 +58,7 @@ struct SessionOptions {
 // Session records are the keys with this prefix, then the client id (8 bytes,
 // big-endian). The key of a large result continues with the request number (8
 // bytes, big-endian). No user key may start with the prefix.
-inline constexpr char kRecordPrefixBytes[] = {'\0', 's'};
-inline constexpr Slice kRecordPrefix(kRecordPrefixBytes, 2);
+inline constexpr Slice kRecordPrefix("\0s", 2);
 
 class SessionTable {
  public:

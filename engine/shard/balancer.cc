@@ -20,7 +20,6 @@ constexpr std::uint64_t kTolerated = 5;
 constexpr std::uint64_t kSmall = 4;
 
 struct Total {
-  GroupId group;
   std::uint64_t bytes = 0;
   std::uint64_t requests = 0;
 };
@@ -31,7 +30,7 @@ class Plan {
        const std::vector<GroupId>& groups, const BalancerOptions& options)
       : rows_(table.rows()), loads_(loads), options_(options) {
     WR_CHECK(rows_.size() == loads.size());
-    for (const GroupId group : groups) totals_[group].group = group;
+    for (const GroupId group : groups) totals_[group] = Total();
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       Total& total = totals_[rows_[i].group];
       total.bytes += loads[i].load.bytes;

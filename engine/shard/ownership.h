@@ -85,9 +85,6 @@ class Ownership {
   bool TakesTransactions(Slice key) const {
     return At(key)->second.holding != Holding::kClosing;
   }
-  // The epoch since which the group owns `key`; if it does not, the epoch of
-  // the latest move.
-  ShardEpoch Since(Slice key) const { return At(key)->second.epoch; }
 
   // Executes `change` on the intervals; nothing changes unless it returns
   // kDone. The caller changes the records. After an import, it adds them and

@@ -14,7 +14,6 @@ namespace wringer::txn {
 class LockTable {
  public:
   bool empty() const { return locks_.empty() && readers_of_all_ == 0; }
-  std::size_t size() const { return locks_.size(); }
 
   bool MayRead(Slice key) const {
     const auto lock = locks_.find(key);

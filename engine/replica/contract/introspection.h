@@ -23,13 +23,10 @@ enum class ReplicaState : std::uint8_t {
 };
 
 struct ReplicaCounters {
-  std::uint64_t frames_sent = 0;
   std::uint64_t frames_malformed = 0;  // dropped as invalid
   std::uint64_t requests = 0;
-  std::uint64_t requests_refused = 0;  // over a limit, or halted
   std::uint64_t retries_answered = 0;  // from the session table
   std::uint64_t entries_applied = 0;
-  std::uint64_t checkpoints = 0;
 };
 
 struct ReplicaView {
@@ -163,7 +160,6 @@ struct ReplicaHalted {
   NodeId node;
   Incarnation incarnation;
   absl::Status why;
-  bool wants_crash = false;  // the observer must crash the node
 };
 
 // The node has left the group and deletes its replica. If the node becomes a

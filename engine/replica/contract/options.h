@@ -54,13 +54,6 @@ struct ReplicaLimits {
 };
 
 struct ReplicaOptions {
-  // What the node does when its disk fails. In both cases it acknowledges
-  // nothing more until it is restarted.
-  enum class OnFailure : std::uint8_t {
-    kStopServing,  // stays up and refuses requests
-    kCrash,        // asks its observer to crash it
-  };
-
   // Frames of another cluster are dropped.
   std::uint64_t cluster = 0;
   GroupId group = kFirstDataGroup;
@@ -91,7 +84,6 @@ struct ReplicaOptions {
   // executes config commands, serves other replicas and refuses clients.
   std::optional<config_service::ConfigServiceOptions> config_group;
   failure_detector::DetectorOptions detector;
-  OnFailure on_failure = OnFailure::kStopServing;
   // Keeps a digest of the user data, to compare replicas and to check replica
   // snapshots and audits. Each write must then read the version that it
   // replaces. State that was once written without a digest never gets one.

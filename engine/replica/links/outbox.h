@@ -15,9 +15,8 @@ namespace wringer::replica {
 
 class Outbox {
  public:
-  Outbox(const ReplicaOptions& options, env::Env* env,
-         ReplicaCounters* counters)
-      : options_(options), env_(env), counters_(counters) {}
+  Outbox(const ReplicaOptions& options, env::Env* env)
+      : options_(options), env_(env) {}
 
   // Called by recovery, once it has counted this boot.
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
@@ -55,13 +54,11 @@ class Outbox {
  private:
   void Post(NodeId to, std::string& frame, Nanos cost) {
     env_->cpu->Charge(cost);
-    ++counters_->frames_sent;
     env_->bus->Send(to, std::move(frame));
   }
 
   const ReplicaOptions& options_;
   env::Env* const env_;
-  ReplicaCounters* const counters_;
   Incarnation incarnation_;
 };
 

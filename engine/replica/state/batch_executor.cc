@@ -111,11 +111,8 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
     return absl::OkStatus();
   }
   txn::Batch batch;
-  if (!txn::DecodeBatch(command.value, &batch, format).ok()) {
-    result->outcome = wire::Outcome::kUnsupported;
-    return absl::OkStatus();
-  }
-  if (!TakeTime(command, &batch)) {
+  if (!txn::DecodeBatch(command.value, &batch, format).ok() ||
+      !TakeTime(command, &batch)) {
     result->outcome = wire::Outcome::kUnsupported;
     return absl::OkStatus();
   }

@@ -31,24 +31,15 @@
 
 namespace wringer::replica {
 
-inline constexpr char kCursorKeyBytes[] = {'\0', 'c'};
-inline constexpr Slice kCursorKey(kCursorKeyBytes, 2);
-inline constexpr char kConfigKeyBytes[] = {'\0', 'm'};
-inline constexpr Slice kConfigKey(kConfigKeyBytes, 2);
-inline constexpr char kFormatKeyBytes[] = {'\0', 'f'};
-inline constexpr Slice kFormatKey(kFormatKeyBytes, 2);
-inline constexpr char kHintPrefixBytes[] = {'\0', 'h'};
-inline constexpr Slice kHintPrefix(kHintPrefixBytes, 2);
-inline constexpr char kShardPrefixBytes[] = {'\0', 'o'};
-inline constexpr Slice kShardPrefix(kShardPrefixBytes, 2);
-inline constexpr char kTxnPrefixBytes[] = {'\0', 't'};
-inline constexpr Slice kTxnPrefix(kTxnPrefixBytes, 2);
-inline constexpr char kIndexPrefixBytes[] = {'\0', 'i'};
-inline constexpr Slice kIndexPrefix(kIndexPrefixBytes, 2);
-inline constexpr char kPlacePrefixBytes[] = {'\0', 'x'};
-inline constexpr Slice kPlacePrefix(kPlacePrefixBytes, 2);
-inline constexpr char kEndPrefixBytes[] = {'\0', 'u'};
-inline constexpr Slice kEndPrefix(kEndPrefixBytes, 2);
+inline constexpr Slice kCursorKey("\0c", 2);
+inline constexpr Slice kConfigKey("\0m", 2);
+inline constexpr Slice kFormatKey("\0f", 2);
+inline constexpr Slice kHintPrefix("\0h", 2);
+inline constexpr Slice kShardPrefix("\0o", 2);
+inline constexpr Slice kTxnPrefix("\0t", 2);
+inline constexpr Slice kIndexPrefix("\0i", 2);
+inline constexpr Slice kPlacePrefix("\0x", 2);
+inline constexpr Slice kEndPrefix("\0u", 2);
 inline constexpr char kDataPrefix = '\1';
 
 inline void MakeDataKey(Slice key, std::string* out) {

@@ -25,8 +25,7 @@ void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   const bool new_round = append.round > round_seen_;
   round_seen_ = std::max(round_seen_, append.round);
   const LogIndex held = std::min(durable_, agreed_);
-  Promise promise;
-  promise.meta = meta_version_;
+  Promise promise = MetaPromise();
   // Answer a new read round at once, without waiting for the disk.
   if (append.entries.empty() || new_round) {
     Acknowledge(from, held, held, promise, ready);
@@ -164,7 +163,7 @@ void PrimaryBackup::SendReject(NodeId to, Reject reject, Ready& ready) {
   if (reject.needs_snapshot) WR_MARK(kPrimaryBackupDiverged);
   wants_snapshot_ |= reject.needs_snapshot;
   reject.forgot = forgot_;
-  Send(to, {epoch(), reject}, {{}, meta_version_, {}}, ready);
+  Send(to, {epoch(), reject}, MetaPromise(), ready);
 }
 
 // True if the snapshot at `at` is not needed. It must not replace newer state.
@@ -198,8 +197,7 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
     wants_snapshot_ = true;
   }
   if (AlreadyHolds(chunk.at)) {
-    Send(from, {epoch(), SnapshotAck{chunk.at, 0, true}},
-         {{}, meta_version_, {}}, ready);
+    Send(from, {epoch(), SnapshotAck{chunk.at, 0, true}}, MetaPromise(), ready);
     return;
   }
   install_epoch_ = view_.epoch;
@@ -210,8 +208,8 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
 }
 
 void PrimaryBackup::TellStored(NodeId to, LogPosition at, Ready& ready) {
-  Send(to, {epoch(), SnapshotAck{at, intake_.Stored(at), false}},
-       {{}, meta_version_, {}}, ready);
+  Send(to, {epoch(), SnapshotAck{at, intake_.Stored(at), false}}, MetaPromise(),
+       ready);
 }
 
 void PrimaryBackup::OnStored(const SnapshotStored& stored, Ready& ready) {
@@ -253,7 +251,7 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   wants_snapshot_ = false;
   if (leads() || view_.primary == kNoNode || !current) return;
   Send(view_.primary, {epoch(), SnapshotAck{installed.at, 0, true}},
-       {{}, meta_version_, {}}, ready);
+       MetaPromise(), ready);
 }
 
 }  // namespace wringer::replication::primary_backup

@@ -38,12 +38,7 @@ void PrimaryBackup::SubmitBounded(Ticket ticket, wire::ReadLevel level,
     Refuse(ticket, wire::Outcome::kNotLeader, ready);
     return;
   }
-  AskFor(ticket, level, view_.primary, ready);
-}
-
-void PrimaryBackup::AskFor(Ticket ticket, wire::ReadLevel level, NodeId node,
-                           Ready& ready) {
-  Ask(node, ready).reads.emplace_back(ticket, level);
+  Ask(view_.primary, ready).reads.emplace_back(ticket, level);
 }
 
 PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
@@ -57,8 +52,7 @@ PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
   if (!shared) {
     questions_.push_back(
         {++question_id_, now_.monotonic, false, {}, {}, to_chain_end});
-    Send(node, {epoch(), FreshAsk{question_id_}}, {{}, meta_version_, {}},
-         ready);
+    Send(node, {epoch(), FreshAsk{question_id_}}, MetaPromise(), ready);
     if (questions_.size() == 1) {
       Arm(kQuestion, kHeartbeatsToAnswer * pb_.heartbeat, ready);
     }
@@ -80,7 +74,7 @@ void PrimaryBackup::OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready) {
 
 void PrimaryBackup::AnswerFresh(NodeId to, std::uint64_t id, LogIndex index,
                                 Ready& ready) {
-  Send(to, {epoch(), FreshAnswer{id, index}}, {{}, meta_version_, {}}, ready);
+  Send(to, {epoch(), FreshAnswer{id, index}}, MetaPromise(), ready);
 }
 
 void PrimaryBackup::OnFreshAnswer(const FreshAnswer& answer, Ready& ready) {

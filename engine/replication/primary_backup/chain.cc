@@ -109,7 +109,7 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     return;
   }
   WR_MARK(kPrimaryBackupDirtyRead);
-  AskFor(ticket, level, end, ready);
+  Ask(end, ready).reads.emplace_back(ticket, level);
 }
 
 // Checks whether a restart has lost acknowledged entries, by asking the primary

@@ -22,17 +22,6 @@ enum class Tag : std::uint8_t {
   kChainAnswer,
 };
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
-  w.Varint(nodes.size());
-  for (const NodeId node : nodes) w.Id(node);
-}
-
-std::vector<NodeId> DecodeNodes(Reader& r) {
-  std::vector<NodeId> nodes(r.Count(1));
-  for (NodeId& node : nodes) node = r.As<NodeId>();
-  return nodes;
-}
-
 struct Encoder {
   Writer& w;
 
@@ -129,8 +118,7 @@ SnapshotChunk DecodeChunk(Reader& r) {
   m.offset = r.Varint();
   m.last = r.Bool();
   m.diverged = r.Bool();
-  const Slice bytes = r.Bytes();
-  m.bytes.assign(bytes.data(), bytes.size());
+  m.bytes = r.String();
   return m;
 }
 
@@ -156,8 +144,7 @@ Relay DecodeRelay(Reader& r) {
   Relay m;
   m.origin = r.As<NodeId>();
   m.rest = DecodeNodes(r);
-  const Slice append = r.Bytes();
-  m.append.assign(append.data(), append.size());
+  m.append = r.String();
   m.holders = DecodeNodes(r);
   m.needed = r.Varint();
   return m;
@@ -238,8 +225,7 @@ absl::Status Decode(Slice bytes, Message* message) {
     default:
       r.Fail();
   }
-  if (r.done()) return absl::OkStatus();
-  return absl::InvalidArgumentError("malformed primary-backup message");
+  return r.Finish("primary-backup message");
 }
 
 }  // namespace wringer::replication::primary_backup

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
@@ -30,8 +31,7 @@ void PrimaryBackup::OnSubmit(const Submit& submit, Ready& ready) {
     return;
   }
   const WriteLevel asked = submit.request.write_level;
-  const auto& levels = capabilities_.write_levels;
-  if (std::find(levels.begin(), levels.end(), asked.kind) == levels.end()) {
+  if (!absl::c_linear_search(capabilities_.write_levels, asked.kind)) {
     Refuse(submit.ticket, wire::Outcome::kUnsupported, ready);
     return;
   }
@@ -63,8 +63,7 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
       pb_.failover == FailoverRule::kUnfenced) {
     // Send a heartbeat: one part of the snapshot may take so long that the
     // backup would promote itself.
-    Send(to, {epoch(), Append{{}, safe_, round_, {}}}, {{}, meta_version_, {}},
-         ready);
+    Send(to, {epoch(), Append{{}, safe_, round_, {}}}, MetaPromise(), ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
   if (progress.next <= log_.base().index) {
@@ -95,8 +94,8 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
 
 void PrimaryBackup::SendEntries(NodeId to, LogIndex before, LogIndex upto,
                                 Ready& ready) {
-  std::string* const body = broadcast_.Open(to, {before, upto, safe_, round_},
-                                            {{}, meta_version_, {}}, ready);
+  std::string* const body =
+      broadcast_.Open(to, {before, upto, safe_, round_}, MetaPromise(), ready);
   if (body == nullptr) return;
   Append head;
   head.prev = {log_.TermAt(before), before};
@@ -115,7 +114,7 @@ void PrimaryBackup::OnFetched(const Fetched& fetched, Ready& ready) {
   Message message{
       epoch(), Append{{log_.TermAt(before), before}, safe_, round_, entries}};
   progress.NoteSent(entries.back().index);
-  Send(fetched.peer, message, {{}, meta_version_, {}}, ready);
+  Send(fetched.peer, message, MetaPromise(), ready);
   Ship(fetched.peer, progress, /*probe=*/false, ready);
 }
 

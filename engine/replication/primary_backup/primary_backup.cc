@@ -6,6 +6,7 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/replication/entry_codec.h"
 #include "engine/replication/majority.h"
 
 namespace wringer::replication::primary_backup {
@@ -24,8 +25,7 @@ std::string EncodeMeta(const ClusterView& view, bool forgot) {
   Writer w(&bytes);
   w.Id(view.epoch);
   w.Id(view.primary);
-  w.Varint(view.in_sync.size());
-  for (NodeId node : view.in_sync) w.Id(node);
+  EncodeNodes(view.in_sync, w);
   w.U8(forgot ? 1 : 0);
   w.Flush();
   return bytes;
@@ -36,8 +36,7 @@ void DecodeMeta(Slice bytes, ClusterView* view, bool* forgot) {
   Reader r(bytes);
   view->epoch = r.As<Epoch>();
   view->primary = r.As<NodeId>();
-  view->in_sync.resize(r.Count(1));
-  for (NodeId& node : view->in_sync) node = r.As<NodeId>();
+  view->in_sync = DecodeNodes(r);
   *forgot = r.U8() != 0;
   WR_CHECK(r.done());
 }
@@ -257,7 +256,7 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
     // Fencing: a primary of an older epoch is told that there is a newer one.
     if (std::holds_alternative<Append>(message.body) ||
         std::holds_alternative<SnapshotChunk>(message.body)) {
-      Send(from, {epoch(), Stale{}}, {{}, meta_version_, {}}, ready);
+      Send(from, {epoch(), Stale{}}, MetaPromise(), ready);
     } else if (leads() && message.epoch < primary_since_) {
       WR_MARK(kPrimaryBackupLateAnswer);
     }
@@ -286,7 +285,7 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
       OnFreshAsk(from, *ask, ready);
     } else if (chained() && !may_lack_acked_ && !forgot_) {
       Send(from, {epoch(), ChainAnswer{ask->id, AcknowledgedMost(), safe_}},
-           {{}, meta_version_, {}}, ready);
+           MetaPromise(), ready);
     }
   } else if (const auto* fresh = std::get_if<FreshAnswer>(&message.body)) {
     if (from == view_.primary) OnFreshAnswer(*fresh, ready);
@@ -537,14 +536,6 @@ void PrimaryBackup::Send(NodeId to, const Message& message, Promise promise,
   send.to = to;
   send.promise = promise;
   Encode(message, &send.body);
-}
-
-void PrimaryBackup::Arm(TimerId id, Nanos after, Ready& ready) const {
-  ready.timers.push_back({id, true, after});
-}
-
-void PrimaryBackup::Disarm(TimerId id, Ready& ready) const {
-  ready.timers.push_back({id, false, 0});
 }
 
 void PrimaryBackup::Refuse(Ticket ticket, wire::Outcome outcome,

@@ -231,8 +231,7 @@ class PrimaryBackup : public Replicator {
 
   // bounded.cc: reads at a backup with a maximum age.
   void SubmitBounded(Ticket ticket, wire::ReadLevel level, Ready& ready);
-  // Asks `node` up to which entry the read must wait.
-  void AskFor(Ticket ticket, wire::ReadLevel level, NodeId node, Ready& ready);
+  // Asks `node` up to which entry the reads of the question must wait.
   Question& Ask(NodeId node, Ready& ready);
   void OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready);
   void AnswerFresh(NodeId to, std::uint64_t id, LogIndex index, Ready& ready);
@@ -268,13 +267,12 @@ class PrimaryBackup : public Replicator {
 
   // Helpers.
   void Send(NodeId to, const Message& message, Promise promise, Ready& ready);
-  void Arm(TimerId id, Nanos after, Ready& ready) const;
-  void Disarm(TimerId id, Ready& ready) const;
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
   void FailPending(Ready& ready);
   void SetSafe(LogIndex safe, Ready& ready);
   Term epoch() const { return Term(view_.epoch.value()); }
   bool leads() const { return status_.role == Role::kLeader; }
+  Promise MetaPromise() const { return {{}, meta_version_, {}}; }
   bool InSync(NodeId node) const;
   void UpdateStatus();
 

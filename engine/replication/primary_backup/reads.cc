@@ -10,6 +10,7 @@
 // appoints no other primary until the lease has expired.
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/replication/primary_backup/primary_backup.h"
 
@@ -19,8 +20,7 @@ using wire::ReadLevelKind;
 
 void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
   const wire::ReadLevel level = submit.request.read_level;
-  const auto& levels = capabilities_.read_levels;
-  if (std::find(levels.begin(), levels.end(), level.kind) == levels.end()) {
+  if (!absl::c_linear_search(capabilities_.read_levels, level.kind)) {
     Refuse(submit.ticket, wire::Outcome::kUnsupported, ready);
     return;
   }

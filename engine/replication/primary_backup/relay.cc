@@ -64,7 +64,7 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
     return;
   }
   WR_MARK(kPrimaryBackupChain);
-  Promise promise{{}, meta_version_, {}};
+  Promise promise = MetaPromise();
   if (chained()) {
     promise.log = {log_.TermAt(upto), upto};
     // Setting `needed` lets the end of the chain commit. Entries of earlier
@@ -98,11 +98,8 @@ void PrimaryBackup::OnRelay(Term epoch, const Relay& relay, Ready& ready) {
   }
   // Backups of a newer epoch would refuse entries of this one.
   if (epoch >= this->epoch() && !relay.rest.empty()) {
-    const std::vector<NodeId> rest(relay.rest.begin() + 1, relay.rest.end());
-    Relay next;
-    next.origin = relay.origin;
-    next.rest = rest;
-    next.append = relay.append;
+    Relay next{
+        relay.origin, {relay.rest.begin() + 1, relay.rest.end()}, relay.append};
     Send(relay.rest.front(), {epoch, std::move(next)}, {}, ready);
   }
   OnMessage(relay.origin, message, ready);

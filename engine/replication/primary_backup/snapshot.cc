@@ -28,7 +28,7 @@ void PrimaryBackup::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   Send(part.peer,
        {epoch(), SnapshotChunk{part.at, part.offset, part.last,
                                progress.diverged, part.bytes}},
-       {{}, meta_version_, {}}, ready);
+       MetaPromise(), ready);
 }
 
 void PrimaryBackup::OnSnapshotAck(NodeId from, const SnapshotAck& ack,

@@ -106,10 +106,16 @@ QuorumReplicator::Exchange* QuorumReplicator::FindExchange(NodeId peer,
   return it == exchanges_.end() ? nullptr : &*it;
 }
 
-void QuorumReplicator::NextPage(const StoreWork& work, StoreSpace space,
+void QuorumReplicator::EndExchange(NodeId peer, std::uint64_t id) {
+  std::erase_if(exchanges_, [&](const Exchange& e) {
+    return e.peer == peer && e.id == id;
+  });
+}
+
+void QuorumReplicator::NextPage(const StoreWork& work,
                                 const StoreScanDone& done, Ready& ready) {
   WR_CHECK(!done.items.empty());
-  Scan(work, space, done.items.back().first + '\0', ready);
+  Scan(work, StoreSpace::kData, done.items.back().first + '\0', ready);
 }
 
 void QuorumReplicator::ScanTree(const StoreWork& work,
@@ -123,7 +129,7 @@ void QuorumReplicator::ScanTree(const StoreWork& work,
     if (shared) exchange->tree.Add(item.first, item.second);
   }
   if (done.more && !done.items.empty()) {
-    NextPage(work, StoreSpace::kData, done, ready);
+    NextPage(work, done, ready);
   } else {
     TreeDone(*exchange, ready);
   }
@@ -145,14 +151,7 @@ void QuorumReplicator::TreeDone(Exchange& exchange, Ready& ready) {
     }
   }
   Send(exchange.peer, diff, {}, ready);
-  if (diff.leaves.empty()) {
-    const std::uint64_t id = exchange.id;
-    const NodeId peer = exchange.peer;
-    std::erase_if(exchanges_, [&](const Exchange& e) {
-      return e.peer == peer && e.id == id;
-    });
-    return;
-  }
+  if (diff.leaves.empty()) return EndExchange(exchange.peer, exchange.id);
   WR_MARK(kQuorumAntiEntropyRepairs);
   Scan({StoreWork::Kind::kDiffScan, exchange.peer, exchange.id},
        StoreSpace::kData, std::string(), ready);
@@ -163,12 +162,7 @@ void QuorumReplicator::OnTreeDiff(NodeId from, const TreeDiff& diff,
   Exchange* exchange = FindExchange(from, diff.id);
   if (exchange == nullptr || !exchange->initiator) return;
   exchange->leaves.insert(diff.leaves.begin(), diff.leaves.end());
-  if (exchange->leaves.empty()) {
-    std::erase_if(exchanges_, [&](const Exchange& e) {
-      return e.peer == from && e.id == diff.id;
-    });
-    return;
-  }
+  if (exchange->leaves.empty()) return EndExchange(from, diff.id);
   Scan({StoreWork::Kind::kDiffScan, from, diff.id}, StoreSpace::kData,
        std::string(), ready);
 }
@@ -198,12 +192,10 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
   }
   if (!items.items.empty()) Send(work.peer, items, {}, ready);
   if (more) {
-    NextPage(work, StoreSpace::kData, done, ready);
+    NextPage(work, done, ready);
     return;
   }
-  std::erase_if(exchanges_, [&](const Exchange& e) {
-    return e.peer == work.peer && e.id == work.id;
-  });
+  EndExchange(work.peer, work.id);
 }
 
 void QuorumReplicator::SendAndWait(Exchange& exchange, Items items,

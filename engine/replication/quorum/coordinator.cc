@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/replication/dotted.h"
@@ -34,12 +35,11 @@ std::size_t QuorumReplicator::WriteNeed(const wire::WriteLevel& level) const {
   switch (level.kind) {
     case WriteLevelKind::kAll:
       return q_.n;
+    case WriteLevelKind::kOs:
     case WriteLevelKind::kQuorum:
       return q_.w;
     case WriteLevelKind::kCopies:
       return level.copies;
-    case WriteLevelKind::kOs:
-      return q_.w;
     default:
       return 1;
   }
@@ -146,8 +146,7 @@ void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
   const auto it = operations_.find(reply.id);
   if (it == operations_.end()) return;
   Operation& op = it->second;
-  const bool owner =
-      std::find(op.owners.begin(), op.owners.end(), from) != op.owners.end();
+  const bool owner = absl::c_linear_search(op.owners, from);
   if (!owner || op.replies.contains(from)) return;
   op.replies[from] = reply.held;
   if (reply.held) Observe(reply.held->version);
@@ -301,9 +300,7 @@ void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
   const auto it = operations_.find(id);
   if (it == operations_.end()) return;
   Operation& op = it->second;
-  const bool owns =
-      std::find(op.owners.begin(), op.owners.end(), owner) != op.owners.end();
-  if (!owns) return;
+  if (!absl::c_linear_search(op.owners, owner)) return;
   op.stored.insert(owner);
   if (op.phase == Operation::Phase::kStore && StoreSatisfied(op)) {
     Answer(id, ready);

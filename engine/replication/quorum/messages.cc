@@ -22,8 +22,6 @@ void Put(const Versioned& v, Writer& w) {
   if (ends) w.Varint(std::uint64_t(v.expires));
 }
 
-std::string String(Slice s) { return std::string(s.data(), s.size()); }
-
 Versioned GetVersioned(Reader& r) {
   Versioned v;
   v.version.time = r.Varint();
@@ -32,8 +30,8 @@ Versioned GetVersioned(Reader& r) {
   const std::uint8_t flags = r.U8();
   if ((flags & ~(kTombstone | kDots | kEnds)) != 0) r.Fail();
   v.tombstone = (flags & kTombstone) != 0;
-  v.value = String(r.Bytes());
-  if ((flags & kDots) != 0) v.dots = String(r.Bytes());
+  v.value = r.String();
+  if ((flags & kDots) != 0) v.dots = r.String();
   if ((flags & kEnds) != 0) v.expires = std::int64_t(r.Varint());
   return v;
 }
@@ -50,7 +48,7 @@ std::vector<Item> GetItems(Reader& r) {
   constexpr std::size_t kMinItemBytes = 6;
   std::vector<Item> items(r.Count(kMinItemBytes));
   for (Item& item : items) {
-    item.first = String(r.Bytes());
+    item.first = r.String();
     item.second = GetVersioned(r);
     if (!r.ok()) return {};
   }
@@ -103,13 +101,13 @@ struct Decoder {
 
   void operator()(WriteRequest& m) const {
     m.id = r.Varint();
-    m.key = String(r.Bytes());
+    m.key = r.String();
     m.value = GetVersioned(r);
   }
   void operator()(WriteAck& m) const { m.id = r.Varint(); }
   void operator()(ReadRequest& m) const {
     m.id = r.Varint();
-    m.key = String(r.Bytes());
+    m.key = r.String();
   }
   void operator()(ReadReply& m) const {
     m.id = r.Varint();
@@ -132,7 +130,7 @@ struct Decoder {
   void operator()(Items& m) const { m.items = GetItems(r); }
   void operator()(RebuildRequest& m) const {
     m.rebuild_id = r.U64();
-    m.from = String(r.Bytes());
+    m.from = r.String();
   }
   void operator()(RebuildReply& m) const {
     m.rebuild_id = r.U64();
@@ -166,8 +164,7 @@ absl::Status Decode(Slice bytes, Message* message) {
   Reader r(bytes);
   if (!Emplace(r.U8(), message)) r.Fail();
   if (r.ok()) std::visit(Decoder{r}, *message);
-  if (r.done()) return absl::OkStatus();
-  return absl::InvalidArgumentError("malformed quorum message");
+  return r.Finish("quorum message");
 }
 
 }  // namespace wringer::replication::quorum

@@ -320,8 +320,4 @@ void QuorumReplicator::Refuse(Ticket ticket, Outcome outcome,
   reply.reply.outcome = outcome;
 }
 
-void QuorumReplicator::Arm(TimerId id, Nanos after, Ready& ready) const {
-  ready.timers.push_back({id, true, after});
-}
-
 }  // namespace wringer::replication::quorum

@@ -233,10 +233,10 @@ class QuorumReplicator : public Replicator {
   bool OnItemsStored(NodeId from, std::uint64_t id, Ready& ready);
   bool IsTransferringTo(NodeId peer) const;
   // Requests the page after `done`.
-  void NextPage(const StoreWork& work, StoreSpace space,
-                const StoreScanDone& done, Ready& ready);
+  void NextPage(const StoreWork& work, const StoreScanDone& done, Ready& ready);
   void TreeDone(Exchange& exchange, Ready& ready);
   Exchange* FindExchange(NodeId peer, std::uint64_t id);
+  void EndExchange(NodeId peer, std::uint64_t id);
   // True for a tombstone that is older than the grace period.
   bool MayCollect(const Item& item) const;
   // Removes the item if it may be collected; true if it was removed.
@@ -254,7 +254,6 @@ class QuorumReplicator : public Replicator {
   StoreOp Scan(StoreWork work, StoreSpace space, std::string from,
                Ready& ready);
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
-  void Arm(TimerId id, Nanos after, Ready& ready) const;
   bool abd() const { return options_.quorum.versions == VersionScheme::kAbd; }
   bool keeps_dots() const {
     return q_.versions == VersionScheme::kKeep ||

@@ -8,18 +8,13 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/replication/entry_codec.h"
 
 namespace wringer::replication::raft {
 namespace {
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
-  w.Varint(nodes.size());
-  for (NodeId node : nodes) w.Id(node);
-}
-
-std::vector<NodeId> DecodeNodes(Reader& r) {
-  std::vector<NodeId> nodes(r.Count(1));
-  for (NodeId& node : nodes) node = r.As<NodeId>();
+std::vector<NodeId> DecodeAscending(Reader& r) {
+  std::vector<NodeId> nodes = DecodeNodes(r);
   const auto not_ascending = std::adjacent_find(
       nodes.begin(), nodes.end(), [](NodeId a, NodeId b) { return a >= b; });
   if (not_ascending != nodes.end()) r.Fail();
@@ -50,9 +45,9 @@ void EncodeMembership(const Membership& membership, std::string* out) {
 
 absl::Status DecodeMembership(Slice bytes, Membership* membership) {
   Reader r(bytes);
-  membership->voters.incoming = DecodeNodes(r);
-  membership->voters.outgoing = DecodeNodes(r);
-  membership->learners = DecodeNodes(r);
+  membership->voters.incoming = DecodeAscending(r);
+  membership->voters.outgoing = DecodeAscending(r);
+  membership->learners = DecodeAscending(r);
   membership->demoted.clear();
   for (std::size_t n = r.Count(9); n > 0 && r.ok(); --n) {
     const NodeId node = r.As<NodeId>();
@@ -63,7 +58,7 @@ absl::Status DecodeMembership(Slice bytes, Membership* membership) {
   }
   membership->leaving.clear();
   if (r.ok() && !r.done()) {
-    membership->leaving = DecodeNodes(r);
+    membership->leaving = DecodeAscending(r);
     const std::vector<NodeId>& voters = membership->voters.incoming;
     if (membership->leaving.empty() ||
         !std::includes(voters.begin(), voters.end(),

@@ -86,8 +86,6 @@ struct Encoder {
   }
 };
 
-std::string String(Slice s) { return std::string(s.data(), s.size()); }
-
 VoteRequest DecodeVoteRequest(Reader& r) {
   VoteRequest m;
   m.pre = r.Bool();
@@ -128,10 +126,10 @@ AppendReply DecodeAppendReply(Reader& r) {
 SnapshotChunk DecodeSnapshotChunk(Reader& r) {
   SnapshotChunk m;
   m.at = DecodePosition(r);
-  m.membership = String(r.Bytes());
+  m.membership = r.String();
   m.offset = r.Varint();
   m.last = r.Bool();
-  m.bytes = String(r.Bytes());
+  m.bytes = r.String();
   return m;
 }
 
@@ -204,8 +202,7 @@ absl::Status Decode(Slice bytes, Message* message) {
     default:
       r.Fail();
   }
-  if (r.done()) return absl::OkStatus();
-  return absl::InvalidArgumentError("malformed raft message");
+  return r.Finish("raft message");
 }
 
 }  // namespace wringer::replication::raft

@@ -403,9 +403,7 @@ void Raft::ForgetLeader(Ready& ready) {
   round_seen_ = 0;
   fresh_at_ = -1;
   for (const Question& question : questions_) {
-    for (const auto& read : question.reads) {
-      Refuse(read.first, Outcome::kNotLeader, ready);
-    }
+    Refuse(question.ticket, Outcome::kNotLeader, ready);
   }
   questions_.clear();
 }
@@ -533,14 +531,6 @@ void Raft::FailPending(Ready& ready) {
   writes_.clear();
   reads_.clear();
   change_ticket_ = Ticket{0};
-}
-
-void Raft::Arm(TimerId id, Nanos after, Ready& ready) const {
-  ready.timers.push_back({id, true, after});
-}
-
-void Raft::Disarm(TimerId id, Ready& ready) const {
-  ready.timers.push_back({id, false, 0});
 }
 
 void Raft::UpdateStatus() {

@@ -110,11 +110,12 @@ class Raft : public Replicator {
     std::uint64_t round = 0;
     LogIndex commit;  // the commit index when the read arrived
   };
-  // At a follower: reads that wait for the answer to one ReadIndexRequest.
+  // At a follower: a read that waits for the answer to its ReadIndexRequest.
   struct Question {
     std::uint64_t id = 0;
     Nanos asked_at = 0;
-    std::vector<std::pair<Ticket, wire::ReadLevel>> reads;
+    Ticket ticket;
+    wire::ReadLevel level;
   };
   enum TimerId : std::uint8_t { kElection, kHeartbeat, kTransfer, kThrifty };
 
@@ -260,8 +261,6 @@ class Raft : public Replicator {
   void Send(NodeId to, const Message& message, Promise promise, Ready& ready);
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
   void FailPending(Ready& ready);
-  void Arm(TimerId id, Nanos after, Ready& ready) const;
-  void Disarm(TimerId id, Ready& ready) const;
   void UpdateStatus();
   bool leads() const { return status_.role == Role::kLeader; }
   bool silent() const { return latched_ || halted_; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/replication/raft/raft.h"
 
@@ -19,8 +20,7 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
     Refuse(ticket, Outcome::kNotLeader, ready);
     return;
   }
-  const auto& levels = capabilities_.read_levels;
-  if (std::find(levels.begin(), levels.end(), level.kind) == levels.end()) {
+  if (!absl::c_linear_search(capabilities_.read_levels, level.kind)) {
     Refuse(ticket, Outcome::kUnsupported, ready);
     return;
   }
@@ -167,18 +167,13 @@ void Raft::AskLeader(Ticket ticket, ReadLevel level, Ready& ready) {
     Refuse(ticket, Outcome::kNotLeader, ready);
     return;
   }
-  Question& question = questions_.emplace_back();
-  question.id = ++question_id_;
-  question.asked_at = now_.monotonic;
-  question.reads.push_back({ticket, level});
-  Send(status_.leader, {term_, ReadIndexRequest{question.id}}, {}, ready);
+  questions_.push_back({++question_id_, now_.monotonic, ticket, level});
+  Send(status_.leader, {term_, ReadIndexRequest{question_id_}}, {}, ready);
   // Questions or answers may be lost, so limit the queue. The oldest reads are
   // refused, and their clients retry.
   constexpr std::size_t kMaxQuestions = 1024;
   if (questions_.size() > kMaxQuestions) {
-    for (const auto& read : questions_.front().reads) {
-      Refuse(read.first, Outcome::kUnavailable, ready);
-    }
+    Refuse(questions_.front().ticket, Outcome::kUnavailable, ready);
     questions_.pop_front();
   }
 }
@@ -215,22 +210,17 @@ void Raft::OnReadIndexReply(const ReadIndexReply& reply, Ready& ready) {
       questions_.begin(), questions_.end(),
       [&](const Question& question) { return question.id == reply.id; });
   if (it == questions_.end()) return;
-  const Question question = std::move(*it);
+  const Question question = *it;
   questions_.erase(it);
-  for (const auto& [ticket, level] : question.reads) {
-    if (reply.ok) {
-      const bool bounded = level.kind == ReadLevelKind::kBounded;
-      const ReadLevel delivered =
-          bounded ? level : ReadLevel{ReadLevelKind::kStrong, 0};
-      // The read waits until this node has executed the log up to the index.
-      const LogIndex index =
-          WR_MUTANT(kRaftFollowerReadsEarly) ? LogIndex{0} : reply.index;
-      ready.reads.push_back({ticket, index, delivered, false});
-    } else {
-      Refuse(ticket, Outcome::kNotLeader, ready);
-    }
-  }
-  if (reply.ok && question.asked_at >= fresh_at_) {
+  if (!reply.ok) return Refuse(question.ticket, Outcome::kNotLeader, ready);
+  const bool bounded = question.level.kind == ReadLevelKind::kBounded;
+  const ReadLevel delivered =
+      bounded ? question.level : ReadLevel{ReadLevelKind::kStrong, 0};
+  // The read waits until this node has executed the log up to the index.
+  const LogIndex index =
+      WR_MUTANT(kRaftFollowerReadsEarly) ? LogIndex{0} : reply.index;
+  ready.reads.push_back({question.ticket, index, delivered, false});
+  if (question.asked_at >= fresh_at_) {
     fresh_at_ = question.asked_at;
     fresh_index_ = std::max(fresh_index_, reply.index);
   }

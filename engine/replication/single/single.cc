@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 
@@ -13,11 +14,6 @@ using wire::OpKind;
 using wire::Outcome;
 using wire::ReadLevelKind;
 using wire::WriteLevelKind;
-
-template <typename Kind>
-bool Contains(const std::vector<Kind>& kinds, Kind kind) {
-  return std::find(kinds.begin(), kinds.end(), kind) != kinds.end();
-}
 
 }  // namespace
 
@@ -102,12 +98,12 @@ void Single::OnSubmit(const Submit& submit, Ready& ready) {
   // the operations for clients.
   if (request.command.kind != wire::OpKind::kExpire &&
       request.command.kind != wire::OpKind::kFormat &&
-      !Contains(capabilities_.operations, request.command.kind)) {
+      !absl::c_linear_search(capabilities_.operations, request.command.kind)) {
     return Refuse(submit.ticket, Outcome::kUnsupported, ready);
   }
   if (!wire::IsRead(request.command.kind)) return Write(submit, ready);
   const ReadLevelKind level = request.read_level.kind;
-  if (!Contains(capabilities_.read_levels, level)) {
+  if (!absl::c_linear_search(capabilities_.read_levels, level)) {
     return Refuse(submit.ticket, Outcome::kUnsupported, ready);
   }
   const LogIndex at_least =
@@ -119,7 +115,7 @@ void Single::OnSubmit(const Submit& submit, Ready& ready) {
 
 void Single::Write(const Submit& submit, Ready& ready) {
   const WriteLevelKind level = submit.request.write_level.kind;
-  if (!Contains(capabilities_.write_levels, level)) {
+  if (!absl::c_linear_search(capabilities_.write_levels, level)) {
     return Refuse(submit.ticket, Outcome::kUnsupported, ready);
   }
   const LogPosition at{status_.term, status_.last.index.next()};

@@ -48,7 +48,7 @@ class QuorumPaper : public ::testing::Test {
   Ready Hear(std::uint32_t from, quorum::Message message) {
     std::string bytes;
     quorum::Encode(message, &bytes);
-    return Give(Receive{NodeId{from}, Incarnation{1}, bytes});
+    return Give(Receive{NodeId{from}, bytes});
   }
   template <typename Body>
   static std::vector<std::pair<NodeId, Body>> Said(const Ready& ready) {

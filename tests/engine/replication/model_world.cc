@@ -280,8 +280,7 @@ void ModelWorld::ReleaseHeld(Node& node) {
   node.held = std::move(waiting);
   for (Held& held : leaving) {
     if (held.send) {
-      packets_.push_back({node.id, held.send->to, node.incarnation,
-                          std::move(held.send->body)});
+      packets_.push_back({node.id, held.send->to, std::move(held.send->body)});
     } else {
       node.tickets.erase(held.reply->ticket);
       node.floors.erase(held.reply->ticket);
@@ -367,7 +366,7 @@ void ModelWorld::Deliver(std::size_t index) {
     packets_.pop_back();
   }
   if (random_.Chance(options_.loss_ppm) || Cut(packet.from, packet.to)) return;
-  Step(at(packet.to), Receive{packet.from, packet.incarnation, packet.body});
+  Step(at(packet.to), Receive{packet.from, packet.body});
 }
 
 void ModelWorld::FireTimers(Node& node) {

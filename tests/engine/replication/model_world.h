@@ -100,7 +100,6 @@ class ModelWorld {
   struct Packet {
     NodeId from;
     NodeId to;
-    Incarnation incarnation;
     std::string body;
   };
 

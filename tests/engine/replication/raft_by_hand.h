@@ -52,7 +52,7 @@ class RaftByHand : public ::testing::Test {
   Ready Hear(std::uint32_t from, std::uint64_t term, Body body) {
     std::string bytes;
     raft::Encode({Term{term}, std::move(body)}, &bytes);
-    return Give(Receive{NodeId{from}, Incarnation{1}, bytes});
+    return Give(Receive{NodeId{from}, bytes});
   }
   // The last message of this kind in `ready`.
   template <typename Body>

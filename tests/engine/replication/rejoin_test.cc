@@ -70,7 +70,7 @@ class RaftRejoin : public Rejoin {
     std::string bytes;
     const raft::Append append{{}, LogIndex{commit}, 0, std::move(entries)};
     raft::Encode({Term{1}, append}, &bytes);
-    return Give(Receive{NodeId{2}, Incarnation{1}, bytes});
+    return Give(Receive{NodeId{2}, bytes});
   }
   bool Votes() const { return model_->election().votes_from.has_value(); }
 };
@@ -109,7 +109,7 @@ TEST_F(RaftRejoin, AMembershipThatWasNeverCommittedIsNotRecovered) {
   ASSERT_EQ(model_->status().voters.size(), 2);
   std::string heartbeat;
   raft::Encode({Term{2}, raft::Append{}}, &heartbeat);
-  Give(Receive{NodeId{3}, Incarnation{1}, heartbeat});
+  Give(Receive{NodeId{3}, heartbeat});
   ASSERT_NE(meta_.version, MetaVersion{0});
   Create("raft");
   start.incarnation = Incarnation{2};
@@ -193,7 +193,7 @@ TEST_F(RaftRejoin, AnAnswerToAnEarlierLifeIsIgnored) {
     std::string bytes;
     raft::Encode({Term{1}, raft::ReadIndexReply{id, true, LogIndex{0}}},
                  &bytes);
-    return Give(Receive{NodeId{2}, Incarnation{1}, bytes}).reads.size();
+    return Give(Receive{NodeId{2}, bytes}).reads.size();
   };
   const std::uint64_t before = ask(1);
   const std::uint64_t now = ask(2);

@@ -159,7 +159,7 @@ void ReplicaGroup::ReleaseHeld(Node& n) {
       const NodeId to = held.send->to;
       const bool lost = cut_.contains(n.id) != cut_.contains(to);
       if (lost) continue;
-      packets_.push_back({n.id, to, n.incarnation, std::move(held.send->body)});
+      packets_.push_back({n.id, to, std::move(held.send->body)});
     } else {
       const wire::ClientReply& reply = held.reply->reply;
       std::string hint;
@@ -244,7 +244,7 @@ Ticket ReplicaGroup::Read(NodeId id, wire::ReadLevel level, LogIndex token) {
 }
 
 void ReplicaGroup::Deliver(const Packet& packet) {
-  Give(packet.to, Receive{packet.from, packet.incarnation, packet.body});
+  Give(packet.to, Receive{packet.from, packet.body});
 }
 
 }  // namespace wringer::replication

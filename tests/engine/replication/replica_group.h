@@ -30,7 +30,6 @@ class ReplicaGroup {
   struct Packet {
     NodeId from;
     NodeId to;
-    Incarnation incarnation;
     std::string body;
   };
   // Functions that format the model's messages and kConfig entries.
