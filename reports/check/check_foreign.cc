@@ -277,8 +277,8 @@ class ForeignChecker {
   CheckResult Run() {
     const std::vector<std::vector<OpIndex>> parts = Partition(history_);
     std::vector<const std::vector<OpIndex>*> hard = Zones(parts);
-    constexpr std::uint64_t kShares[] = {64, 8,
-                                         1};  // of the budget: 1/64, 1/8, all
+    // The passes get 1/64, 1/8 and all of the remaining budget.
+    constexpr std::uint64_t kShares[] = {64, 8, 1};
     const bool searched = !hard.empty();
     for (const std::uint64_t share : kShares) {
       // One violation decides the verdict, so the rest of the budget is not

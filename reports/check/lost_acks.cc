@@ -155,8 +155,9 @@ class LostAckChecker {
     return static_cast<std::size_t>(at - acked_.begin());
   }
 
-  // Operation `i` saw version `tag`. So it missed every write that began after
-  // the write of `tag` returned, and that ended before `i` was called.
+  // Records the losses that operation `i` proves. It saw version `tag`, so it
+  // missed every write that began after the write of `tag` returned, and that
+  // ended before `i` was called.
   void Passed(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;
@@ -328,8 +329,8 @@ class LostAckChecker {
   std::uint64_t acked_count_ = 0;
   std::vector<Acked> acked_;  // of the current key, in order of call
   std::vector<Loss> losses_;  // of the current key, not yet reported
-  std::vector<std::uint64_t>
-      earliest_;  // [i]: the earliest return among acked_[i] and later writes
+  // [i]: the earliest return among acked_[i] and later writes.
+  std::vector<std::uint64_t> earliest_;
   std::vector<std::pair<Tag, std::uint64_t>> met_;
 };
 

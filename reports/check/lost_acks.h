@@ -7,8 +7,8 @@
 //   - Another acknowledged write of the key has the same log index as W, but a
 //     different term.
 //   - A read, called after W returned, saw an older version, and W was neither
-//     seen later nor is in the final state. This counts only if the read had a
-//     strong level, no follower answered it, and there was only one leader.
+//     seen later nor is in the final state. This counts only if the read
+//     cannot have come from a lagging replica (see ShowsStoreState).
 // A write that was overwritten before any read could see it is never reported.
 #ifndef WR_REPORTS_CHECK_LOST_ACKS_H_
 #define WR_REPORTS_CHECK_LOST_ACKS_H_

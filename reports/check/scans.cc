@@ -29,7 +29,7 @@ constexpr char kFreshRule[] =
 struct Version {
   Witness place;
   OpIndex op = kNoOp;  // the write; kNoOp: the key was never written
-  // When the first write of a later version was answered.
+  // The earliest event at which a write of a later version was answered.
   std::uint64_t replaced_by = kForEver;
 };
 
@@ -149,7 +149,7 @@ class ScanChecker {
     }
   }
 
-  // Adds a finding if it returns false.
+  // True if the rows fit the request; else adds a finding.
   bool RowsAreValid(const Scan& scan) {
     const ScanRequest& request = *scan.request;
     const std::uint64_t rows = scan.rows.size() + scan.other_rows;

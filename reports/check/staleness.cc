@@ -112,8 +112,8 @@ void MeasureKey(const HistoryIndex& index, KeyId key,
     if (!op.Observes() || !op.tag_known) continue;
     const OpIndex writer = index.WriterOf(key, op.observed_tag);
     const bool initial = op.observed_tag == kInitialTag;
-    if (writer == kNoOp && !initial)
-      continue;  // no write made this version: it has no age
+    // A version that no write made has no age.
+    if (writer == kNoOp && !initial) continue;
     ages->push_back(writes.AgeOf(writer, op.call_seq, op.call_ns));
     ages->back().read = i;
   }

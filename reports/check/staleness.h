@@ -31,8 +31,8 @@ struct ReadAge {
   std::uint32_t versions = 0;
 };
 
-// Measures every answered read whose version is known. The result is sorted by
-// key, then by call.
+// Measures every answered read whose version is known. The result is grouped by
+// key, and in order of call within a key.
 std::vector<ReadAge> MeasureAges(const HistoryIndex& index);
 // Like MeasureAges, but also appends the age of every answered scan.
 std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index);

@@ -106,8 +106,8 @@ struct Comparison {
 // Parses `text` into `*need`. Returns an empty string, or what is wrong with
 // the text.
 std::string ParseNeed(Slice text, Need* need);
-// Returns false if the run proves that the design breaks the condition. A
-// guarantee that the run did not test counts as met.
+// True if the run meets the condition. An untested guarantee counts as met, an
+// undecided one does not. A measure without a value fails, except lost_acks.
 bool Meets(const ComparedRun& run, const Need& need);
 // True if some run of the cell tested the condition.
 bool Tested(const ComparedCell& cell, const Need& need);

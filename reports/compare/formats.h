@@ -14,7 +14,7 @@ namespace wringer::reports {
 //   axes: ["storage.engine", ..]   baseline: index in cells
 //   needs: ["lost_acks==0", ..]    best: ["write_p99", ..]
 //   head: the answer as a sentence
-//   answers: [{measure, cell, value, against, clear}]   in words
+//   answers: [{measure, cell, value, against, clear, load}]   in words
 //   loads: axes that are loads, not designs
 //   riskier, refused, left_out, years, tested, notes, guarantee_notes:
 //     sentences
@@ -31,7 +31,7 @@ namespace wringer::reports {
 //            guarantees: {linearizable: "+.-?", ..}   a sign for each seed:
 //              holds, not checked, violated, undecided
 //            digests: ["9f3c..", ..], faults: [effective, ..],
-//            defects: {"seed": "..."}, dead: {"seed": "why"}}]
+//            defects, dead, unmet: {"seed": "why"}, as in ComparedRun}]
 // Values are integers: ns, per million, bytes, thousandths, counts.
 std::string ComparisonJson(const Comparison& comparison);
 

@@ -16,6 +16,7 @@ namespace wringer::reports {
 // history is sealed.
 //
 // Client n is in region (n - 1) % regions. `regions` is 0 if there are none.
+// Regions are measured only if there are at most three.
 void MeasureHistory(const History& history, std::int64_t from_ns,
                     std::int64_t to_ns, std::size_t regions,
                     MeasuredValues* values);

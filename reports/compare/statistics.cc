@@ -9,7 +9,7 @@
 namespace wringer::reports {
 namespace {
 
-// The cost of a measure for which no run has a value.
+// The result of Cost() if no run has a value of the measure.
 constexpr std::int64_t kNoCost = std::numeric_limits<std::int64_t>::max();
 
 std::int64_t ValueOf(const ComparedRun& run, Measure measure) {

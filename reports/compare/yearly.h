@@ -63,7 +63,7 @@ struct Year {
 };
 Year YearOf(const FailureRates& rates, const OneFailure& one);
 
-// "99.9994 % (3 min a year, of which failovers 12 s); ..."
+// "99.99943 % (3 min a year without writes, 12.0 s of it failovers); ..."
 std::string YearText(const Year& year);
 
 }  // namespace wringer::reports

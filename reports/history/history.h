@@ -212,7 +212,7 @@ struct ScanRequest {
 };
 
 // A read of many keys at once. A key in `parts` that has no row had no value,
-// or a value of another color.
+// or a record whose field "color" does not match the filter `color`.
 struct Scan {
   Tag op_id = 0;  // shares one id space with Operation::op_id
   std::uint32_t client = 0;
@@ -355,8 +355,8 @@ struct FinalState {
   bool at_rest = true;
   std::int64_t healed_ns = 0;            // when the load and all faults ended
   std::int64_t converged_ns = kNeverNs;  // all replicas were equal from here on
-  std::int64_t limit_ns =
-      0;  // allowed time from healed_ns to converged_ns; 0: no limit
+  // The allowed time from healed_ns to converged_ns; 0: no limit.
+  std::int64_t limit_ns = 0;
   std::vector<FinalReplica> replicas{};
   // Set for leaderless models and with shards; sorted by key after
   // History::Seal. A key that is not listed belongs to every replica.

@@ -36,7 +36,7 @@ bool IsNemesis(const Edn* process);
 // that is not a map is an error.
 absl::Status ForEachEvent(Slice text, EdnDialect dialect,
                           absl::FunctionRef<absl::Status(const Edn&)> handle);
-// The same, but skips the events of the nemesis, and reads the :type.
+// Like ForEachEvent, but skips the events of the nemesis, and reads the :type.
 absl::Status ForEachClientEvent(
     Slice text, EdnDialect dialect,
     absl::FunctionRef<absl::Status(const Edn&, EventType)> handle);

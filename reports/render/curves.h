@@ -24,8 +24,8 @@
 
 namespace wringer::reports {
 
-// Covers the time from the start of the run to the end of the load. Empty if
-// the history has fewer operations than a curve has columns.
+// Covers the time of the load. Empty if the history has fewer operations than a
+// curve has columns; scans and transactions do not count.
 std::string CurvesText(const RunReport& run, const History& history,
                        const Style& style);
 

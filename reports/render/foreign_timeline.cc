@@ -46,8 +46,8 @@ std::string EndOf(const std::string& name) {
 // done.
 std::vector<Stretch> FaultStretches(const ForeignHistory& history) {
   std::vector<Stretch> lanes;
-  std::vector<std::pair<std::string, std::size_t>>
-      open;            // :f that ends it, index in lanes
+  // For each active fault: the :f that ends it, and its index in `lanes`.
+  std::vector<std::pair<std::string, std::size_t>> open;
   std::string closed;  // :f of the previous event, if it has ended a fault
   for (const NemesisEvent& event : history.nemesis) {
     if (std::exchange(closed, "") == event.name) continue;

@@ -10,7 +10,7 @@
 //   nodes: ["n1", ..]  clients: how many  keys: ["k0", ..]
 //   faults: [{id, kind, target, title, nodes, fired, from, to, effective,
 //             effect}]
-//   roles: [[node, from, to, "leader", term], ..]
+//   roles: [[node, from, to, "leader", term, groups (if any)], ..]
 //   works: [[node, from, to, kind, detail], ..]   kinds as in ReportWork
 //   stories: [{title, kind, from, to, subject, wrong,
 //              steps: [{t, text, detail, op | fault | role, weight}],

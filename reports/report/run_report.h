@@ -7,7 +7,7 @@
 //
 // This code does not depend on the simulator. "Place" means the index into a
 // vector of the same RunReport; -1 is "none". Times are nanoseconds of
-// simulated time since the start of the run; times in texts have the same zero.
+// simulated time since the load began; times in texts have the same zero.
 #ifndef WR_REPORTS_REPORT_RUN_REPORT_H_
 #define WR_REPORTS_REPORT_RUN_REPORT_H_
 
@@ -57,12 +57,11 @@ struct ReportOperation {
   std::uint64_t seen = 0;  // the version that was read; 0: not found
   std::uint32_t client = 0;
   std::uint32_t key = 0;  // place in RunReport::keys
-  std::int16_t node = 0;  // 1 + index in RunReport::nodes; 0: no answer
+  std::int16_t node = 0;  // 1 + index in RunReport::nodes; 0: no node
   Kind kind = kGet;
   Outcome outcome = kOk;
   bool retried = false;
-  bool refused =
-      false;  // a cas that found the version `seen` and wrote nothing
+  bool refused = false;  // a cas that found `seen` and wrote nothing
 };
 
 // The role of a node during a time interval.
@@ -70,8 +69,8 @@ struct ReportRole {
   std::int32_t node = 0;  // place in RunReport::nodes
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
-  std::string
-      role;  // leader, follower, candidate, peer, paused, down, starting
+  // leader, follower, candidate, learner, peer, paused, down or starting
+  std::string role;
   std::uint64_t term = 0;  // 0: the role has none
   // The groups that the node leads, such as "2, 3". Only set in a cluster with
   // several groups.
@@ -341,7 +340,7 @@ struct RunReport {
   std::vector<std::int64_t> pace;
   std::uint64_t messages_sent = 0;
   // The part of the run that the page plays back: its messages, and the logs of
-  // the first group. Times count from the start of the run.
+  // the first group.
   std::int64_t scene_from_ns = 0;
   std::int64_t scene_to_ns = 0;
   Scene scene;

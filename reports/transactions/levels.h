@@ -34,7 +34,7 @@ enum class Anomaly : std::uint8_t {
   kG1a,
   kG1b,
   kG1c,
-  kInternal,           // a transaction does not see its own writes
+  kInternal,           // a read contradicts a step of its own transaction
   kDuplicate,          // a list has an element twice
   kIncompatibleOrder,  // two list reads; neither is a prefix of the other
   kGarbage,            // a read of a value that was never written

@@ -255,7 +255,7 @@ class Search {
   std::vector<std::uint32_t> by_return_;
   std::uint32_t first_ = 0;  // in `by_return_`: the first that is not placed
   std::vector<std::uint32_t> order_;
-  std::vector<std::uint32_t> path_;  // each one waited for the next
+  std::vector<std::uint32_t> path_;  // each transaction waits for the next one
   std::vector<DeadEnd> dead_ends_;
   std::uint64_t steps_ = 0;
 };

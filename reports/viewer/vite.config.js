@@ -1,10 +1,10 @@
-// Builds template.html: the whole page in one file, with marks where `wringer`
-// puts a report in. Equal sources give equal bytes.
+// Builds template.html: the whole page in one file, with placeholders that
+// `wringer` replaces by a report. Equal sources give equal bytes.
 import { writeFileSync } from 'node:fs';
 import { defineConfig } from 'vite';
 
-// The script stands at the end, so that the text before it is read and painted
-// first, and style and script are part of the file.
+// Copies the style and the script into the HTML file. The script comes last, so
+// that the browser paints the text first.
 const oneFile = {
   name: 'one-file',
   enforce: 'post',

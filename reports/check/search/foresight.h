@@ -63,8 +63,7 @@ class Foresight {
   // For each index i of demands_, the index of the demand that returns first
   // among those from i on (register: only demands for the same state).
   std::vector<std::uint32_t> first_return_;
-  std::vector<Supply>
-      supplies_;  // register: by state and call; string: by call
+  std::vector<Supply> supplies_;  // the writes, sorted like demands_
 };
 
 }  // namespace wringer::reports

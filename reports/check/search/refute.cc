@@ -68,8 +68,8 @@ class Refuter {
     return earliest;
   }
 
-  // Finds the earliest operation that saw a state after it was permanently
-  // replaced. Sets reader, maker (null: the initial state) and replacer.
+  // Finds the earliest operation (`*reader`) that saw a state which `*replacer`
+  // had permanently replaced. `*maker` wrote the state; null: the initial one.
   bool Overtaken(const SearchOp** reader, const SearchOp** maker,
                  const SearchOp** replacer) {
     absl::c_sort(readers_, [](const SearchOp* a, const SearchOp* b) {

@@ -133,8 +133,8 @@ class Shrinker {
   // false unless every write leads to one known state.
   bool StatesAt(std::uint64_t moment, std::vector<StateId>* states,
                 std::vector<std::uint32_t>* makers) const {
-    const SearchOp* newest =
-        nullptr;  // the last-called write that returned before `moment`
+    // Of the writes that returned before `moment`, the one called last.
+    const SearchOp* newest = nullptr;
     for (const SearchOp& op : out_.ops) {
       if (model_.Pure(op.action)) continue;
       if (model_.Makes(op.action) == kNoState) return false;

@@ -88,8 +88,8 @@ export function App({ doc, ops, messages, logs }: {
       if (lanes.current!.clientWidth !== made.scene.width) made.fit();
     }).observe(lanes.current!);
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => made.fit());
-    // Paper is white and narrow, so the light theme is drawn at that width, and at
-    // once: the browser prints before the next frame.
+    // For printing, redraw in the light theme and at the width of the paper.
+    // Draw at once, because the browser prints before the next frame.
     const print = (theme: string | null) => () => {
       if (theme) document.documentElement.dataset.theme = theme;
       else delete document.documentElement.dataset.theme;

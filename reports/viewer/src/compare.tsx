@@ -127,7 +127,7 @@ function App({ doc }: { doc: Comparison }) {
   const columns = all ? doc.measures : few.includes(by) ? few : [by, ...few.slice(0, -1)];
   const order = [...doc.cells].sort((a, b) => cost(a, by) - cost(b, by));
   const enough = order.filter((c) => meets(c, needed));
-  // Who does not need it has said that writes may be lost.
+  // A reader who does not ask for "lost-acks" accepts that writes may be lost.
   const mayLose = asked.some((g) => g.id === 'lost-acks') && !needed.has('lost-acks');
   const good = mayLose ? enough : safest(enough);
   const riskier = enough.filter((c) => !good.includes(c));

@@ -14,7 +14,7 @@ const together = uPlot.sync('run');
 interface Curve { name: string; values: (number | null)[]; colour: keyof Colours; width: number }
 interface Plot {
   title: string; curves: Curve[]; log: boolean; text: (value: number) => string;
-  high?: number;  // least top of the y axis, so that noise looks small
+  high?: number;  // the y axis reaches at least this, so noise looks small
   steep?: boolean;  // the y axis is logarithmic, but it includes 0
   nodes?: boolean;  // hovering over a line's name fades the other lines
 }

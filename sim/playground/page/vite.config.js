@@ -1,5 +1,5 @@
-// One folder of static files. Every address in it is relative, so that it can
-// stand anywhere on a server.
+// Builds one folder of static files. All URLs are relative, so the folder can
+// be served from any path.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,8 @@ import { Simulator } from './src/wasi.js';
 
 const folder = process.env.WRINGER_PLAYGROUND ?? fileURLToPath(new URL('../../../build/playground', import.meta.url));
 
-// Runs the first picture, so that no reader waits for the simulator to see it.
+// Simulates the first run at build time, so that the page can show it before
+// the simulator has loaded.
 const firstPicture = {
   name: 'first-picture',
   apply: 'build',
@@ -26,7 +27,7 @@ export default defineConfig({
   base: './',
   plugins: [firstPicture],
   resolve: {
-    // The picture of a moment, which report pages draw, too.
+    // Drawing code that is shared with the report pages.
     alias: {
       '@film': fileURLToPath(new URL('../../../reports/viewer/src/film', import.meta.url)),
       '@viewer': fileURLToPath(new URL('../../../reports/viewer/src', import.meta.url)),

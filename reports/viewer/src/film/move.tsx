@@ -1,4 +1,4 @@
-// The buttons that move time.
+// The playback controls: play, step and speed.
 import type { ComponentChildren } from 'preact';
 import type { Player } from './player.ts';
 import { seconds } from './words.ts';

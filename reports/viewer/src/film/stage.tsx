@@ -10,7 +10,7 @@ export interface Props {
   time: number;
   picked: number;   // the write that is followed
   still: boolean;   // the reader wants no motion
-  unsure: boolean;  // nobody waits for a sync: what "is on disk" may get lost
+  unsure: boolean;  // nodes do not wait for syncs: data "on disk" may be lost
   tool?: (node: string, narrow: boolean) => ComponentChildren;  // in a node
   children?: ComponentChildren;  // over the picture
 }
@@ -24,8 +24,8 @@ const roleWords = (node: NodeState, narrow: boolean, alone: boolean) => {
   return node.role === Role.starting ? 'starting' : 'follower';
 };
 
-// The places of the log that fit, and the same ones for all nodes, so that a
-// missing copy is a hole. 0: places that are left out.
+// Returns the log indexes to show. All nodes show the same indexes, so that a
+// missing copy appears as a hole. 0 stands for a range that is left out.
 function window(nodes: NodeState[], cells: number, picked: number): number[] {
   const most = Math.max(0, ...nodes.map((n) => n.log.length));
   const up = nodes.filter((n) => n.up);
@@ -43,7 +43,7 @@ function window(nodes: NodeState[], cells: number, picked: number): number[] {
 
 function Shelf({ name, node, places, most, look }: {
   name: string; node: NodeState; places: number[]; most: number;
-  look: (id: number, at: number) => string;  // the classes of a place; '': it is not there
+  look: (id: number, at: number) => string;  // CSS classes; '': no entry
 }) {
   return (
     <div class="shelf">
@@ -61,7 +61,7 @@ function Shelf({ name, node, places, most, look }: {
   );
 }
 
-// Without a log: a shelf of keys, and one of the writes that the node has.
+// For leaderless nodes: a row of keys, and below each key the stored write.
 function KeyShelves({ node, keys, mark }: { node: NodeState; keys: number[]; mark: (id: number) => string }) {
   return (
     <>
@@ -139,7 +139,8 @@ function Client({ name, props }: { name: string; props: Props }) {
   );
 }
 
-// What stands on a message, and whether it concerns the write that is followed.
+// Returns the label of a message. `it` is true if the message is about the
+// highlighted write.
 function labelOf(m: Message, film: Film, nodes: Map<string, NodeState>, picked: number) {
   const log = nodes.get(m.from)?.log ?? [];
   const op = film.byId.get(m.first);
@@ -165,7 +166,8 @@ function labelOf(m: Message, film: Film, nodes: Map<string, NodeState>, picked: 
   }
 }
 
-// How long a message on a cut link and its cross are seen, in trips of a message.
+// How long a message on a cut link is shown, and then the cross that marks its
+// loss. Both are multiples of the median latency of a message.
 const kLostNear = 0.6;
 const kCrossStays = 0.5;
 
@@ -176,8 +178,8 @@ function MessageSign({ m, nodes, props }: { m: Message; nodes: Map<string, NodeS
   const label = labelOf(m, film, nodes, picked);
   if (!a || !b || !label) return null;
   const [p, q] = ends(a, b);
-  // What is cut never leaves the sender's half of the link; what finds nobody
-  // gets to the door.
+  // A message that is lost at once (a cut link) stops in the sender's half of
+  // the link. A message that is lost later travels all the way.
   const far = m.end - m.at > 0.2 * film.trip;
   const dies = m.lost ? (far ? m.end : m.at + kLostNear * film.trip) : Infinity;
   const reach = far ? 1 : 0.42;

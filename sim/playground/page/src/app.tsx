@@ -26,7 +26,7 @@ const kFirstLab = 4;     // the first one with a cluster
 const kMoments = Array.from({ length: 17 }, (_, i) => 600 + 100 * i);
 const kSlow = 100;  // ms without an answer after which the old picture is dimmed
 
-// The parts of the address behind the design: "t1500", "lab2".
+// Parses the URL fragment: the design, the time ("t1500") and the lab ("lab2").
 function readAddress() {
   const words = location.hash.slice(1).split(',');
   const number = (name: string) => {
@@ -46,7 +46,7 @@ const moved = (faults: Fault[], fault: Fault, at: number) =>
   faults.map((f) => (f === fault || sameCut(f, fault)
     || (f.kind === fault.kind && f.node === fault.node && f.at === fault.at && !f.other) ? { ...f, at } : f));
 
-// What the reader probably does first. It runs before she does it.
+// The fault that the user probably adds first. It is simulated in advance.
 const kLikely: Fault = { kind: 'power', node: 'n1', at: 1500, for: kFaults.power.for };
 
 // All films that the page shows for a design: this run first, then the other
@@ -80,8 +80,8 @@ function useFilms(runs: Runs, design: Design) {
   return { ...(known ? { film: known, of: design } : shown), slow, rivals, others };
 }
 
-// A function that stays the same, and does what the last one would. So what gets
-// it need not be drawn again.
+// Returns a function whose identity never changes and that calls the latest
+// `act`. So a component that receives it need not be rendered again.
 function useAction<Words extends unknown[]>(act: (...words: Words) => void) {
   const latest = useRef(act);
   latest.current = act;
@@ -117,7 +117,7 @@ export function App({ runs }: { runs: Runs }) {
   const [wanted, setWanted] = useState(0);  // the write that the reader chose
   const [help, setHelp] = useState(false);
   const [choosing, setChoosing] = useState(false);  // a file
-  const [file, setFile] = useState<FileRun>();      // takes the place of the cluster
+  const [file, setFile] = useState<FileRun>();      // shown instead of the cluster
   const tried = useRef(new Set<number>());
   const { film, of, problem, slow, rivals, others } = useFilms(runs, design);
   const stops = useMemo(() => (film ? steps(film) : []), [film]);
@@ -137,7 +137,7 @@ export function App({ runs }: { runs: Runs }) {
   });
   const add = (kind: string, node: string, other?: string) => {
     const here = Math.round(player.time / 20) * 20;
-    // Who has just broken a node, and then cuts a link, wants to see both together.
+    // If a node fault begins now, cut the link earlier, so that both overlap.
     const broken = design.faults.find((f) => f.kind !== 'link' && f.at === here);
     const at = kind === 'move' ? Math.min(1000, Math.max(800, here))
       : kind !== 'link' ? (here < 800 ? 1500 : here)
@@ -162,7 +162,7 @@ export function App({ runs }: { runs: Runs }) {
     store: () => { if (design.groups === 1) change({ store: design.store === 'disk' ? 'memory' : 'disk' }); },
   });
 
-  // Tasks are done in whatever way the reader does them, once.
+  // Records the tasks that are done. A task keeps its first result.
   const tick = (result: (task: Task) => string | undefined) => setProgress((all) => {
     const mine = all[lab];
     const results = kLabs[lab].tasks.map((task, i) => mine.results[i] ?? result(task));

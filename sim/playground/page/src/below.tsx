@@ -1,4 +1,5 @@
-// Under the picture: the same faults under other rules, and the run as a file.
+// The sections below the picture: the results of other rules with the same
+// faults, and the scenario file of the run.
 import { memo } from 'preact/compat';
 import { useState } from 'preact/hooks';
 import { type Design, kReads, kRules, kStores, leaderless, ruleWords, rulesOf, scenarioLines, storesOf } from './design.ts';
@@ -9,7 +10,8 @@ import { short } from '@film/words.ts';
 
 interface Rival { design: Design; film?: Film }
 
-// All rules with these faults, and this rule with the other kind of storage.
+// Returns the designs to compare with: each rule, and the current rule with
+// another storage, with session reads, or without the planted bug.
 export function rivalsOf(design: Design): Design[] {
   if (design.nodes === 1) return storesOf(design).map((store) => ({ ...design, store }));
   const others = rulesOf(design).map((rule) => ({ ...design, rule }));

@@ -50,7 +50,7 @@ export function Break({ name, narrow, design, film, add, remove }: Breaking & { 
   );
 }
 
-// Beside the line, so that it hides no message.
+// The button is next to the link, so that it hides no message.
 function LinkButton({ index, other, design, places, add, remove }: Breaking & { index: number; other: string }) {
   const [p, q] = ends(places.boxes.get('n1')!, places.boxes.get(other)!);
   const away = places.phone ? [index === 0 ? -54 : 54, -4] : [-6, index === 0 ? -30 : 30];

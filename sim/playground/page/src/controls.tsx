@@ -1,4 +1,4 @@
-// The rules as a sentence, and the buttons that move time.
+// The form that chooses the design, the playback controls and the help dialog.
 import { memo } from 'preact/compat';
 import { type Design, kBugs, kEngines, kReads, kRules, kStores, leaderless, rulesOf, storesOf } from './design.ts';
 import type { Film } from '@film/film.ts';

@@ -1,5 +1,5 @@
-// Any scenario file: it runs here, and its decisive moments can be played and
-// broken like the cluster of the page.
+// Runs any scenario file. The user can play back its important moments and add
+// faults, as with the built-in cluster of the page.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Copy } from './below.tsx';
 import { faultOf, wordOf } from './design.ts';
@@ -9,10 +9,10 @@ import type { Runs } from './runs.ts';
 
 export interface FileRun {
   name: string;
-  settings: string[];  // KEY=VALUE, as behind --set
-  text?: string;       // of a file that is not one of the repository
-  seed?: string;       // otherwise that of the file
-  faults?: Fault[];    // of the reader, beside those of the file
+  settings: string[];  // KEY=VALUE, as for --set
+  text?: string;       // only set if the file is not in the repository
+  seed?: string;       // default: the seed in the file
+  faults?: Fault[];    // added by the user to those in the file
   report?: boolean;    // the report is open
 }
 
@@ -37,7 +37,8 @@ function judgedOf({ violations, checks }: Verdict): Judged {
   };
 }
 
-// Files of the repository are in the address by name, others as a whole.
+// The URL holds only the name of a file from the repository, but the compressed
+// text of any other file.
 const base64 = (bytes: Uint8Array) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 async function through(bytes: BlobPart, stream: GenericTransformStream) {
   return new Uint8Array(await new Response(new Blob([bytes]).stream().pipeThrough(stream)).arrayBuffer());
@@ -76,7 +77,7 @@ async function textOf({ name, text }: FileRun): Promise<string> {
   return known;
 }
 
-// What the program in this page cannot run.
+// Returns why the simulator in this page cannot run the file; '' if it can.
 function refusal(text: string, { name, settings }: FileRun): string {
   const engines = [...text.matchAll(/^[^#\n]*\bengine\s*=\s*"(\w+)"/gm)].map(([, engine]) => engine);
   const asked = settings.findLast((setting) => setting.startsWith('storage.engine='));
@@ -132,7 +133,7 @@ async function run(runs: Runs, file: FileRun): Promise<{ result: Result; judged:
   };
 }
 
-// The choices of the design with which the same faults do no harm.
+// Lists the settings with which the same faults do no harm.
 function Remedies({ live, choose }: { live: Shown; choose: (settings: string[]) => void }) {
   if (live.remedies.length === 0) return null;
   return (

@@ -1,5 +1,5 @@
-// The files of a single node: how long they are, and how much of them a power
-// failure cannot take.
+// Shows the files of a single node: their sizes, and how many of their bytes
+// would survive a power loss.
 import { Film } from '@film/film.ts';
 import { seconds } from '@film/words.ts';
 
@@ -31,7 +31,8 @@ const kAbout: [RegExp, string][] = [
 const about = (path: string) => kAbout.find(([name]) => name.test(path))![1];
 const size = (bytes: number) => (bytes < 512 ? `${bytes} B` : `${(bytes / 1024).toFixed(1)} KB`);
 
-// The share of the file that is on disk. What is missing is always seen.
+// The percentage of the file that is on disk. At most 92 if any byte is not, so
+// that the gap is visible.
 const shareOf = ({ safe, bytes }: FileSize) => (safe >= bytes ? 100 : Math.min(92, (100 * safe) / bytes));
 
 export function Files({ film, time, place }: { film: FilmWithFiles; time: number; place?: { left: number; width: number } }) {

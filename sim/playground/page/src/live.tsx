@@ -1,5 +1,5 @@
-// The picture of a scenario file: what its report page can play, with the buttons
-// that break nodes and links.
+// Plays back the run of a scenario file, from the data of its report page, and
+// adds the buttons that break nodes and links.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { Film } from '@film/film.ts';
@@ -28,7 +28,7 @@ export interface Shown {
   remedies: Remedy[];
 }
 
-// Faults of the reader, beside those of the file.
+// The prefix of the ids of faults that the user has added.
 const kMine = 'added-';
 export const settingOf = (fault: Fault, i: number) =>
   `faults.timeline.${kMine}${i + 1}={ at = "${fault.at}ms", ${kFaults[fault.kind].toml(fault)}${fault.for > 0 ? `, for = "${fault.for}ms"` : ''} }`;
@@ -78,7 +78,7 @@ export function Live({ shown, faults, change, children }: {
   const seek = (to: number) => { player.stop(); player.seek(to); };
   const last = useRef(faults);
   useEffect(() => {
-    // After a change of a fault, the moment of this fault; else the decisive one.
+    // Go to the fault that has changed, or else to the first important moment.
     const changed = faults.find((fault) => !last.current.includes(fault));
     last.current = faults;
     seek(changed && changed.at >= film.from && changed.at < film.load ? changed.at + 1 : first);

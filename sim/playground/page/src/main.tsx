@@ -4,10 +4,10 @@ import { Engine } from './engine.ts';
 import { Runs } from './runs.ts';
 import './page.css';
 
-// The first picture was run when the page was built. So it is there before the
-// simulator.
+// The first run (first.json) was simulated at build time. So the page can show
+// it before the simulator has loaded.
 const simulator = fetch('simulator.bin');
-simulator.catch(() => {});  // Engine tells it
+simulator.catch(() => {});  // Engine reports the error
 const first = await fetch('first.json').then((file) => file.json()).catch(() => undefined);
 const runs = new Runs(new Engine(simulator));
 if (first) runs.remember(first.scenario, first.film);

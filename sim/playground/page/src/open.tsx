@@ -1,5 +1,5 @@
-// Chooses a scenario: one of the repository by topic or by name, or a file of this
-// machine.
+// The dialog that opens a scenario: from the repository, by topic or by name,
+// or from a local file.
 import { useEffect, useState } from 'preact/hooks';
 import { type FileRun, titleOf } from './file.tsx';
 

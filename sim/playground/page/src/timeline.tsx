@@ -7,7 +7,7 @@ import { type Runs, useNews } from './runs.ts';
 import { type Copy, type Film, type Operation, Role, copiesOf } from '@film/film.ts';
 import { count, seconds, short } from '@film/words.ts';
 
-// What if a fault came at another moment?
+// Variants of the design in which `fault` happens at other times.
 export interface Others { runs: Runs; fault: Fault; designs: { at: number; design: Design }[] }
 
 interface Props {
@@ -34,7 +34,8 @@ export function scale(width: number, { from, load }: { from: number; load: numbe
   };
 }
 
-// `lost` is undefined until it ran.
+// Draws a bar for each time at which the fault could happen, with the number of
+// lost writes. `lost` is undefined until that variant has been simulated.
 function Moments({ others: { runs, fault: chosen, designs }, width, move, x, y }: {
   others: Others; width: number; move: Props['move']; x: (t: number) => number; y: number;
 }) {
@@ -82,7 +83,7 @@ function FaultBar({ fault, props, x, time, y }: {
   const text = props.width < 700 ? kFaults[fault.kind].short : `${who} ${kFaults[fault.kind].short}`;
   const inside = width > text.length * 6.4 + 14 || left > props.width - 160;
   const { from, load } = props.film;
-  const step = Math.max(1, Math.round((load - from) / 170));  // that an arrow key moves a fault, in ms
+  const step = Math.max(1, Math.round((load - from) / 170));  // ms; an arrow key moves 5 steps
   const moveTo = (at: number) => props.move(fault, Math.round(Math.min(load - 5 * step, Math.max(from, at)) / step) * step);
   return (
     <g>
@@ -130,7 +131,7 @@ function Call({ op, props, x, y }: { op: Operation; props: Props; x: (t: number)
   );
 }
 
-// What the file says happens. It cannot be moved here.
+// A fault from the scenario file. The user cannot move it.
 function FixedFault({ fault, width, x, y }: {
   fault: NonNullable<Props['fixed']>[number]; width: number; x: (t: number) => number; y: number;
 }) {

@@ -1,10 +1,11 @@
 // Runs a WebAssembly program that needs only arguments, standard streams and a
-// clock. JavaScript, because Node runs it in tests as it is.
+// clock. This file is JavaScript, so that tests can run it in Node directly.
 // https://github.com/WebAssembly/WASI/blob/main/legacy/preview1/docs.md
 
 const kNotSupported = 52;
 
-// The memory of the program. It moves when it grows, so views are made anew.
+// The memory of the program. Its buffer is replaced when it grows, so every
+// access creates a new view.
 class Memory {
   /** @param {() => WebAssembly.Memory} memory */
   constructor(memory) { this.memory = memory; }
@@ -113,11 +114,12 @@ function systemCalls(memory, now) {
   };
 }
 
-// A crashed node leaves its memory behind. Beyond this size starting anew is
-// better.
+// A simulated node that crashes leaks its memory. So an instance whose memory
+// has grown beyond this size is replaced.
 const kKeptBytes = 96 * 2 ** 20;
 
-// Starting an instance takes as long as a short run, so it serves many.
+// Reuses one instance for many runs, because starting an instance takes as long
+// as a short run.
 export class Simulator {
   /** @param {WebAssembly.Module} program */
   constructor(program) {
@@ -148,7 +150,7 @@ export class Simulator {
   run(words, input) {
     this.streams = new Streams(words, input);
     const exports = this.exports ?? this.start();
-    this.exports = undefined;  // one that has stopped in the middle is useless
+    this.exports = undefined;  // never reuse an instance that has thrown
     const code = /** @type {() => number} */ (exports.answer)();
     const { buffer } = /** @type {WebAssembly.Memory} */ (exports.memory);
     if (buffer.byteLength <= kKeptBytes) this.exports = exports;
