@@ -96,15 +96,14 @@ class AtMostOnceChecker {
     if (!history_.final_state().at_rest) return;
     for (const FinalReplica& replica : history_.final_state().replicas) {
       if (!replica.reachable || !replica.authoritative) continue;
-      for (const FinalEntry& entry : replica.entries) {
-        if (entry.key != key) continue;
-        const OpIndex made = index_.WriterOf(key, entry.tag);
-        if (made == kNoOp || made == blamed) continue;
-        if (history_.op(made).attempts < 2) continue;
-        if (!OlderVersion(history_, made, newest)) continue;
-        result_.Add(Explain(made, newest, seen_by, kNoOp));
-        return;
-      }
+      const FinalEntry* entry = replica.Find(key);
+      if (entry == nullptr) continue;
+      const OpIndex made = index_.WriterOf(key, entry->tag);
+      if (made == kNoOp || made == blamed) continue;
+      if (history_.op(made).attempts < 2) continue;
+      if (!OlderVersion(history_, made, newest)) continue;
+      result_.Add(Explain(made, newest, seen_by, kNoOp));
+      return;
     }
   }
 

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <numeric>
 #include <string>
-#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -155,16 +153,10 @@ std::vector<std::vector<OpIndex>> Partition(const ForeignHistory& history) {
   for (OpIndex i = 0; i < history.ops.size(); ++i) {
     parts[one ? 0 : history.ops[i].key].push_back(i);
   }
-  std::vector<std::size_t> order(keys);
-  std::iota(order.begin(), order.end(), std::size_t{0});
-  absl::c_sort(order, [&](std::size_t a, std::size_t b) {
-    return std::tuple(parts[b].size(), a) < std::tuple(parts[a].size(), b);
-  });
-  std::vector<std::vector<OpIndex>> sorted;
-  for (const std::size_t i : order) {
-    if (!parts[i].empty()) sorted.push_back(std::move(parts[i]));
-  }
-  return sorted;
+  std::erase_if(parts, [](const auto& part) { return part.empty(); });
+  absl::c_stable_sort(
+      parts, [](const auto& a, const auto& b) { return a.size() > b.size(); });
+  return parts;
 }
 
 // Explains a violation that Search() found.
@@ -445,8 +437,8 @@ CheckResult CheckForeign(const ForeignHistory& history,
 
 namespace {
 
-// Returns notes that say which operations were not checked, and why.
-std::vector<std::string> LeftOutOf(const ForeignHistory& history) {
+// Adds a note that says which operations were not checked, and why.
+void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
   const LeftOut& left = history.left_out;
   std::vector<std::string> parts;
   const auto add = [&parts](std::size_t count, Slice what) {
@@ -457,12 +449,9 @@ std::vector<std::string> LeftOutOf(const ForeignHistory& history) {
   add(left.nil_reads,
       "reads of nil, which may stand for anything (--nil-reads absent judges "
       "them)");
-  std::vector<std::string> notes;
-  if (!parts.empty()) {
-    notes.push_back(absl::StrCat("not judged, because they prove nothing: ",
-                                 absl::StrJoin(parts, ", ")));
-  }
-  return notes;
+  if (parts.empty()) return;
+  result->notes.push_back(absl::StrCat(
+      "not judged, because they prove nothing: ", absl::StrJoin(parts, ", ")));
 }
 
 // The check uses the order of the lines. Adds a note if :time says that an
@@ -518,9 +507,7 @@ CheckResult JudgeForeign(const ForeignHistory& history,
   CheckResult result = CheckForeign(history, budget);
   HintAtInitialValue(history, &result);
   HintAtTimes(history, &result);
-  for (std::string& note : LeftOutOf(history)) {
-    result.notes.push_back(std::move(note));
-  }
+  NoteLeftOut(history, &result);
   return result;
 }
 

@@ -37,8 +37,7 @@ class ConvergenceChecker {
       if (replica.reachable) compared_.push_back(&replica);
     }
     if (!final_.recorded || compared_.empty()) {
-      result_.status = CheckStatus::kNotApplicable;
-      result_.summary = "the final states were not recorded";
+      SetUntested("the final states were not recorded", &result_);
       return std::move(result_);
     }
     std::set<KeyId> keys;

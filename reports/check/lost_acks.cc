@@ -50,8 +50,7 @@ class LostAckChecker {
       result_.summary = absl::StrCat(result_.violations, " of ", acked_count_,
                                      " acknowledged writes");
     } else if (acked_count_ == 0) {
-      result_.status = CheckStatus::kNotApplicable;
-      result_.summary = "nothing was acknowledged";
+      SetUntested("nothing was acknowledged", &result_);
     } else if (!tested_) {
       SetUntested("nothing was read after an acknowledged write", &result_);
     }

@@ -20,9 +20,8 @@ namespace wringer::reports {
 
 // The final state is used only if the replicas had stopped changing, or if
 // `may_stay_apart` is set. With `weak_quorums`, quorum reads prove no loss.
-CheckResult CheckLostAcks(const HistoryIndex& index,
-                          bool may_stay_apart = false,
-                          bool weak_quorums = false);
+CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
+                          bool weak_quorums);
 
 }  // namespace wringer::reports
 

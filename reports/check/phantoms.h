@@ -12,7 +12,7 @@
 namespace wringer::reports {
 
 CheckResult CheckPhantoms(const HistoryIndex& index,
-                          bool effects_may_be_undone = false);
+                          bool effects_may_be_undone);
 
 }  // namespace wringer::reports
 

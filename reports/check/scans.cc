@@ -416,11 +416,9 @@ class ScanChecker {
       return;
     }
     const auto pair = Contradiction(fits);
-    const Fit* bad = pair ? pair->second : WorstOf(fits, part.at);
-    Finding finding{.kind = "torn-scan"};
-    if (stale) finding.kind = "stale-scan";
-    if (bad != nullptr) finding.key = bad->key;
-    if (bad != nullptr) AddOps(scan, bad->key, &finding);
+    const KeyId bad = pair ? pair->second->key : WorstOf(fits, part.at);
+    Finding finding{.kind = stale ? "stale-scan" : "torn-scan", .key = bad};
+    AddOps(scan, bad, &finding);
     if (pair) AddOps(scan, pair->first->key, &finding);
     Complete(history_, &finding);
     finding.at_ns = scan.return_ns;
@@ -433,8 +431,8 @@ class ScanChecker {
                   SeenText(scan, pair->second->key),
                   ", which was replaced after entry ",
                   pair->second->spans[0].to, ".");
-    } else if (bad != nullptr) {
-      finding.Say("It has ", SeenText(scan, bad->key),
+    } else {
+      finding.Say("It has ", SeenText(scan, bad),
                   ", which is not from the same time as the other keys.");
     }
     finding.Say(
@@ -444,11 +442,10 @@ class ScanChecker {
   }
 
   // Returns a key whose scanned version does not match entry `at`.
-  static const Fit* WorstOf(const std::vector<Fit>& fits, std::uint64_t at) {
-    for (const Fit& fit : fits) {
-      if (!FitsAt({fit}, at)) return &fit;
-    }
-    return nullptr;
+  // REQUIRES: !FitsAt(fits, at).
+  static KeyId WorstOf(const std::vector<Fit>& fits, std::uint64_t at) {
+    const auto wrong = [at](const Fit& fit) { return !FitsAt({fit}, at); };
+    return absl::c_find_if(fits, wrong)->key;
   }
 
   // Adds a finding about the answer as a whole.

@@ -48,11 +48,11 @@ class Writes {
     const auto over = [&](OpIndex write) {
       return write != kNoOp && history_.op(write).return_seq < call_seq;
     };
-    ReadAge age{.could_be_stale = over(FirstReturn(0))};
+    ReadAge age{.could_be_stale = over(first_return_[0])};
     const std::size_t first =
         writer == kNoOp ? 0 : FirstAfter(history_.op(writer).return_seq);
-    if (!over(FirstReturn(first))) return age;
-    age.missed = FirstReturn(first);
+    if (!over(first_return_[first])) return age;
+    age.missed = first_return_[first];
     age.ns = call_ns - history_.op(age.missed).return_ns;
     age.versions = CountReturned(first, call_seq);
     return age;
@@ -81,10 +81,6 @@ class Writes {
     return static_cast<std::size_t>(at - by_call_.begin());
   }
 
-  // Returns the write that returned first among those from index `first` on, or
-  // kNoOp.
-  OpIndex FirstReturn(std::size_t first) const { return first_return_[first]; }
-
   // How many writes from index `first` on returned before `call`. Linear in
   // the writes called before `call`, and only needed for stale reads.
   std::uint32_t CountReturned(std::size_t first, std::uint64_t call) const {
@@ -100,6 +96,7 @@ class Writes {
   const History& history_;
   std::vector<OpIndex> possible_;  // all writes that may have taken effect
   std::vector<OpIndex> by_call_;
+  // [i]: the write that returned first among by_call_[i..]; kNoOp if none.
   std::vector<OpIndex> first_return_;
 };
 

@@ -23,7 +23,6 @@ bool ClaimedOrder(const History& history, OpSpan ops,
   order->reserve(ops.size());
   for (const OpIndex i : ops) {
     const Operation& op = history.op(i);
-    if (op.outcome == Outcome::kFail) continue;
     if (!op.Writes() && !op.Observes()) continue;
     if (op.witness.present()) {
       order->push_back({op.witness.index, op.witness.sub, i});

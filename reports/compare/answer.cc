@@ -390,14 +390,10 @@ std::vector<std::string> RiskierCells(const Comparison& comparison) {
     if (absl::c_linear_search(safest, i)) continue;
     const ComparedCell& cell = comparison.cells[i];
     std::vector<std::string> gains;
-    for (const Measure measure : comparison.best) {
-      // Compare with the safest design that is the best one in this measure.
-      const std::vector<Choice> choices = Choose(comparison);
-      const auto best = absl::c_find_if(choices, [&](const Choice& choice) {
-        return choice.measure == measure;
-      });
-      if (best == choices.end()) continue;
-      const ComparedCell& safe = comparison.cells[best->cell];
+    // For each measure, compare with the best of the safest designs.
+    for (const Choice& best : Choose(comparison)) {
+      const Measure measure = best.measure;
+      const ComparedCell& safe = comparison.cells[best.cell];
       const Difference d = DifferenceOf(cell, safe, measure);
       const MeasureInfo& info = Info(measure);
       if (!d.clear() || (d.median > 0) != info.more_is_better) continue;

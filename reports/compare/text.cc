@@ -57,7 +57,7 @@ class TextPage {
     AddSection("In a year", c_.years);
     AddSection("What was tested", c_.tested);
     AddSection("Is it fair?", FairnessOf(c_));
-    AddData();
+    Line("\n  Every run as data: add --format json, csv or md");
     return std::move(out_);
   }
 
@@ -245,10 +245,6 @@ class TextPage {
     for (const std::string& paragraph : paragraphs) {
       absl::StrAppend(&out_, Wrapped(paragraph, 2, width_));
     }
-  }
-
-  void AddData() {
-    Line("\n  Every run as data: add --format json, csv or md");
   }
 
   const Comparison& c_;

@@ -56,6 +56,10 @@ struct Edn {
   const Edn* Find(Slice name) const;
 };
 
+inline bool IsPair(const Edn* value) {
+  return value != nullptr && value->IsSequence() && value->items.size() == 2;
+}
+
 enum class EdnDialect : std::uint8_t { kEdn, kJson };
 
 // Reads a file event by event, and holds one event at a time. Events are

@@ -54,10 +54,6 @@ enum class KeyPlace : std::uint8_t {
   kTuple,   // :value [key value], as jepsen.independent writes it
 };
 
-bool IsPair(const Edn* value) {
-  return value != nullptr && value->IsSequence() && value->items.size() == 2;
-}
-
 // Detects the KeyPlace from the first calls. A pair as :value is ambiguous,
 // because a register may hold pairs too. The pair must be [key value] if the
 // operation needs no argument (such as a read), or if a cas has the form

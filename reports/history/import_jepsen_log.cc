@@ -124,8 +124,7 @@ class LogImporter {
     if (!forms.ok() || forms->size() != 1) return false;
     const Edn& value = (*forms)[0];
     if (op->kind != ForeignKind::kCas) return Value(value, &op->value);
-    return value.IsSequence() && value.items.size() == 2 &&
-           Value(value.items[0], &op->expected) &&
+    return IsPair(&value) && Value(value.items[0], &op->expected) &&
            Value(value.items[1], &op->value);
   }
 

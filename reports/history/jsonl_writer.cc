@@ -44,7 +44,6 @@ class LineWriter {
     json_.End();
     text_.push_back('\n');
     ++lines_;
-    json_ = JsonWriter(&text_);
   }
 
   // Keys are arbitrary bytes. A key that is not valid UTF-8 is written as hex.

@@ -209,9 +209,8 @@ void WriteFaults(const RunReport& r, JsonWriter* json) {
   for (const ReportFault& fault : r.faults) {
     json->Object().Field("id", fault.id).Field("kind", fault.kind);
     json->Field("target", fault.target);
-    json->Field("title", fault.title).Key("nodes").Array();
-    for (const std::int32_t node : fault.nodes) json->Int(node);
-    json->End().Field("fired", fault.fired());
+    json->Field("title", fault.title).List("nodes", fault.nodes);
+    json->Field("fired", fault.fired());
     json->Field("from", Micros(fault.from_ns));
     json->Field("to", Micros(fault.to_ns));
     json->Field("effective", fault.effective());

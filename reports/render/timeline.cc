@@ -22,7 +22,6 @@ class Lane {
  public:
   explicit Lane(std::size_t columns) : cells_(columns, " ") {}
 
-  std::size_t size() const { return cells_.size(); }
   bool Free(std::size_t at, std::size_t columns) const {
     for (std::size_t i = at; i < at + columns && i < cells_.size(); ++i) {
       if (cells_[i] != " ") return false;

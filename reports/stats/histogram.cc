@@ -23,15 +23,14 @@ std::uint64_t Histogram::LowOf(std::size_t index) {
   return (index % kLinear + kLinear) << shift;
 }
 
-void Histogram::Add(std::int64_t value, std::uint64_t times) {
-  if (times == 0) return;
+void Histogram::Add(std::int64_t value) {
   value = std::max<std::int64_t>(value, 0);
   const std::size_t index = IndexOf(static_cast<std::uint64_t>(value));
   if (index >= counts_.size()) counts_.resize(index + 1);
-  counts_[index] += times;
+  ++counts_[index];
   min_ = count_ == 0 ? value : std::min(min_, value);
   max_ = std::max(max_, value);
-  count_ += times;
+  ++count_;
 }
 
 std::int64_t Histogram::Quantile(std::uint32_t per_million) const {

@@ -14,7 +14,7 @@ namespace wringer::reports {
 class Histogram {
  public:
   // Negative values count as 0.
-  void Add(std::int64_t value, std::uint64_t times = 1);
+  void Add(std::int64_t value);
 
   std::uint64_t count() const { return count_; }
   std::int64_t min() const { return count_ == 0 ? 0 : min_; }

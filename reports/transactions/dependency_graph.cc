@@ -190,8 +190,6 @@ bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
       if (edge.to == start.from) {
         // In the cycle, this last edge is adjacent to the first edge.
         if (apart && is_rw && start.kind == EdgeKind::kRw) continue;
-        steps->clear();
-        came_by_[begin] = first;
         Collect(i, state, steps);
         return true;
       }

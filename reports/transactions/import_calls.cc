@@ -12,10 +12,6 @@ bool TakesArgument(Slice f) {
   return f != "read" && f != "dequeue" && f != "drain";
 }
 
-bool IsPair(const Edn* value) {
-  return value != nullptr && value->IsSequence() && value->items.size() == 2;
-}
-
 // True if the file writes each :value as [key value]. An argument may be a pair
 // itself, so this looks at the first call that takes no argument: its :value
 // must be [key nil].

@@ -99,15 +99,7 @@ class TransactionChecker {
   }
 
  private:
-  struct KeyTag {
-    KeyId key = 0;
-    Tag tag = 0;
-    bool operator==(const KeyTag&) const = default;
-    template <typename H>
-    friend H AbslHashValue(H h, const KeyTag& one) {
-      return H::combine(std::move(h), one.key, one.tag);
-    }
-  };
+  using KeyTag = std::pair<KeyId, Tag>;
 
   void FindWriters() {
     writers_.reserve(txns_.size());
@@ -221,7 +213,7 @@ class TransactionChecker {
   }
 
   void Link(DependencyGraph* graph, KeyId key, Tag replaced, std::uint32_t by) {
-    const auto [next, is_first] = next_.try_emplace({key, replaced}, by);
+    const auto [next, is_first] = next_.try_emplace(KeyTag{key, replaced}, by);
     const std::uint32_t writer = WriterOf(key, replaced);
     if (writer != kNoTxn) {
       graph->Add(writer, by, EdgeKind::kWw, key);

@@ -52,9 +52,7 @@ void WriteOperations(const reports::History& history, JsonWriter* json) {
 }
 
 void WriteScene(const reports::Scene& scene, JsonWriter* json) {
-  json->Key("parties").Array();
-  for (const std::string& party : scene.parties) json->String(party);
-  json->End().Key("messages").Array();
+  json->List("parties", scene.parties).Key("messages").Array();
   for (const reports::SceneMessage& m : scene.messages) {
     json->Array().Int(Micros(m.sent_ns));
     json->Int(DurationOf(m.sent_ns, m.end_ns, reports::kNoEnd));
@@ -116,9 +114,7 @@ void WriteVerdict(const cli::PrintedRun& run, JsonWriter* json) {
   const reports::History& history = run.result.history;
   json->Field("digest", reports::DigestText(run.result.digest));
   json->Field("passed", run.verdict.passed()).Field("command", run.replay);
-  json->Key("lost").Array();
-  for (const Tag op : LostWrites(run)) json->Uint(op);
-  json->End().Key("wrong").Array();
+  json->List("lost", LostWrites(run)).Key("wrong").Array();
   for (const reports::CheckResult& check : run.verdict.checks) {
     for (const reports::Finding& finding : check.findings) {
       if (finding.witness_op == reports::kNoOp ||

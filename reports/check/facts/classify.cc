@@ -25,12 +25,8 @@ OpIndex SeenLater(const HistoryIndex& index, OpIndex reader, Tag tag) {
 const FinalReplica* HeldAtTheEnd(const History& history, KeyId key, Tag tag) {
   for (const FinalReplica& replica : history.final_state().replicas) {
     if (!replica.reachable || !replica.authoritative) continue;
-    const auto at = absl::c_lower_bound(
-        replica.entries, key,
-        [](const FinalEntry& e, KeyId k) { return e.key < k; });
-    if (at != replica.entries.end() && at->key == key && at->tag == tag) {
-      return &replica;
-    }
+    const FinalEntry* entry = replica.Find(key);
+    if (entry != nullptr && entry->tag == tag) return &replica;
   }
   return nullptr;
 }
@@ -62,8 +58,7 @@ bool SplitBrain(const History& history, const Operation& reader,
   if (reader.node == 0 || reader.node == victim.node) return false;
   // Either the old leader answered the read, or it accepted the write.
   for (const std::int64_t ns :
-       {reader.call_ns, victim.call_ns,
-        victim.return_ns == kNeverNs ? victim.call_ns : victim.return_ns}) {
+       {reader.call_ns, victim.call_ns, EndNs(victim)}) {
     *leaders = TwoLeaders(history, ns);
     if (!leaders->empty()) return true;
   }

@@ -28,7 +28,7 @@ class BreadthFirst {
       : space_(model, timeline, budget) {}
 
   SearchResult Run(const std::vector<StateId>& initial) {
-    SearchResult result{.engine = "breadth-first"};
+    SearchResult result;
     for (const StateId state : initial) {
       frontier_.push_back(Config{.state = state});
     }
@@ -119,8 +119,7 @@ class BreadthFirst {
     for (const Config& config : frontier_) states.push_back(config.state);
     std::sort(states.begin(), states.end());
     states.erase(std::unique(states.begin(), states.end()), states.end());
-    result->states_complete = states.size() <= SearchResult::kStatesMost;
-    if (!result->states_complete) states.resize(SearchResult::kStatesMost);
+    states.resize(std::min(states.size(), SearchResult::kStatesMost));
   }
 
   SearchSpace<kWords> space_;

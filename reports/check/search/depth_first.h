@@ -32,12 +32,10 @@ class DepthFirst {
       : space_(model, timeline, budget, foresight) {}
 
   SearchResult Run(const std::vector<StateId>& initial) {
-    SearchResult result{.engine = "depth-first"};
-    result.verdict = SearchVerdict::kIllegal;
+    SearchResult result{.verdict = SearchVerdict::kIllegal};
     for (const StateId state : initial) {
       space_.cursor.MoveTo(0);
-      Config start{.state = state};
-      const SearchVerdict verdict = From(start, 0);
+      const SearchVerdict verdict = From(Config{.state = state});
       if (verdict == SearchVerdict::kIllegal) continue;
       result.verdict = verdict;
       break;
@@ -73,8 +71,8 @@ class DepthFirst {
     }
   };
 
-  SearchVerdict From(const Config& start, std::uint32_t from) {
-    if (Descend(start, from)) return SearchVerdict::kLegal;
+  SearchVerdict From(const Config& start) {
+    if (Descend(start, 0)) return SearchVerdict::kLegal;
     while (!stack_.empty()) {
       stopped_ = space_.OverBudget(HeldBytes());
       if (stopped_ != nullptr) return SearchVerdict::kUndecided;
@@ -199,13 +197,10 @@ class DepthFirst {
     const Timeline::Event& event = space_.timeline.events()[furthest_];
     result->failed_source = space_.timeline.ops()[event.op].source;
     result->failed_time = event.time;
-    result->states.assign(states_.begin(), states_.end());
-    std::sort(result->states.begin(), result->states.end());
-    result->states_complete =
-        result->states.size() <= SearchResult::kStatesMost;
-    if (!result->states_complete) {
-      result->states.resize(SearchResult::kStatesMost);
-    }
+    auto& states = result->states;
+    states.assign(states_.begin(), states_.end());
+    std::sort(states.begin(), states.end());
+    states.resize(std::min(states.size(), SearchResult::kStatesMost));
     if (stopped_ == nullptr) return;
     result->stopped = absl::StrCat(
         "the budget of ", stopped_, " was used up after ", space_.steps(),

@@ -225,7 +225,6 @@ class StringRefuter {
 void Report(const SearchOp& failed, Refutation refutation,
             SearchResult* result) {
   result->verdict = SearchVerdict::kIllegal;
-  result->engine = "refutation";
   result->refutation = refutation;
   result->failed_source = failed.source;
   result->failed_time = failed.ret;

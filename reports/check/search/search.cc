@@ -14,8 +14,6 @@
 namespace wringer::reports {
 namespace {
 
-constexpr char kForesightName[] = "foresight";
-
 // The order in which kBoth runs the engines, and their shares of the step
 // budget in sixteenths. Depth-first search runs first, because it is faster if
 // a legal order exists. It runs again at the end, from the start and with more
@@ -40,7 +38,7 @@ SearchResult RunOne(SequentialModel* model, const Timeline& timeline,
     SearchResult result =
         DepthFirst<kWords>(model, timeline, budget, &foresight).Run(initial);
     result.states.clear();  // incomplete: foresight skips some states
-    result.engine = kForesightName;
+    result.by_foresight = true;
     return result;
   }
   return DepthFirst<kWords>(model, timeline, budget).Run(initial);
@@ -144,8 +142,8 @@ SearchResult Search(SequentialModel* model, const std::vector<SearchOp>& ops,
     return refuted;
   }
   SearchResult result = Decide(model, ops, initial, budget, engine);
-  const bool early = result.verdict == SearchVerdict::kIllegal &&
-                     result.engine == kForesightName;
+  const bool early =
+      result.verdict == SearchVerdict::kIllegal && result.by_foresight;
   if (engine == SearchEngine::kBoth && early) {
     Localize(model, ops, initial, budget, &result);
   }

@@ -72,7 +72,7 @@ struct SearchResult {
 
   SearchVerdict verdict = SearchVerdict::kLegal;
   std::uint64_t steps = 0;
-  const char* engine = "";  // "depth-first", "breadth-first"
+  bool by_foresight = false;  // kForesight produced this result
   // For kIllegal: the operation (a SearchOp::source) whose return no order can
   // explain. All operations that returned earlier can be ordered. For
   // kUndecided: the furthest return reached.
@@ -82,7 +82,6 @@ struct SearchResult {
   // 16. Empty if kForesight decided. For kLegal by breadth-first search: the
   // possible final states.
   std::vector<StateId> states{};
-  bool states_complete = true;  // false: there were more than 16
   // Set if kIllegal was found without a search; `states` is then empty. `proof`
   // lists the contradicting operations in this order: the failing operation,
   // the write that replaced its state (or that it lacks), and the last write
