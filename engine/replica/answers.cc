@@ -7,7 +7,6 @@ namespace wringer::replica {
 using replication::Reply;
 using replication::ReplyAfterApply;
 using replication::Ticket;
-using session::SessionTable;
 using wire::ClientReply;
 using wire::ClientRequest;
 using wire::Outcome;
@@ -60,6 +59,7 @@ void Answers::Refuse(NodeId from, const ClientRequest& request, Outcome outcome,
 
 void Answers::FailAll() {
   waiters_.Clear();
+  appended_.clear();
   while (tickets_.size() > 0) {
     const Ticket ticket = tickets_.First();
     const bool read = wire::IsRead(tickets_.Find(ticket)->kind);
@@ -67,13 +67,21 @@ void Answers::FailAll() {
   }
 }
 
+void Answers::OnAppended(Ticket ticket, LogIndex index) {
+  // The log has lost these entries.
+  while (!appended_.empty() && appended_.back().first >= index) {
+    appended_.pop_back();
+  }
+  appended_.emplace_back(index, ticket);
+}
+
 void Answers::OnExecuted(LogPosition executed, const session::Result& result,
                          std::vector<Reply>* replies) {
-  if (result.outcome == Outcome::kWrongShard ||
-      result.outcome == Outcome::kLocked) {
-    constexpr std::size_t kMostRefusals = 4096;
-    refusals_[executed.index] = result.outcome;
-    if (refusals_.size() > kMostRefusals) refusals_.erase(refusals_.begin());
+  Ticket unclaimed;
+  while (!appended_.empty() && appended_.front().first <= executed.index) {
+    const auto [index, ticket] = appended_.front();
+    if (index == executed.index) unclaimed = ticket;
+    appended_.pop_front();
   }
   ReplyAfterApply waiter;
   while (waiters_.TakeUpTo(executed.index, &waiter)) {
@@ -94,54 +102,22 @@ void Answers::OnExecuted(LogPosition executed, const session::Result& result,
     replies->push_back({.ticket = waiter.ticket,
                         .reply = ReplyOf(result, waiter.delivered),
                         .promise = waiter.promise});
+    if (waiter.ticket == unclaimed) unclaimed = Ticket{};
+  }
+  if (unclaimed == Ticket{}) return;
+  if (OpenRequest* open = tickets_.Find(unclaimed)) {
+    open->executed = executed;
+    open->stash = ReplyOf(result, {});
   }
 }
 
-ClientReply Answers::ReplyFromSession(const ReplyAfterApply& waiter,
-                                      Term term_at,
-                                      const SessionTable& sessions) {
+ClientReply Answers::TakeKeptReply(const ReplyAfterApply& waiter) {
   ClientReply reply;
-  const OpenRequest* open = tickets_.Find(waiter.ticket);
-  if (open == nullptr) return reply;
-  if (term_at.value() != 0 && term_at != waiter.at.term) {
-    reply.outcome = Outcome::kNotLeader;
-    return reply;
-  }
-  if (wire::IsRead(open->kind)) {
-    reply.outcome = Outcome::kUnavailable;  // sessions do not remember reads
-    return reply;
-  }
-  const SessionTable::Lookup seen = sessions.Find(open->client, open->seq);
-  if (seen.verdict == SessionTable::Verdict::kAnswered) {
-    if (seen.result->position.index <= waiter.at.index) {
-      return ReplyOf(*seen.result, waiter.delivered);
-    }
-    // This entry was refused, and a retry took effect in a later entry. That
-    // entry may not have reached the write level `waiter.delivered` yet, so the
-    // reply must not report success.
-    reply.outcome = Outcome::kUnknown;
-    return reply;
-  }
-  // The term shows that the refused entry is the one of this waiter.
-  const auto refusal = refusals_.find(waiter.at.index);
-  if (refusal != refusals_.end() && term_at == waiter.at.term) {
-    reply.outcome = refusal->second;
-    return reply;
-  }
-  const bool registered =
-      open->kind == wire::OpKind::kRegisterSession &&
-      seen.verdict != SessionTable::Verdict::kUnknownSession;
-  if (registered) {
-    session::Result result;
-    result.position = waiter.at;
-    return ReplyOf(result, waiter.delivered);
-  }
-  // If the session was evicted after this index, the write was executed, so it
-  // must not be reported as refused.
-  const bool refused = seen.verdict == SessionTable::Verdict::kUnknownSession &&
-                       (open->kind == wire::OpKind::kRegisterSession ||
-                        !sessions.EvictedAfter(open->client, waiter.at.index));
-  reply.outcome = refused ? Outcome::kSessionUnknown : Outcome::kUnknown;
+  reply.outcome = Outcome::kUnknown;
+  OpenRequest* open = tickets_.Find(waiter.ticket);
+  if (open == nullptr || open->executed != waiter.at) return reply;
+  reply = std::move(open->stash);
+  if (reply.outcome == Outcome::kOk) reply.write_level = waiter.delivered;
   return reply;
 }
 

@@ -8,8 +8,8 @@
 #ifndef WR_ENGINE_REPLICA_ANSWERS_H_
 #define WR_ENGINE_REPLICA_ANSWERS_H_
 
+#include <deque>
 #include <functional>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,7 +19,7 @@
 #include "engine/replica/contract/introspection.h"
 #include "engine/replica/links/outbox.h"
 #include "engine/replica/tickets.h"
-#include "engine/session/session_table.h"
+#include "engine/session/result.h"
 
 namespace wringer::replica {
 
@@ -54,6 +54,8 @@ class Answers {
   // this replica will never learn their outcome.
   void FailAll();
 
+  // Call when the model has appended the request of `ticket` to its log.
+  void OnAppended(replication::Ticket ticket, LogIndex index);
   void AwaitApply(replication::ReplyAfterApply waiter) {
     waiters_.Add(std::move(waiter));
   }
@@ -66,14 +68,11 @@ class Answers {
   // entry at this index are answered immediately.
   void OnExecuted(LogPosition executed, const session::Result& result,
                   std::vector<replication::Reply>* replies);
-  // Builds the reply for a waiter that was added after its index was executed.
-  // The client has not acknowledged the result, so it is still in the session
-  // table, unless the session was evicted or has too many later results; the
-  // reply is then kUnknown. `term_at` is the term of the log entry at that
-  // index; 0 if the log no longer has it.
-  wire::ClientReply ReplyFromSession(const replication::ReplyAfterApply& waiter,
-                                     Term term_at,
-                                     const session::SessionTable& sessions);
+  // Returns the reply for a waiter that was added after its index was executed,
+  // for example because it waited for more copies. Its ticket has kept the
+  // result, because the session may have dropped it by now. The reply is
+  // kUnknown if this replica has not executed the waiter's entry.
+  wire::ClientReply TakeKeptReply(const replication::ReplyAfterApply& waiter);
   static wire::ClientReply ReplyOf(const ReadAnswer& answer,
                                    const wire::ReadLevel& delivered);
 
@@ -88,9 +87,8 @@ class Answers {
   std::function<void(const wire::ClientReply&)> own_;
   Tickets tickets_;
   ApplyWaiters waiters_;
-  // The last entries that were refused because of a lock or a moved shard.
-  // Sessions do not store these results, but ReplyFromSession needs them.
-  std::map<LogIndex, wire::Outcome> refusals_;
+  // The tickets of the entries that are not executed yet, sorted by index.
+  std::deque<std::pair<LogIndex, replication::Ticket>> appended_;
   std::string body_;
 };
 

@@ -71,9 +71,13 @@ void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload) {
     request.command.time = parts_->env->clock->Wall() / kMillisecond;
     entry = wire::WithTime(payload, *request.command.time);
   }
+  const LogIndex next = parts_->replicator->status().last.index.next();
   Give(replication::Submit{.ticket = ticket,
                            .request = std::move(request),
                            .payload = std::move(entry)});
+  if (parts_->replicator->status().last.index >= next) {
+    answers_.OnAppended(ticket, next);
+  }
 }
 
 void Driver::Refuse(NodeId from, const wire::ClientRequest& request,
@@ -268,12 +272,10 @@ void Driver::AwaitApply(ReplyAfterApply waiter) {
   if (waiter.at.index > parts_->applier->applied().index) {
     return answers_.AwaitApply(std::move(waiter));
   }
-  // The entry is already executed, so its result must come from the session.
-  // Its effects were visible before this acknowledgement.
+  // The entry is already executed, so its effects were visible before this
+  // acknowledgement.
   replication::Reply reply;
-  reply.reply =
-      answers_.ReplyFromSession(waiter, parts_->log->TermAt(waiter.at.index),
-                                parts_->applier->sessions());
+  reply.reply = answers_.TakeKeptReply(waiter);
   reply.ticket = waiter.ticket;
   reply.promise = waiter.promise;
   if (reply.reply.outcome != Outcome::kOk) reply.promise = {};

@@ -29,8 +29,10 @@ struct OpenRequest {
   // the read before the reply is sent.
   wire::ReadLevel delivered;
   bool confirm = false;
-  // The reply of a finished read that waits for the model to confirm it.
+  // The reply of a finished read that waits for the model to confirm it, or of
+  // the entry at `executed`, which waits for its copies.
   wire::ClientReply stash;
+  LogPosition executed;
 };
 
 class Tickets {

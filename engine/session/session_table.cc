@@ -158,12 +158,6 @@ SessionTable::Lookup SessionTable::Find(ClientId client, RequestSeq seq) const {
   return AnswerAt(session->second, std::prev(next));
 }
 
-bool SessionTable::EvictedAfter(ClientId client, LogIndex at) const {
-  const auto session = sessions_.find(client);
-  return session != sessions_.end() && session->second.evicted &&
-         session->second.last_used >= at;
-}
-
 bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
                             storage::WriteBatch* batch) {
   const auto [it, is_new] = sessions_.try_emplace(client);

@@ -81,10 +81,6 @@ class SessionTable {
 
   Lookup Find(ClientId client, RequestSeq seq) const;
 
-  // True if the client's session is evicted, but was last used at index `at` or
-  // later. Then a command at `at` was not refused for lack of a session.
-  bool EvictedAfter(ClientId client, LogIndex at) const;
-
   // Executes a register command at log index `at`. Does nothing if the session
   // is open. Returns false if it was evicted: the client must choose another
   // id. Adds the changed records to `*batch`.

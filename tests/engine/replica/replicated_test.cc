@@ -58,6 +58,30 @@ TEST_F(RaftNodes, AnswerWritesAndReads) {
   EXPECT_EQ(cluster.recorder().states_differ, 0u);
 }
 
+TEST_F(RaftNodes, AWriteThatWaitsForCopiesOutlivesItsResultInTheSession) {
+  TestClusterOptions options = Three();
+  options.adjust = [](ReplicaOptions* node) { node->sessions.max_results = 4; };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  ASSERT_EQ(cluster.Put("k", "v").fate, Fate::kOk);
+  const NodeId follower{Leader(cluster).value() % 3 + 1};
+  cluster.Kill(follower);
+  const OpId op{1000};
+  cluster.client().Submit({.op = op,
+                           .kind = OpKind::kPut,
+                           .key = "waits",
+                           .value = "v",
+                           .expected_tag = {},
+                           .write_level = {wire::WriteLevelKind::kAll, 0},
+                           .read_level = {}});
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(cluster.Put("k", "v").fate, Fate::kOk);
+  EXPECT_FALSE(cluster.done.contains(op));
+  cluster.Boot(follower);
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.done.contains(op); }));
+  EXPECT_EQ(cluster.done.at(op).fate, Fate::kOk);
+  EXPECT_EQ(cluster.done.at(op).reply.tag, op);
+}
+
 // A read without a round of answers is right only if no other node can lead.
 TEST_F(RaftNodes, OnlyTheOnlyVoterReadsAtOnce) {
   StoredValue found;

@@ -138,17 +138,6 @@ TEST_F(SessionTableTest, TheSessionUnusedForLongestIsEvicted) {
 
 // A client that asks for a result after the eviction must not be told that its
 // command was refused.
-TEST_F(SessionTableTest, KnowsWhichCommandsAnEvictedSessionExecuted) {
-  Register(kAnn, 1);
-  Remember(kAnn, 2, 2);
-  EXPECT_FALSE(table_.EvictedAfter(kAnn, LogIndex{2}));
-  Register(kBob, 3);
-  Register(kCid, 4);  // evicts Ann
-  ASSERT_EQ(Find(kAnn, 2), Verdict::kUnknownSession);
-  EXPECT_TRUE(table_.EvictedAfter(kAnn, LogIndex{2}));
-  EXPECT_FALSE(table_.EvictedAfter(kAnn, LogIndex{5}));
-}
-
 TEST_F(SessionTableTest, AnEvictedIdCannotBeRegisteredAgain) {
   Register(kAnn, 1);
   Remember(kAnn, 2, 2);
