@@ -245,7 +245,7 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
   }
   Collect(run);
   // If no expectation failed, a leader has ended the transaction, because it
-  // believed that this client was dead.
+  // believed that this client was dead, or had reserved one of the keys.
   if (!run.result.batch.failed)
     return BeginAnew(id, run, Outcome::kUnavailable);
   Answer(run, Fate::kOk);

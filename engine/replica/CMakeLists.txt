@@ -12,6 +12,7 @@ wringer_library(
     links/config_link.cc
     links/config_member.cc
     links/detector_link.cc
+    lock_waiters.cc
     maintenance.cc
     promises.cc
     recovery.cc

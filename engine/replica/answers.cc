@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "engine/replica/lock_waiters.h"
+
 namespace wringer::replica {
 
 using replication::Reply;
@@ -17,6 +19,7 @@ Ticket Answers::Open(NodeId from, const ClientRequest& request) {
   open.from = from;
   open.client = request.command.client;
   open.seq = request.command.seq;
+  open.op = request.command.op;
   open.attempt = request.attempt;
   open.kind = request.command.kind;
   open.key = request.command.key;
@@ -25,6 +28,7 @@ Ticket Answers::Open(NodeId from, const ClientRequest& request) {
   }
   open.epoch = request.command.epoch;
   open.write_asked = request.write_level;
+  open.reserves = LockWaiters::KeysOf(request);
   return ticket;
 }
 

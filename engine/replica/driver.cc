@@ -22,6 +22,7 @@ using wire::Outcome;
 Driver::Driver(Parts* parts)
     : parts_(parts),
       answers_(parts->outbox.get(), &parts->counters),
+      lock_waiters_(parts->env->clock),
       promises_(parts->log.get()) {}
 
 // ---- inputs ----
@@ -66,6 +67,11 @@ void Driver::Take(const replication::Input& input) {
 
 void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload) {
   const replication::Ticket ticket = answers_.Open(from, request);
+  std::string overruled;
+  if (lock_waiters_.Overrule(&request.command)) {
+    wire::EncodeCommand(request.command, &overruled);
+    payload = overruled;
+  }
   SharedBytes entry = payload;
   if (request.command.time.has_value() && parts_->has_log()) {
     request.command.time = parts_->env->clock->Wall() / kMillisecond;
@@ -237,6 +243,7 @@ void Driver::SendNow(replication::Reply& reply) {
                                  .promise = &reply.promise});
   }
   TellOfWrite(*open, reply.reply);
+  lock_waiters_.OnAnswer(*open, reply.reply.outcome);
   answers_.Answer(reply.ticket, std::move(reply.reply));
 }
 
@@ -387,14 +394,14 @@ void Driver::OnRead(replication::Ticket ticket,
   }
   OpenRequest* open = answers_.Find(ticket);
   if (open == nullptr) return;
-  if (!answer.ok()) {
-    const absl::Status& why = answer.status();
-    return answers_.Answer(ticket,
-                           absl::IsInvalidArgument(why) ? Outcome::kUnsupported
-                           : absl::IsOutOfRange(why)    ? Outcome::kWrongShard
-                           : absl::IsAborted(why)       ? Outcome::kLocked
-                                                  : Outcome::kUnavailable);
-  }
+  const absl::Status& why = answer.status();
+  const Outcome outcome = why.ok()                       ? Outcome::kOk
+                          : absl::IsInvalidArgument(why) ? Outcome::kUnsupported
+                          : absl::IsOutOfRange(why)      ? Outcome::kWrongShard
+                          : absl::IsAborted(why)         ? Outcome::kLocked
+                                                 : Outcome::kUnavailable;
+  lock_waiters_.OnAnswer(*open, outcome);
+  if (!answer.ok()) return answers_.Answer(ticket, outcome);
   ClientReply reply = Answers::ReplyOf(*answer, open->delivered);
   if (!open->confirm) return answers_.Answer(ticket, std::move(reply));
   open->stash = std::move(reply);

@@ -20,6 +20,7 @@
 #include "engine/log_store/log_store.h"
 #include "engine/replica/answers.h"
 #include "engine/replica/contract/host.h"
+#include "engine/replica/lock_waiters.h"
 #include "engine/replica/parts.h"
 #include "engine/replica/promises.h"
 
@@ -148,6 +149,7 @@ class Driver final : public Host,
   std::uint64_t changes_ = 0;
 
   Answers answers_;
+  LockWaiters lock_waiters_;
   Promises promises_;
   std::array<env::TimerId, replication::kMaxTimers> timers_{};
   RoleChanged last_role_;

@@ -19,12 +19,14 @@ struct OpenRequest {
   NodeId from;  // where the answer goes
   ClientId client;
   RequestSeq seq;
+  OpId op;
   std::uint32_t attempt = 0;
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
   std::string read;  // kRead, kQuery, kMeasure: the encoded request
   ShardEpoch epoch;  // epoch of the client's shard table
   wire::WriteLevel write_asked;
+  std::vector<std::string> reserves;  // see LockWaiters::KeysOf
   // Reads: the level that the reply claims, and whether the model must confirm
   // the read before the reply is sent.
   wire::ReadLevel delivered;

@@ -104,7 +104,12 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     group->was_silent = true;
     return;
   }
-  group->stage = Stage::kNo;
+  // A group that voted no before it executed its part has recorded the abort.
+  // The part has arrived now, so the group may forget that record.
+  const bool recorded = way_ == Way::kPrepare && fate == Fate::kAnswered &&
+                        result.vote == StepResult::Vote::kNo &&
+                        !result.result.failed.has_value();
+  group->stage = recorded ? Stage::kTold : Stage::kNo;
   if (outcome_ != Outcome::kOpen) return;
   outcome_ = Outcome::kAborted;
   for (auto& [unused, other] : groups_) {

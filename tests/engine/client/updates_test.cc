@@ -240,6 +240,18 @@ TEST_F(UpdatesTest, ATransactionThatMeetsALockBeginsAnew) {
   EXPECT_EQ(groups_.Value("a"), "1");
 }
 
+// The leader does this if one of the keys is reserved for a waiting write.
+TEST_F(UpdatesTest, AVoteBeforeThePartLeavesNoRecord) {
+  Execute({.expects = {}, .ops = {Put("a", "1"), Put("z", "1")}});
+  groups_.at[kLow].Do({.kind = txn::Step::Kind::kVote,
+                       .txns = {groups_.asked.front().operation.op}});
+  Work();
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kOk);
+  EXPECT_EQ(done_[0].attempts, 2u);
+  ExpectNothingLeft();
+}
+
 TEST_F(UpdatesTest, ALockThatStaysMakesItFailWithoutEffect) {
   groups_.at[kLow].Do({.txns = {OpId{7}},
                        .groups = {kLow, kHigh},

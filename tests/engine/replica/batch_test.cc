@@ -103,6 +103,60 @@ TEST(ReplicaBatch, ABatchThatIsDeliveredTwiceIsExecutedOnce) {
   EXPECT_GT(cluster.node(NodeId{1}).counters().retries_answered, 0u);
 }
 
+// Transactions on the key "k". Each one asks for the lock directly behind the
+// decision of the one before, so the key is never free.
+class BackToBack {
+ public:
+  explicit BackToBack(TestCluster* cluster) : cluster_(cluster) {}
+
+  // Returns whether the next transaction got the lock.
+  bool Next() {
+    if (holds_) {
+      Send({.kind = txn::Step::Kind::kDecide, .txns = {txn_}, .commit = true});
+    }
+    const OpId op = Send({.txns = {++txn_},
+                          .groups = {kFirstDataGroup},
+                          .part = {.expects = {}, .ops = {Add("k", 1)}}});
+    cluster_->RunUntil([&] { return cluster_->done.contains(op); });
+    holds_ = client::StepResultOf(cluster_->done.at(op)).value().vote ==
+             txn::StepResult::Vote::kYes;
+    cluster_->Run(5 * kMillisecond);
+    return holds_;
+  }
+
+ private:
+  OpId Send(const txn::Step& step) {
+    std::string bytes;
+    txn::EncodeStep(step, &bytes);
+    return cluster_->Start(wire::OpKind::kTxn, "", bytes);
+  }
+
+  TestCluster* const cluster_;
+  OpId txn_{1000};
+  bool holds_ = false;
+};
+
+TEST(ReplicaBatch, TransactionsDoNotStarveOtherOperations) {
+  std::string batch;
+  txn::EncodeBatch({.expects = {}, .ops = {Add("k", 1)}}, &batch);
+  for (const auto& [kind, value] :
+       {std::pair<wire::OpKind, std::string>{wire::OpKind::kPut, "7"},
+        {wire::OpKind::kGet, ""},
+        {wire::OpKind::kBatch, batch}}) {
+    TestCluster cluster({.model = "raft", .nodes = 3});
+    cluster.BootAll();
+    BackToBack transactions(&cluster);
+    ASSERT_TRUE(transactions.Next());
+    const OpId op = cluster.Start(kind, "k", value);
+    while (!cluster.done.contains(op)) transactions.Next();
+    const Completion& done = cluster.done.at(op);
+    EXPECT_EQ(done.fate, Fate::kOk);
+    EXPECT_LT(done.returned - done.called, 100 * kMillisecond);
+    EXPECT_TRUE(transactions.Next() || transactions.Next());
+    EXPECT_EQ(cluster.recorder().states_differ, 0u);
+  }
+}
+
 TEST(ReplicaBatch, AMalformedBatchIsRefused) {
   TestCluster cluster({});
   cluster.BootAll();

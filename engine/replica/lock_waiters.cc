@@ -1,0 +1,84 @@
+#include "engine/replica/lock_waiters.h"
+
+#include "absl/algorithm/container.h"
+#include "engine/txn/batch.h"
+#include "engine/txn/step.h"
+
+namespace wringer::replica {
+namespace {
+
+// Most operations succeed before this attempt, and then abort no transaction.
+constexpr std::uint32_t kReserveFromAttempt = 3;
+// Longer than a client's longest pause between attempts, plus a round trip. If
+// the client has given up, it blocks transactions only for this time.
+constexpr Nanos kReserveFor = 500 * kMillisecond;
+
+std::vector<std::string> KeysIn(const txn::Batch& batch) {
+  std::vector<std::string> keys;
+  for (const txn::Expect& expect : batch.expects) {
+    if (expect.kind != txn::Expect::Kind::kNoWriter) keys.push_back(expect.key);
+  }
+  for (const txn::Op& op : batch.ops) keys.push_back(op.key);
+  return keys;
+}
+
+}  // namespace
+
+std::vector<std::string> LockWaiters::KeysOf(
+    const wire::ClientRequest& request) {
+  if (request.attempt < kReserveFromAttempt) return {};
+  switch (request.command.kind) {
+    case wire::OpKind::kGet:
+    case wire::OpKind::kPut:
+    case wire::OpKind::kDelete:
+    case wire::OpKind::kCas:
+      return {request.command.key};
+    case wire::OpKind::kBatch: {
+      txn::Batch batch;
+      if (!txn::DecodeBatch(request.command.value, &batch).ok()) return {};
+      return KeysIn(batch);
+    }
+    default:
+      return {};
+  }
+}
+
+void LockWaiters::OnAnswer(const OpenRequest& open, wire::Outcome outcome) {
+  if (open.reserves.empty()) return;
+  const Nanos now = clock_->Monotonic();
+  if (now >= sweep_at_) {
+    std::erase_if(until_, [now](const auto& one) { return one.second <= now; });
+    sweep_at_ = now + kReserveFor;
+  }
+  for (const std::string& key : open.reserves) {
+    if (outcome == wire::Outcome::kLocked) {
+      until_[{key, open.client, open.op}] = now + kReserveFor;
+    } else {
+      until_.erase({key, open.client, open.op});
+    }
+  }
+}
+
+bool LockWaiters::Reserved(const std::string& key) const {
+  for (auto it = until_.lower_bound({key, ClientId{}, OpId{}});
+       it != until_.end() && std::get<std::string>(it->first) == key; ++it) {
+    if (it->second > clock_->Monotonic()) return true;
+  }
+  return false;
+}
+
+bool LockWaiters::Overrule(wire::Command* command) const {
+  if (command->kind != wire::OpKind::kTxn || until_.empty()) return false;
+  txn::Step step;
+  const auto reserved = [this](const auto& key) { return Reserved(key); };
+  if (!txn::DecodeStep(command->value, &step).ok() ||
+      absl::c_none_of(KeysIn(step.part), reserved)) {
+    return false;
+  }
+  command->value.clear();
+  txn::EncodeStep({.kind = txn::Step::Kind::kVote, .txns = step.txns},
+                  &command->value);
+  return true;
+}
+
+}  // namespace wringer::replica

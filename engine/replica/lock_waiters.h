@@ -1,0 +1,51 @@
+// Keeps transactions from starving other operations.
+//
+// An operation that meets a lock is refused, and its client tries again after a
+// pause. Transactions that follow each other may lock the key again during each
+// pause. So after some refusals the leader reserves the keys of the operation,
+// until it succeeds. Meanwhile the group votes no on new transactions that use
+// these keys, and their clients try again.
+//
+// For that, the leader appends the step `vote` instead of `prepare`
+// (engine/txn/step.h). So the vote is in the log like any other, and a retry of
+// a part that was already prepared still gets its yes from the session. Only
+// the leader knows the reservations; if they are lost, no answer becomes wrong.
+#ifndef WR_ENGINE_REPLICA_LOCK_WAITERS_H_
+#define WR_ENGINE_REPLICA_LOCK_WAITERS_H_
+
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "engine/env/clock.h"
+#include "engine/replica/tickets.h"
+#include "engine/wire/messages.h"
+
+namespace wringer::replica {
+
+class LockWaiters {
+ public:
+  explicit LockWaiters(env::Clock* clock) : clock_(clock) {}
+
+  // The keys to reserve if `request` meets a lock. Empty for first attempts.
+  static std::vector<std::string> KeysOf(const wire::ClientRequest& request);
+  // Reserves the keys of `open` if it has met a lock, and else frees them.
+  void OnAnswer(const OpenRequest& open, wire::Outcome outcome);
+  // If `command` prepares a transaction on a reserved key, changes it into the
+  // step `vote` and returns true.
+  bool Overrule(wire::Command* command) const;
+
+ private:
+  bool Reserved(const std::string& key) const;
+
+  env::Clock* const clock_;
+  // When each reservation ends, by key and waiting operation.
+  std::map<std::tuple<std::string, ClientId, OpId>, Nanos> until_;
+  Nanos sweep_at_ = 0;  // when ended reservations are removed next
+};
+
+}  // namespace wringer::replica
+
+#endif  // WR_ENGINE_REPLICA_LOCK_WAITERS_H_
