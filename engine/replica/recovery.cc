@@ -79,6 +79,22 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   return absl::OkStatus();
 }
 
+// SQLite opens a database without its write-ahead log, and then lacks the
+// newest commits. The engine does not remove that log when it stops, so it must
+// exist if the header of the database says that there is one.
+absl::Status CheckSqliteLogExists(env::FileSystem* files,
+                                  const std::string& database) {
+  constexpr std::uint64_t kFormatInHeader = 18;
+  constexpr char kWalFormat[] = "\x02";
+  const absl::Status log = files->Stat(database + "-wal").status();
+  if (!absl::IsNotFound(log)) return log;
+  WR_ASSIGN_OR_RETURN(const auto file, files->Open(database, {}));
+  std::string format;
+  WR_RETURN_IF_ERROR(file->ReadAt(kFormatInHeader, 1, &format));
+  if (format != kWalFormat) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(database, "-wal is missing"));
+}
+
 // Before its first checkpoint, an engine cannot tell a lost journal from its
 // first start. So the replica checks that the journal has a file with contents.
 absl::Status CheckJournalExists(env::FileSystem* files,
@@ -93,9 +109,11 @@ absl::Status CheckJournalExists(env::FileSystem* files,
   if (names.ok()) {
     for (const std::string& name : *names) {
       if (options.engine == "sqlite" && name != "sqlite.db") continue;
-      WR_ASSIGN_OR_RETURN(const env::FileStat file,
-                          files->Stat(absl::StrCat(folder, "/", name)));
-      if (file.size > 0) return absl::OkStatus();
+      const std::string path = absl::StrCat(folder, "/", name);
+      WR_ASSIGN_OR_RETURN(const env::FileStat file, files->Stat(path));
+      if (file.size == 0) continue;
+      return options.engine == "sqlite" ? CheckSqliteLogExists(files, path)
+                                        : absl::OkStatus();
     }
   } else if (!absl::IsNotFound(names.status())) {
     return names.status();

@@ -219,7 +219,14 @@ TEST(Faults, ALeaderWhoseEngineHasStoppedHalts) {
 }
 
 TEST(Faults, EveryBootRefusesAJournalThatWasLostBeforeTheFirstCheckpoint) {
-  for (const std::string engine : {"memory", "lsm", "btree", "sqlite"}) {
+  const std::pair<std::string, std::vector<std::string>> losses[] = {
+      {"memory", {"journal"}},
+      {"lsm", {"journal"}},
+      {"btree", {"journal"}},
+      {"sqlite", {"sqlite.db"}},
+      {"sqlite", {"sqlite.db-wal", "sqlite.db-wal-seal"}}};
+  for (const auto& loss : losses) {
+    const std::string& engine = loss.first;
     TestCluster cluster(
         {.model = "quorum", .adjust = [&](ReplicaOptions* node) {
            node->replication.quorum.n = node->replication.quorum.r =
@@ -231,10 +238,13 @@ TEST(Faults, EveryBootRefusesAJournalThatWasLostBeforeTheFirstCheckpoint) {
     cluster.BootAll();
     auto files = sim::MakeFileSystem(&cluster.disk(id), &cluster.runtime(id));
     cluster.runtime(id).Spawn("remove", [&] {
-      const absl::Status removed =
-          engine == "sqlite" ? files->Remove("/engine/sqlite.db")
-                             : env::RemoveTree(files.get(), "/engine/journal");
-      EXPECT_TRUE(removed.ok());
+      for (const std::string& name : loss.second) {
+        const std::string path = "/engine/" + name;
+        const absl::Status removed = engine == "sqlite"
+                                         ? files->Remove(path)
+                                         : env::RemoveTree(files.get(), path);
+        EXPECT_TRUE(removed.ok());
+      }
     });
     cluster.Run(kSecond);
     files.reset();
