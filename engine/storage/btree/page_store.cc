@@ -150,7 +150,7 @@ absl::Status PageStore::RepairHead(const std::string& slot,
   // head.
   if (one_is_damaged) WR_RETURN_IF_ERROR(restore(other));
   WR_RETURN_IF_ERROR(restore(home));
-  return one_is_damaged ? absl::OkStatus() : Write(other, slot);
+  return one_is_damaged ? absl::OkStatus() : restore(other);
 }
 
 absl::Status PageStore::ReadMap(const Head& head) {
@@ -342,10 +342,10 @@ absl::Status PageStore::WriteHead(const Head& head) {
   if (!WR_MUTANT(kBtreeHeadBeforePages)) WR_RETURN_IF_ERROR(Sync());
   WR_RETURN_IF_ERROR(Write(head.transaction % kSlots * kSlotBytes, slot));
   WR_RETURN_IF_ERROR(Sync());
-  // Copy the head to the other slot. An error can be ignored, because the head
-  // is already durable in its own slot.
-  Write((head.transaction + 1) % kSlots * kSlotBytes, slot).IgnoreError();
-  return absl::OkStatus();
+  // The copy must be durable too, before the journal or the log drops records.
+  // Otherwise one bad sector would leave only the older head, which needs them.
+  WR_RETURN_IF_ERROR(Write((head.transaction + 1) % kSlots * kSlotBytes, slot));
+  return Sync();
 }
 
 absl::Status PageStore::Publish(Head* head, std::uint64_t version) {

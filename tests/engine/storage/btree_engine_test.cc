@@ -461,7 +461,9 @@ TEST(BtreeEngine, OneUnreadableHeadLosesNothing) {
   for (const std::size_t slot : {0u, 4096u}) {
     FakeDisk disk;
     const Model model = Fill(&disk);
+    disk.Crash([] { return false; });
     std::string bytes = disk.Contents(kFile);
+    EXPECT_TRUE(bytes.substr(0, 4096) == bytes.substr(4096, 4096));
     bytes[slot + 20] ^= 1;
     disk.SetContents(kFile, bytes);
     {
@@ -483,9 +485,11 @@ TEST(BtreeEngine, OneFailedReadDoesNotHideTheNewestHead) {
   for (const int nth : {1, 2}) {
     FakeDisk disk;
     const Model model = Fill(&disk);
-    disk.Crash([] { return false; });  // loses the copy of the head
-    const std::string bytes = disk.Contents(kFile);
-    ASSERT_NE(bytes.substr(0, 4096), bytes.substr(4096, 4096));
+    // The power failed before the copy of the head was durable.
+    const std::string older =
+        EncodeHead({.page_bytes = 1024, .transaction = 1});
+    disk.SetContents(kFile,
+                     disk.Contents(kFile).replace(4096, older.size(), older));
     int reads = 0;
     disk.set_hook([&](FakeDisk::Op op, const std::string& path) {
       const bool fails =
