@@ -98,6 +98,7 @@ void QueryRunner::OnStep(const Completion& completion) {
       // cannot end. So after each failure, wait more rounds for the next pin.
       pin_from_ = 2 * round_;
       return BeginAnew();
+    case txn::Pin::State::kProbing:
     case txn::Pin::State::kAsking:
     case txn::Pin::State::kReleasing:
       return;

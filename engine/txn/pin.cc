@@ -10,8 +10,10 @@ constexpr std::size_t kAsksPerGroup = 8;
 Pin::Pin(OpId txn, std::vector<GroupId> groups)
     : txn_(txn),
       groups_(std::move(groups)),
+      state_(groups_.size() > 1 ? State::kProbing : State::kAsking),
       asks_left_(kAsksPerGroup * groups_.size()) {
-  Send(Prepare());
+  // The groups have no record of the pin yet, so kForget has no effect.
+  Send(state_ == State::kProbing ? Forget() : Prepare());
 }
 
 Step Pin::Prepare() const {
@@ -20,6 +22,10 @@ Step Pin::Prepare() const {
           .groups = groups_,
           .part = {.expects = {{.kind = Expect::Kind::kNoWriter, .key = {}}},
                    .ops = {}}};
+}
+
+Step Pin::Forget() const {
+  return {.kind = Step::Kind::kForget, .txns = {txn_}};
 }
 
 void Pin::Send(const Step& step) {
@@ -33,6 +39,10 @@ std::vector<std::pair<GroupId, Step>> Pin::TakeSteps() {
 }
 
 void Pin::Release() {
+  if (state_ == State::kProbing) {  // no group has locks
+    state_ = State::kRefused;
+    open_ = 0;
+  }
   if (state_ != State::kAsking && state_ != State::kHolds) return;
   Send({.kind = Step::Kind::kDecide,
         .txns = {txn_},
@@ -53,9 +63,14 @@ void Pin::OnAnswer(GroupId group, const StepResult* result) {
   all_yes_ &= yes;
   if (result != nullptr && !yes && !locked) std::erase(groups_, group);
   if (--open_ > 0) return;
+  if (state_ == State::kProbing) {
+    if (!all_yes_) return Release();
+    state_ = State::kAsking;
+    return Send(Prepare());
+  }
   if (state_ == State::kReleasing) {
     state_ = all_yes_ ? State::kReleased : State::kBroken;
-    Send({.kind = Step::Kind::kForget, .txns = {txn_}});
+    Send(Forget());
   } else if (all_yes_) {
     state_ = State::kHolds;
     return;

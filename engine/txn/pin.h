@@ -6,6 +6,10 @@
 // caller then reads the first page of each group, and releases the pin. That
 // takes some milliseconds. Each group keeps its state for the later pages.
 //
+// A pin first sends each group a step without effect, and waits for all
+// answers. So while one group is down, it does not stop the writes of the
+// others.
+//
 // Under load a group always has running transactions. So the group refuses new
 // writers as soon as the pin arrives, and the pin retries until the running
 // transactions have ended.
@@ -32,6 +36,7 @@ namespace wringer::txn {
 class Pin {
  public:
   enum class State : std::uint8_t {
+    kProbing,  // no writes are stopped yet
     kAsking,
     kHolds,      // read now, then call Release
     kRefused,    // another transaction has locked a key: try again
@@ -53,11 +58,12 @@ class Pin {
 
  private:
   Step Prepare() const;
+  Step Forget() const;
   void Send(const Step& step);
 
   const OpId txn_;
   std::vector<GroupId> groups_;  // groups that may hold locks
-  State state_ = State::kAsking;
+  State state_;
   std::size_t open_ = 0;  // answers that are missing
   bool all_yes_ = true;
   std::size_t asks_left_;  // retries left for groups that answer kLocked

@@ -32,6 +32,11 @@ struct Groups {
       pin->OnAnswer(group, &result);
     }
   }
+  Pin ProbedPin() {
+    Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+    Serve(&pin);
+    return pin;
+  }
   Vote Write(GroupId group, std::uint64_t txn) {
     return Do(group, {.txns = {OpId{txn}},
                       .groups = {GroupId{2}, GroupId{3}},
@@ -46,7 +51,7 @@ struct Groups {
 
 TEST(Pin, StopsWritersUntilItIsReleased) {
   Groups groups;
-  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  Pin pin = groups.ProbedPin();
   groups.Serve(&pin);
   EXPECT_EQ(pin.state(), State::kHolds);
   EXPECT_EQ(groups.Write(GroupId{2}, 5), Vote::kLocked);
@@ -61,10 +66,22 @@ TEST(Pin, StopsWritersUntilItIsReleased) {
   EXPECT_EQ(groups.participants[GroupId{3}].records().size(), 0u);
 }
 
+TEST(Pin, StopsNoWriterWhileAGroupIsDown) {
+  Groups groups;
+  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  const StepResult result = groups.Do(GroupId{2}, pin.TakeSteps()[0].second);
+  pin.OnAnswer(GroupId{2}, &result);
+  groups.Serve(&pin);
+  EXPECT_TRUE(groups.participants[GroupId{2}].locks().empty());
+  pin.OnAnswer(GroupId{3}, nullptr);
+  EXPECT_EQ(pin.state(), State::kRefused);
+  EXPECT_TRUE(pin.TakeSteps().empty());
+}
+
 TEST(Pin, GivesWayToATransactionThatDoesNotEnd) {
   Groups groups;
   EXPECT_EQ(groups.Write(GroupId{3}, 5), Vote::kYes);
-  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  Pin pin = groups.ProbedPin();
   for (int i = 0; i < 20; ++i) groups.Serve(&pin);
   EXPECT_EQ(pin.state(), State::kRefused);
   EXPECT_TRUE(groups.participants[GroupId{2}].locks().empty());
@@ -74,7 +91,7 @@ TEST(Pin, GivesWayToATransactionThatDoesNotEnd) {
 TEST(Pin, KeepsNewWritersAwayWhileItWaitsForOldOnes) {
   Groups groups;
   EXPECT_EQ(groups.Write(GroupId{3}, 5), Vote::kYes);
-  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  Pin pin = groups.ProbedPin();
   groups.Serve(&pin);
   groups.Serve(&pin);
   EXPECT_EQ(pin.state(), State::kAsking);
@@ -105,7 +122,7 @@ TEST(Participant, PreparedWritesHaveALimitTogether) {
 
 TEST(Pin, ProvesNothingIfAnotherHasEndedIt) {
   Groups groups;
-  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  Pin pin = groups.ProbedPin();
   groups.Serve(&pin);
   groups.Do(GroupId{3},
             {.kind = Step::Kind::kDecide, .txns = {OpId{1}}, .commit = true});
@@ -116,7 +133,7 @@ TEST(Pin, ProvesNothingIfAnotherHasEndedIt) {
 
 TEST(Pin, LeavesNoLockIfItIsGivenUpEarly) {
   Groups groups;
-  Pin pin(OpId{1}, {GroupId{2}, GroupId{3}});
+  Pin pin = groups.ProbedPin();
   const auto late = pin.TakeSteps();
   pin.Release();
   groups.Serve(&pin);
