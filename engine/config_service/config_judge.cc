@@ -38,6 +38,7 @@ std::optional<ConfigCommand> ConfigJudge::OnRequest(
   if (!members_.contains(request.from)) return std::nullopt;
   NoteRequest(now, request, view);
   if (!request.propose || request.from != view.primary) return std::nullopt;
+  if (Outdated(view)) return std::nullopt;
   // Only the current primary may change its in-sync set, and it cannot appoint
   // another primary this way.
   const View& asked = request.propose->view;
@@ -112,11 +113,13 @@ std::optional<ConfigCommand> ConfigJudge::OnTick(Nanos now, const View& view) {
     candidate = LastResort(now, view, sealed);
   }
   if (candidate == kNoNode) return std::nullopt;
+  if (Outdated(view) && !HasLongestLog(candidate, now)) return std::nullopt;
   if (Counts() && !sealed && !Resigned(now, view)) {
     WR_MARK(kConfigSeals);
     ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode,
                        view.in_sync};
     seal.above = TakenByHand(view);
+    if (Outdated(view)) seal.floor = members_.at(candidate).durable;
     return seal;
   }
   return Propose(now, candidate, {}, view);
@@ -135,6 +138,7 @@ bool ConfigJudge::Appoint(const View& view, NodeId primary,
 std::optional<ConfigCommand> ConfigJudge::Propose(Nanos now, NodeId primary,
                                                   std::vector<NodeId> in_sync,
                                                   const View& view) {
+  if (in_sync.empty() && Outdated(view)) in_sync = {primary};
   // Silent members leave the in-sync set with this change, so that the new
   // epoch can acknowledge writes. They rejoin once they have caught up.
   if (in_sync.empty()) {
@@ -167,7 +171,7 @@ bool ConfigJudge::GrantLease(Nanos now, const ConfigRequest& request,
       (now >= awaited_until_ || Contains(awaited_, request.from));
   const bool may = options_.lease > 0 && request.lease_from.has_value() &&
                    (options_.shared_leases ? member : leads) &&
-                   request.known == view.epoch;
+                   request.known == view.epoch && !Outdated(view);
   if (!may) return false;
   Nanos& until = options_.shared_leases ? members_.at(request.from).leased_until
                                         : leased_until_;
@@ -193,6 +197,23 @@ Epoch ConfigJudge::TakenByHand(const View& view) const {
     if (member.kept > view.epoch) taken = std::max(taken, member.kept);
   }
   return taken;
+}
+
+bool ConfigJudge::Outdated(const View& view) const {
+  // Epochs that are taken by hand are in the second half of a round.
+  constexpr std::uint64_t kRound = replication::kEpochsPerRound;
+  return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
+    const Epoch kept = one.second.kept;
+    return kept > view.epoch && kept.value() % kRound < kRound / 2;
+  });
+}
+
+bool ConfigJudge::HasLongestLog(NodeId node, Nanos now) const {
+  return std::all_of(members_.begin(), members_.end(), [&](const auto& one) {
+    const Member& other = one.second;
+    return !Silent(now, other.heard_at, other.arrivals) &&
+           other.durable <= members_.at(node).durable;
+  });
 }
 
 bool ConfigJudge::Silent(Nanos now, Nanos heard_at,

@@ -39,6 +39,14 @@
 // heartbeats, all have stored the seal (if there is one), and the rules exclude
 // them all.
 //
+// Restore rule. If the service was restored from old copies, a member may
+// report an epoch that the service has granted and forgotten. The in-sync set
+// then proves nothing. So the service grants no lease and no change of that
+// set. It appoints a primary only if all members report and that one has the
+// longest log. The others must catch up to be in sync again. This cannot help
+// if all members that know the newer epoch are down: the service then grants
+// that epoch again, and acknowledged writes may be lost.
+//
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge
 // assumes that the previous judge granted a lease just before the change.
@@ -145,6 +153,10 @@ class ConfigJudge {
   // The highest epoch that a member has stored although the service never
   // granted it, because an operator promoted a replica by hand. 0: none.
   Epoch TakenByHand(const View& view) const;
+  // True if a member has stored an epoch that the service granted after `view`.
+  bool Outdated(const View& view) const;
+  // True if all members send heartbeats, and none has a longer log than `node`.
+  bool HasLongestLog(NodeId node, Nanos now) const;
   bool Silent(Nanos now, Nanos heard_at,
               const failure_detector::PhiEstimator& arrivals) const;
   // True if the primary has stopped, or has never begun to lead its epoch.

@@ -92,7 +92,7 @@ TEST_F(JudgeTest, AnEpochBeginsEvenOnASlowNetwork) {
 TEST_F(JudgeTest, AnEpochTakenByHandIsExceeded) {
   ConfigJudge judge(Options());
   judge.Begin(0, false);
-  const Epoch by_hand{replication::kEpochsPerRound + 2};
+  const Epoch by_hand{replication::kEpochsPerRound * 3 / 2 + 2};
   Hear(judge, 450 * kMs, 200 * kMs);
   ConfigRequest beat = Beat(kB, 5);
   beat.kept = by_hand;
@@ -102,6 +102,26 @@ TEST_F(JudgeTest, AnEpochTakenByHandIsExceeded) {
   EXPECT_EQ(command->above, by_hand);
   ASSERT_EQ(Execute(*command, &view_), ConfigVerdict::kInstalled);
   EXPECT_GT(view_.epoch, by_hand);
+}
+
+// The service has forgotten epoch 2, in which C may have been the only member
+// in sync.
+TEST_F(JudgeTest, ARestoredServiceWaitsForAllMembers) {
+  ConfigJudge judge(Options());
+  judge.Begin(0, false);
+  ConfigRequest beat = Beat(kB, 5);
+  beat.kept = Epoch{2};
+  judge.OnRequest(400 * kMs, beat, view_);
+  EXPECT_FALSE(judge.OnTick(400 * kMs, view_).has_value());
+  EXPECT_FALSE(judge.OnRequest(400 * kMs, WithoutC(), view_).has_value());
+  for (const ConfigRequest& request : {Beat(kA, 4), beat, Beat(kC, 7)}) {
+    judge.OnRequest(900 * kMs, request, view_);
+  }
+  const auto command = judge.OnTick(900 * kMs, view_);
+  ASSERT_TRUE(command.has_value());
+  EXPECT_EQ(command->primary, kC);
+  EXPECT_EQ(command->in_sync, std::vector<NodeId>{kC});
+  EXPECT_EQ(command->above, Epoch{2});
 }
 
 TEST_F(JudgeTest, NoOtherPrimaryIsAppointedDuringALease) {
