@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "engine/base/marks.h"
+#include "engine/client/batches.h"
+#include "engine/client/spread_client.h"
 #include "tests/engine/client/client_fixture.h"
 
 namespace wringer::client {
@@ -613,6 +615,36 @@ TEST_F(ClientTest, GarbageAndFramesOfOtherClustersAreIgnored) {
                     &frame);
   receiver_->OnMessage(NodeId{1}, frame);
   EXPECT_TRUE(done_.empty());
+}
+
+// The shard of "n" has left the group of "a" and has come back. A replica that
+// missed both moves satisfies the session token, but lacks writes of "n".
+TEST_F(ClientTest, ASessionReadOfManyKeysAsksTheLeaderAfterTwoMoves) {
+  using wire::ReadLevelKind;
+  shard::Table table({"x"});
+  table.Split("m");
+  table.Assign("m", GroupId{3}, ShardEpoch{2});
+  table.Assign("m", GroupId{2}, ShardEpoch{3});
+  options_.sessions = false;
+  SpreadClient client(
+      {.client = options_,
+       .groups = {{GroupId{2}, options_.nodes}, {GroupId{3}, options_.nodes}},
+       .directory = options_.nodes,
+       .born = table,
+       .next_op = nullptr},
+      OpId{1000}, node_.env(), this);
+  client.Start();
+  OpId op;
+  const auto level_of = [&](std::vector<std::string> keys) {
+    sent_.clear();
+    client.Submit(ReadOperation(++op, {.keys = std::move(keys)},
+                                {ReadLevelKind::kSession, 0}));
+    return Take().request.read_level.kind;
+  };
+  EXPECT_EQ(level_of({"a"}), ReadLevelKind::kSession);
+  EXPECT_EQ(level_of({"x", "y"}), ReadLevelKind::kSession);
+  EXPECT_EQ(level_of({"a", "n"}), ReadLevelKind::kStrong);
+  EXPECT_EQ(level_of({"a", "n", "x"}), ReadLevelKind::kStrong);
 }
 
 TEST(ClientOptionsTest, AreValidated) {
