@@ -49,6 +49,7 @@ class Stop final : private gateway::OperationSink {
 
   // Waits for the pin. True if all groups have stopped accepting writes.
   bool Holds() {
+    Await([this] { return pin_.state() != txn::Pin::State::kProbing; });
     Await([this] { return pin_.state() != txn::Pin::State::kAsking; });
     return pin_.state() == txn::Pin::State::kHolds;
   }
@@ -86,7 +87,9 @@ class Stop final : private gateway::OperationSink {
     --open_;
     const GroupId group(std::uint32_t(completion.operation.cookie));
     const auto result = client::StepResultOf(completion);
-    if (result && result->vote == txn::StepResult::Vote::kYes) {
+    // The answer to the probe does not count, because writes may follow it.
+    if (pin_.state() == txn::Pin::State::kAsking && result &&
+        result->vote == txn::StepResult::Vote::kYes) {
       ends_.try_emplace(group, completion.reply.position.index);
     }
     pin_.OnAnswer(group, result ? &*result : nullptr);
