@@ -51,7 +51,7 @@ class Execution {
       result.status = OpResult::Status::kWrongType;
       return result;
     }
-    if (op.returns || op.kind == Op::Kind::kGet) Get(*held, &result);
+    if (op.returns || op.kind == Op::Kind::kGet) Get(held, &result);
     if (result.status != OpResult::Status::kDone || !Holds(op.when, *held)) {
       return result;
     }
@@ -59,7 +59,7 @@ class Execution {
       case Op::Kind::kGet:
         break;
       case Op::Kind::kLength:
-        if (result.found) result.number = std::int64_t(held->now.value->size());
+        result.number = std::int64_t(held->size());
         break;
       case Op::Kind::kPut:
         Set(held, op, op.value, op.is_record);
@@ -71,7 +71,7 @@ class Execution {
         Add(held, op, &result);
         break;
       case Op::Kind::kAppend:
-        Append(held, op, &result);
+        WriteAt(held->size(), held, op, &result);
         break;
       case Op::Kind::kSetFields:
       case Op::Kind::kSetNewFields:
@@ -110,7 +110,7 @@ class Execution {
     const auto it = keys_.find(key);
     if (it == keys_.end()) return;
     Held& held = it->second;
-    const std::size_t size = held.now.value ? held.now.value->size() : 0;
+    const std::size_t size = held.size();
     if (held.changed) {
       written_ = written_ - std::exchange(held.written, size) + size;
     } else if (!held.kept) {
@@ -121,9 +121,9 @@ class Execution {
   std::size_t written() const { return written_; }
   bool overfull() const { return overfull_; }
 
-  void Write(absl::FunctionRef<void(Slice, const Version&)> write) const {
-    for (const auto& [key, held] : keys_) {
-      if (held.changed) write(key, held.now);
+  void Write(absl::FunctionRef<void(Slice, const Version&)> write) {
+    for (auto& [key, held] : keys_) {
+      if (held.changed) write(key, held.Encoded());
     }
   }
 
@@ -133,7 +133,23 @@ class Execution {
     bool changed = false;
     bool kept = false;        // counted in `kept_`
     std::size_t written = 0;  // its share of `written_`
+    // A record stays decoded, because a batch may change it thousands
+    // of times. While `fields` is set, `now.value` may have old bytes.
+    std::optional<Fields> fields{};
+    std::size_t record_bytes = 0;  // the encoded size of `fields`
+
+    std::size_t size() const {
+      if (fields) return record_bytes;
+      return now.value ? now.value->size() : 0;
+    }
+    const Version& Encoded() {
+      if (fields && now.value) now.value = EncodeRecord(*fields);
+      fields.reset();
+      return now;
+    }
   };
+  // New values by field name; nullopt drops the field.
+  using FieldChanges = std::map<Slice, std::optional<Slice>>;
 
   static bool Holds(Op::When when, const Held& held) {
     return when == Op::When::kAlways ||
@@ -182,9 +198,8 @@ class Execution {
     return &keys_.emplace(key, Held{std::move(version), false}).first->second;
   }
 
-  void Get(const Held& held, OpResult* result) {
-    if (!result->found) return;
-    Return(*held.now.value, result);
+  void Get(Held* held, OpResult* result) {
+    if (result->found) Return(*held->Encoded().value, result);
   }
 
   // Returns false if the answer of the batch has no room for `value`.
@@ -203,6 +218,7 @@ class Execution {
                   bool is_record = false) {
     held->now = {
         .tag = op.op, .value = std::move(value), .is_record = is_record};
+    held->fields.reset();
     held->changed = true;
   }
 
@@ -249,49 +265,81 @@ class Execution {
     held->changed = true;
   }
 
-  static Fields FieldsOf(const Held& held) {
-    return held.now.value ? DecodeRecord(*held.now.value) : Fields();
+  // Returns the fields of the key's record; none if the key has no value.
+  static Fields& FieldsOf(Held* held) {
+    if (held->fields) return *held->fields;
+    held->record_bytes = 0;
+    held->fields = DecodeRecord(held->now.value ? *held->now.value : Slice());
+    for (const auto& [name, value] : *held->fields) {
+      held->record_bytes += FieldBytes(name, value);
+    }
+    return *held->fields;
   }
 
-  static void SetRecord(Held* held, const Op& op, const Fields& fields,
-                        OpResult* result) {
-    std::string value = EncodeRecord(fields);
-    if (fields.size() > kMostFields || value.size() > kMostValueBytes) {
+  // Makes all changes, or none if the record would get too large.
+  static void ChangeFields(Held* held, const Op& op,
+                           const FieldChanges& changes, OpResult* result) {
+    Fields& fields = FieldsOf(held);
+    std::size_t count = fields.size();
+    std::size_t bytes = held->record_bytes;
+    for (const auto& [name, value] : changes) {
+      if (const auto old = fields.find(name); old != fields.end()) {
+        --count;
+        bytes -= FieldBytes(name, old->second);
+      }
+      if (!value) continue;
+      ++count;
+      bytes += FieldBytes(name, *value);
+    }
+    if (count == 0) return Set(held, op, std::nullopt);
+    if (count > kMostFields || bytes > kMostValueBytes) {
       result->status = OpResult::Status::kTooLong;
       result->number = 0;
       return;
     }
-    Change(held, op, std::move(value), /*is_record=*/true);
+    Fields changed = std::move(fields);
+    for (const auto& [name, value] : changes) {
+      if (value) changed[std::string(name)] = std::string(*value);
+      if (!value) changed.erase(std::string(name));
+    }
+    Change(held, op, std::string(), /*is_record=*/true);
+    held->fields = std::move(changed);
+    held->record_bytes = bytes;
   }
 
   static void SetFields(Held* held, const Op& op, OpResult* result) {
-    Fields fields = FieldsOf(*held);
+    const Fields& fields = FieldsOf(held);
     const bool only_new = op.kind == Op::Kind::kSetNewFields;
+    FieldChanges changes;
     for (const Field& field : op.fields) {
-      const auto [at, added] = fields.try_emplace(field.name, field.value);
-      if (!added && !only_new) at->second = field.value;
+      const bool added =
+          !fields.contains(field.name) && !changes.contains(field.name);
+      if (added || !only_new) changes[field.name] = field.value;
       result->number += added ? 1 : 0;
     }
-    if (only_new && result->number == 0) return;
-    if (!fields.empty()) SetRecord(held, op, fields, result);
+    if (changes.empty() && (only_new || fields.empty())) return;
+    ChangeFields(held, op, changes, result);
   }
 
   static void DropFields(Held* held, const Op& op, OpResult* result) {
-    Fields fields = FieldsOf(*held);
+    const Fields& fields = FieldsOf(held);
+    FieldChanges changes;
     for (const Field& field : op.fields) {
-      result->number += std::int64_t(fields.erase(field.name));
+      if (fields.contains(field.name)) changes[field.name] = std::nullopt;
     }
-    if (result->number == 0) return;
-    if (fields.empty()) return Set(held, op, std::nullopt);
-    SetRecord(held, op, fields, result);
+    result->number = std::int64_t(changes.size());
+    if (!changes.empty()) ChangeFields(held, op, changes, result);
   }
 
   static void AddField(Held* held, const Op& op, OpResult* result) {
-    Fields fields = FieldsOf(*held);
-    const auto [field, added] = fields.try_emplace(op.fields.front().name);
-    if (!Sum(added ? nullptr : &field->second, op.number, result)) return;
-    field->second = absl::StrCat(result->number);
-    SetRecord(held, op, fields, result);
+    const Fields& fields = FieldsOf(held);
+    const std::string& name = op.fields.front().name;
+    const auto old = fields.find(name);
+    if (!Sum(old == fields.end() ? nullptr : &old->second, op.number, result)) {
+      return;
+    }
+    const std::string sum = absl::StrCat(result->number);
+    ChangeFields(held, op, {{name, sum}}, result);
   }
 
   // Adds `number` to the number in `before`; null counts as 0. Returns false,
@@ -320,30 +368,26 @@ class Execution {
     Change(held, op, absl::StrCat(result->number));
   }
 
-  static void Append(Held* held, const Op& op, OpResult* result) {
-    std::string value = held->now.value.value_or(std::string());
-    if (value.size() + op.value.size() > kMostValueBytes) {
+  // Writes `op.value` at offset `at`, without copying the rest of the value.
+  static void WriteAt(std::size_t at, Held* held, const Op& op,
+                      OpResult* result) {
+    if (at > kMostValueBytes || at + op.value.size() > kMostValueBytes) {
       result->status = OpResult::Status::kTooLong;
       return;
     }
-    value += op.value;
+    std::string value = std::move(held->now.value).value_or(std::string());
+    value.resize(std::max(value.size(), at + op.value.size()));
+    value.replace(at, op.value.size(), op.value);
     result->number = static_cast<std::int64_t>(value.size());
     Change(held, op, std::move(value));
   }
 
   static void PutPart(Held* held, const Op& op, OpResult* result) {
-    std::string value = held->now.value.value_or(std::string());
-    const auto at = static_cast<std::size_t>(op.number);
-    if (!op.value.empty()) {
-      if (at > kMostValueBytes || at + op.value.size() > kMostValueBytes) {
-        result->status = OpResult::Status::kTooLong;
-        return;
-      }
-      value.resize(std::max(value.size(), at + op.value.size()));
-      value.replace(at, op.value.size(), op.value);
+    if (op.value.empty()) {
+      result->number = std::int64_t(held->size());
+    } else {
+      WriteAt(static_cast<std::size_t>(op.number), held, op, result);
     }
-    result->number = static_cast<std::int64_t>(value.size());
-    if (!op.value.empty()) Change(held, op, std::move(value));
   }
 
   void AddDecimal(Held* held, const Op& op, OpResult* result) {

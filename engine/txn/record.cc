@@ -1,5 +1,7 @@
 #include "engine/txn/record.h"
 
+#include <bit>
+
 namespace wringer::txn {
 
 std::optional<Slice> FindField(Slice record, Slice name) {
@@ -40,6 +42,13 @@ std::string EncodeRecord(const Fields& fields) {
   }
   writer.Flush();
   return bytes;
+}
+
+std::size_t FieldBytes(Slice name, Slice value) {
+  const auto with_length = [](std::size_t size) {  // a varint has 7 bits a byte
+    return size + static_cast<unsigned>(std::bit_width(size | 1) + 6) / 7;
+  };
+  return with_length(name.size()) + with_length(value.size());
 }
 
 }  // namespace wringer::txn

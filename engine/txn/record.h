@@ -50,6 +50,8 @@ bool IsRecord(Slice bytes);
 // Stops at the first malformed byte.
 Fields DecodeRecord(Slice record);
 std::string EncodeRecord(const Fields& fields);
+// The bytes that one field takes in a record.
+std::size_t FieldBytes(Slice name, Slice value);
 
 }  // namespace wringer::txn
 

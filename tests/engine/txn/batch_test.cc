@@ -279,6 +279,36 @@ TEST(Batch, KeepsFieldsAsAMapDoes) {
   }
 }
 
+// A batch keeps a record decoded between its operations, which must not show.
+TEST(Batch, ManyOperationsActAsManyBatchesDo) {
+  using Kind = Op::Kind;
+  constexpr Kind kKinds[] = {
+      Kind::kSetFields, Kind::kSetNewFields, Kind::kDropFields,
+      Kind::kAddField,  Kind::kLength,       Kind::kGet,
+      Kind::kDelete,    Kind::kAppend,       Kind::kSetFields};
+  RandomStream random(9);
+  Store together;
+  Store apart;
+  for (int round = 0; round < 500; ++round) {
+    Batch batch;
+    std::vector<OpResult> wanted;
+    for (std::uint64_t i = 1; i <= 12; ++i) {
+      Op op = Make(kKinds[random.Below(std::size(kKinds))], i, "k", "x", 1);
+      for (int field = 0; field < 2; ++field) {
+        op.fields.push_back(
+            {absl::StrCat("f", random.Below(3)),
+             std::string(random.Below(2) * 127 + random.Below(3), '1')});
+      }
+      batch.ops.push_back(op);
+      wanted.push_back(
+          Executor(&apart)({.expects = {}, .ops = {op}}).results[0]);
+    }
+    ASSERT_EQ(Executor(&together)(batch).results, wanted);
+    ASSERT_EQ(together["k"].value, apart["k"].value);
+    ASSERT_EQ(together["k"].tag, apart["k"].tag);
+  }
+}
+
 TEST(Batch, AStringIsNoRecord) {
   Store store{{"s", {OpId{1}, "7"}}};
   Op set = Make(Op::Kind::kSetFields, 2, "s");
