@@ -442,6 +442,8 @@ void Connection::Exec() {
 
 std::string Connection::Enqueue(const CommandInfo& command) {
   Run& run = transaction_->run;
+  // EXEC will refuse a broken transaction, so do not keep its commands.
+  if (transaction_->broken) run = Run();
   const std::size_t most = gateway_->options.limits.command_bytes;
   const bool known = command.id == CommandId::kPing ||
                      command.id == CommandId::kEcho ||

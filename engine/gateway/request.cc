@@ -283,6 +283,25 @@ void WriteField(Slice record, Slice name, resp::Writer& out) {
   value ? out.Bulk(*value) : out.Null();
 }
 
+void WriteFields(Slice record, const std::vector<std::string>& names,
+                 resp::Writer& out) {
+  std::map<Slice, std::optional<Slice>> values;
+  for (txn::FieldReader in(record); in.Next();) values[in.name()] = in.value();
+  // Limit the size of the reply, because a request can name one large field
+  // thousands of times. The limit is relative to the record's size, which the
+  // read has already limited.
+  std::size_t bytes = 0;
+  for (const Slice name : names) bytes += values[name].value_or("").size();
+  if (bytes > 4 * record.size() + 4096) {
+    return out.Error("ERR the reply is too large: name each field once");
+  }
+  out.Array(names.size());
+  for (const Slice name : names) {
+    const std::optional<Slice> value = values[name];
+    value ? out.Bulk(*value) : out.Null();
+  }
+}
+
 std::size_t CountFields(Slice record) {
   std::size_t count = 0;
   for (txn::FieldReader in(record); in.Next();) ++count;
@@ -323,21 +342,7 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
   if (id == CommandId::kHexists) {
     return out.Integer(txn::FindField(record, asked[0]) ? 1 : 0);
   }
-  if (id == CommandId::kHmget) {
-    // Limit the size of the reply, because a request can name one large field
-    // thousands of times. The limit is relative to the record's size, which the
-    // read has already limited.
-    std::size_t bytes = 0;
-    for (const std::string& name : asked) {
-      bytes += txn::FindField(record, name).value_or("").size();
-    }
-    if (bytes > 4 * record.size() + 4096) {
-      return out.Error("ERR the reply is too large: name each field once");
-    }
-    out.Array(asked.size());
-    for (const std::string& name : asked) WriteField(record, name, out);
-    return;
-  }
+  if (id == CommandId::kHmget) return WriteFields(record, asked, out);
   if (id == CommandId::kHstrlen) {
     const std::optional<Slice> value = txn::FindField(record, asked[0]);
     return out.Integer(value ? std::int64_t(value->size()) : 0);

@@ -226,12 +226,13 @@ class RunTask final : public ClusterTask {
     return read;
   }
 
-  const Op& OpAt(std::size_t place) const {
-    for (const Run::Item& item : run_.items) {
-      if (place < item.request.ops.size()) return item.request.ops[place];
-      place -= item.request.ops.size();
+  // Returns the operation that the next result belongs to.
+  const Op& NextOp() {
+    while (done_ - before_item_ >= run_.items[item_].request.ops.size()) {
+      before_item_ += run_.items[item_++].request.ops.size();
+      WR_CHECK(item_ < run_.items.size());
     }
-    WR_CHECK(false);
+    return run_.items[item_].request.ops[done_ - before_item_];
   }
 
   void AddRead(bool found, bool is_record, std::string value,
@@ -239,9 +240,8 @@ class RunTask final : public ClusterTask {
     OpResult result;
     result.found = found;
     result.is_record = is_record;
-    result.number = OpAt(done_).kind == Op::Kind::kEnd
-                        ? expires
-                        : std::int64_t(value.size());
+    result.number =
+        NextOp().kind == Op::Kind::kEnd ? expires : std::int64_t(value.size());
     result.value = std::move(value);
     replies_.Add(std::move(result));
     ++done_;
@@ -299,8 +299,10 @@ class RunTask final : public ClusterTask {
 
   Run run_;
   ReplyStream replies_;
-  OpKind kind_ = OpKind::kGet;  // of the current operation
-  std::size_t done_ = 0;        // keys that were read
+  OpKind kind_ = OpKind::kGet;   // of the current operation
+  std::size_t done_ = 0;         // keys that were read
+  std::size_t item_ = 0;         // where NextOp searches
+  std::size_t before_item_ = 0;  // operations of the items before `item_`
 };
 
 class OneKeyTask final : public ClusterTask {

@@ -747,6 +747,15 @@ TEST(Record, OneFieldCannotBeAskedForWithoutLimit) {
       absl::StartsWith(client.Ask(words), "-ERR the reply is too large"));
 }
 
+TEST(Multi, ABrokenTransactionKeepsNoCommands) {
+  FakeClient client;
+  client.Ask({"MULTI"});
+  client.Ask({"NOSUCH"});
+  for (int i = 0; i < 100; ++i) client.Ask({"ECHO", std::string(1000, 'x')});
+  EXPECT_LT(client.connection.held_bytes(), 10'000u);
+  EXPECT_TRUE(absl::StartsWith(client.Ask({"EXEC"}), "-EXECABORT"));
+}
+
 TEST(Record, AnswersAsHashesOfRedisDo) {
   FakeClient client;
   EXPECT_EQ(client.Ask({"HSET", "u", "city", "Oslo", "age", "30"}), ":2\r\n");
