@@ -344,7 +344,7 @@ absl::Status LogStoreImpl::ReadRun(LogIndex from, LogIndex to,
                                    std::vector<LogEntry>* out) {
   // Copy the slots first: the log may change during the read.
   std::vector<LogSlot> run;
-  for (LogIndex i = from; i <= to && !InCache(i); ++i) {
+  for (LogIndex i = from; i <= to && image_.Holds(i) && !InCache(i); ++i) {
     const LogSlot& slot = image_.At(i);
     if (slot.verdict != SlotVerdict::kOk) break;
     if (!run.empty()) {

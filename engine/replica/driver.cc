@@ -464,19 +464,23 @@ void Driver::SetTimer(const replication::TimerCommand& command) {
 void Driver::Fetch(const replication::Fetch& fetch) {
   log_store::LogStore* log = parts_->log.get();
   // The log may have been truncated since the model asked; send only what is
-  // left.
-  const LogIndex to = std::min(fetch.to, log->last().index);
-  if (fetch.from <= log->base().index || fetch.from > to) {
-    return Step(replication::Fetched{.peer = fetch.peer, .entries = {}});
-  }
-  auto read = [this, log, fetch, to] {
+  // left. This can also happen before the fiber starts.
+  const auto last = [log, fetch] {
+    return std::min(fetch.to, log->last().index);
+  };
+  const auto gone = [log, fetch, last] {
+    return fetch.from <= log->base().index || fetch.from > last();
+  };
+  auto read = [this, log, fetch, last, gone] {
     replication::Fetched fetched{.peer = fetch.peer, .entries = {}};
-    const absl::Status status =
-        log->ReadEntries(fetch.from, to, fetch.max_bytes, &fetched.entries);
-    if (!status.ok()) fetched.entries.clear();
+    if (gone() ||
+        !log->ReadEntries(fetch.from, last(), fetch.max_bytes, &fetched.entries)
+             .ok()) {
+      fetched.entries.clear();
+    }
     Step(std::move(fetched));
   };
-  if (log->Cached(fetch.from, to)) return read();
+  if (gone() || log->Cached(fetch.from, last())) return read();
   parts_->env->fibers->Spawn("log fetch", std::move(read));
 }
 

@@ -13,6 +13,8 @@ namespace {
 // Minimum time between proposals, so that values that expire close together
 // share a log entry.
 constexpr Nanos kPause = 5 * kMillisecond;
+// The pause while expired values wait for the move of their shard.
+constexpr Nanos kPauseInMoves = 100 * kMillisecond;
 // Limit for the keys that are proposed together. It must exceed what clients
 // can write until the proposal is committed, or expired values pile up.
 constexpr std::size_t kMostBytesAtOnce = 2 << 20;
@@ -48,10 +50,10 @@ void Expirer::OnTimer(std::uint64_t) {
   if (end > Now() || under_way) return Arm(kPause);
   looking_ = true;
   env_->fibers->Spawn("expirer", [this] {
-    const absl::Status status = Look();
+    const absl::StatusOr<Nanos> pause = Look();
     looking_ = false;
-    if (!status.ok()) return host_->OnStateFailed(status);
-    Arm(kPause);
+    if (!pause.ok()) return host_->OnStateFailed(pause.status());
+    Arm(*pause);
   });
 }
 
@@ -72,7 +74,7 @@ void Expirer::BeforeStep(Slice encoded) {
   if (!values.empty()) order_(values);
 }
 
-absl::Status Expirer::Look() {
+absl::StatusOr<Nanos> Expirer::Look() {
   // Seek to the earliest expiry time, to skip the records of deleted values.
   std::string from;
   MakeEndKey(applier_->first_end(), Slice(), &from);
@@ -80,12 +82,19 @@ absl::Status Expirer::Look() {
   const std::int64_t now = Now();
   std::vector<std::vector<EndedValue>> due;  // one list for each log entry
   std::size_t bytes = 0;
+  Nanos pause = kPause;
   const auto it = engine_->NewIterator();
   for (it->Seek(from); it->Valid() && IsEndKey(it->key()); it->Next()) {
     const std::int64_t end = TimeOfEnd(it->key());
     if (due.empty()) applier_->FoundEnd(end);
+    if (end > now) break;
+    // These values cannot be deleted now, so a proposal only fills the log.
+    if (applier_->owned().IsMoving(KeyOfEnd(it->key()))) {
+      pause = kPauseInMoves;
+      continue;
+    }
     bytes += it->key().size();
-    if (end > now || bytes > kMostBytesAtOnce) break;
+    if (bytes > kMostBytesAtOnce) break;
     if (due.empty() || due.back().size() == kMostKeysInEntry)
       due.emplace_back();
     due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
@@ -98,11 +107,11 @@ absl::Status Expirer::Look() {
       if (value.end <= before) overdue_[value.key] = value.end;
     }
   }
-  if (due.empty() || stopped_ || !Leads()) return absl::OkStatus();
+  if (due.empty() || stopped_ || !Leads()) return pause;
   awaited_ = applier_->expiries() + due.size();
   lost_at_ = env_->clock->Monotonic() + kOrderAgain;
   for (const std::vector<EndedValue>& values : due) order_(values);
-  return absl::OkStatus();
+  return pause;
 }
 
 }  // namespace wringer::replica

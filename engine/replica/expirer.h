@@ -17,7 +17,7 @@
 #include <functional>
 #include <vector>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/env/env.h"
 #include "engine/replica/contract/host.h"
@@ -60,7 +60,9 @@ class Expirer final : private env::TimerTarget {
   // Arms the timer for the earliest expiry time, but waits at least `pause`.
   void Arm(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
-  absl::Status Look();
+  // Proposes to delete the expired values. Returns the least time until the
+  // next call. May yield.
+  absl::StatusOr<Nanos> Look();
 
   env::Env* const env_;
   storage::StorageEngine* const engine_;

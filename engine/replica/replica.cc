@@ -298,13 +298,22 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
     HandOverFullDisk();
     return driver_->Refuse(from, request, wire::Outcome::kNoSpace);
   }
-  if (parts_.options.born_with.has_value() && !request.command.key.empty()) {
-    parts_.meter.Add(request.command.key, parts_.env->clock->Monotonic());
-  }
+  if (parts_.options.born_with.has_value()) Meter(request.command);
   if (request.command.kind == wire::OpKind::kTxn && parts_.expirer != nullptr) {
     parts_.expirer->BeforeStep(request.command.value);
   }
   driver_->Submit(from, std::move(request), command);
+}
+
+// A part of a transaction counts as one request for its first key.
+void Replica::Meter(const wire::Command& command) {
+  Slice key = command.key;
+  txn::Step step;
+  if (key.empty() && command.kind == wire::OpKind::kTxn &&
+      txn::DecodeStep(command.value, &step).ok() && !step.part.ops.empty()) {
+    key = step.part.ops.front().key;
+  }
+  if (!key.empty()) parts_.meter.Add(key, parts_.env->clock->Monotonic());
 }
 
 bool Replica::IsFirstCopy(NodeId from, const wire::ClientRequest& request) {

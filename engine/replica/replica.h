@@ -134,6 +134,7 @@ class Replica {
   void Order(wire::OpKind kind, std::string value);
   void RunBoot();
   void OnClientRequest(NodeId from, Slice body);
+  void Meter(const wire::Command& command);
   // For leaderless models. False if the request must not be executed, because a
   // duplicate of it may have been executed already.
   bool IsFirstCopy(NodeId from, const wire::ClientRequest& request);

@@ -152,8 +152,6 @@ struct QuorumOptions {
   Nanos anti_entropy = 10 * kSecond;  // Merkle comparison interval; 0: never
   // Age at which tombstones are dropped; 0: never.
   Nanos gc_grace = 60 * kSecond;
-  // Hybrid clocks advance with the versions they see.
-  bool observe_clocks = true;
   bool operator==(const QuorumOptions&) const = default;
 };
 

@@ -59,10 +59,11 @@ class Plan {
       // it whole would only make another group equally busy.
       const std::uint64_t all = totals_.at(rows_[i].group).requests;
       const bool hot = load.requests > options_.hot && load.requests > all / 2;
-      const std::string& middle =
-          hot ? load.middle_request : load.middle_record;
-      if ((large || hot) && middle > rows_[i].keys.begin) {
-        return Order{.kind = Order::Kind::kSplit, .key = middle};
+      if (hot && load.middle_request > rows_[i].keys.begin) {
+        return Order{.kind = Order::Kind::kSplit, .key = load.middle_request};
+      }
+      if (large && load.middle_record > rows_[i].keys.begin) {
+        return Order{.kind = Order::Kind::kSplit, .key = load.middle_record};
       }
     }
     return std::nullopt;

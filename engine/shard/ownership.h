@@ -81,6 +81,11 @@ class Ownership {
   bool Owns(Slice key, ShardEpoch routed) const;
   // True if the group owns all of the keys.
   bool Owns(const KeyRange& keys, ShardEpoch routed) const;
+  // True if the key's records are being copied to or from another group.
+  bool IsMoving(Slice key) const {
+    const Holding holding = At(key)->second.holding;
+    return holding == Holding::kImporting || holding == Holding::kFrozen;
+  }
   // False if the key is about to leave the group. REQUIRES: Owns(key).
   bool TakesTransactions(Slice key) const {
     return At(key)->second.holding != Holding::kClosing;

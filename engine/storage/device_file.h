@@ -30,6 +30,7 @@ class DeviceFile {
   // Replaces `*out` by `n` bytes at `offset`. `n` and `offset` need not be
   // aligned. Fewer bytes mean end of file. May yield.
   absl::Status ReadAt(std::uint64_t offset, std::size_t n, std::string* out);
+  std::uint64_t Size() const { return file_->Size(); }
 
  private:
   DeviceFile(std::unique_ptr<env::File> file, bool direct)

@@ -18,7 +18,7 @@ constexpr std::uint64_t kBoundStep = 1 * kSecond;
 
 std::uint64_t QuorumReplicator::NextTime(Ready& ready) {
   const auto wall = static_cast<std::uint64_t>(std::max<Nanos>(now_.wall, 1));
-  if (!q_.observe_clocks || WR_MUTANT(kQuorumRawWallClock)) {
+  if (WR_MUTANT(kQuorumRawWallClock)) {
     return status_.numbered = wall;
   }
   const std::uint64_t next = std::max(last_time_ + 1, wall);
@@ -32,9 +32,7 @@ std::uint64_t QuorumReplicator::NextTime(Ready& ready) {
 }
 
 void QuorumReplicator::Observe(const Version& version) {
-  if (q_.observe_clocks && !abd()) {
-    last_time_ = std::max(last_time_, version.time);
-  }
+  if (!abd()) last_time_ = std::max(last_time_, version.time);
 }
 
 void QuorumReplicator::ExtendBound(Ready& ready) {

@@ -26,9 +26,12 @@ bool QuorumReplicator::Supported(const Submit& submit) const {
   // they would expire at different times.
   if (submit.request.command.time.has_value() && keeps_dots()) return false;
   if (kind == OpKind::kRegisterSession) return true;
-  return kind == OpKind::kGet
-             ? has(capabilities_.read_levels, submit.request.read_level.kind)
-             : has(capabilities_.write_levels, submit.request.write_level.kind);
+  if (kind == OpKind::kGet) {
+    return has(capabilities_.read_levels, submit.request.read_level.kind);
+  }
+  const wire::WriteLevel& level = submit.request.write_level;
+  return has(capabilities_.write_levels, level.kind) && WriteNeed(level) >= 1 &&
+         WriteNeed(level) <= q_.n;
 }
 
 std::size_t QuorumReplicator::WriteNeed(const wire::WriteLevel& level) const {

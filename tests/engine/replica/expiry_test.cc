@@ -116,7 +116,7 @@ TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
         {.kind = kind, .keys = {}, .epoch = ShardEpoch{2}, .to = GroupId{3}},
         &change);
     cluster.Start(wire::OpKind::kShard, "", change);
-    cluster.Run(50 * kMillisecond);
+    cluster.Run(1 * kSecond);  // the value expires while its shard is frozen
   }
   cluster.Run(2 * kSecond);
   EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);

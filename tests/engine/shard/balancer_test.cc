@@ -60,6 +60,17 @@ TEST(Balancer, AHotShardIsSplitInTheMiddleOfItsRequests) {
   EXPECT_EQ(Next({{"", kA, 10, 20}, {"m", kB, 10, 300}}), Split("m7"));
 }
 
+TEST(Balancer, ALargeShardWithOneHotKeyIsSplitInTheMiddleOfItsRecords) {
+  const Row row{.keys = {}, .group = kA, .since = {}};
+  const Load load{.bytes = 1001,
+                  .requests = 300,
+                  .middle_record = "5",
+                  .middle_request = ""};
+  EXPECT_EQ(
+      NextOrder(*Table::FromRows({row}), {{.load = load}}, kGroups, kOptions),
+      Split("5"));
+}
+
 TEST(Balancer, TheShardThatEvensTheGroupsBestMoves) {
   EXPECT_EQ(Next({{"", kA, 0, 150}, {"d", kA, 0, 90}, {"g", kA, 0, 60}}),
             MoveTo("", kB));
