@@ -275,6 +275,11 @@ absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text) {
           "name:write:password, with the prefixes of the allowed keys if there "
           "are others: name:write(orders:,stock:):password"));
     }
+    for (const gateway::User& other : users) {
+      if (other.name != user.name) continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          "users: ", user.name, " is named twice: give each user one word"));
+    }
     users.push_back(std::move(user));
   }
   return users;

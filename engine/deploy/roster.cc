@@ -154,7 +154,8 @@ std::optional<Refusal> Begin(const Change& change, Roster* roster) {
         change.removes == roster->leaving) {
       return {};
     }
-    if (change.removes == roster->joining && roster->leaving == 0) {
+    if (!change.adds && change.removes == roster->joining &&
+        roster->leaving == 0) {
       // Cancel the addition: the joining node now leaves.
       roster->leaving = std::exchange(roster->joining, 0);
       return {};

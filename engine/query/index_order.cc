@@ -80,7 +80,7 @@ class OrderParser {
 
 bool IsIndexOrder(Slice text) {
   const Slice rest = absl::StripLeadingAsciiWhitespace(text);
-  const Slice word = rest.substr(0, rest.find(' '));
+  const Slice word = rest.substr(0, rest.find_first_of(" \t\r\n"));
   return word == "create" || word == "drop" || word == "indexes";
 }
 

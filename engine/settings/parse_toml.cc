@@ -110,6 +110,9 @@ std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
         if (i < text.size() && text[i] == '\n') ++line;
       } else if (text.substr(i, quote.size()) == quote) {
         i += quote.size() - 1;
+        // A multi-line string may end with quotes of its own: """a"""".
+        while (quote.size() == 3 && text.substr(i + 1, 1) == quote.substr(2))
+          ++i;
         quote = {};
       }
     } else if (c == '"' || c == '\'') {

@@ -76,8 +76,10 @@ std::string BareWordHelp(Slice word) {
 
 // The first line before line `before` that defines `name`; 0 if there is none.
 std::uint32_t FirstLineOf(Slice text, Slice name, std::uint32_t before) {
-  for (std::uint32_t line = 1; line < before; ++line) {
-    Slice at = absl::StripLeadingAsciiWhitespace(LineOf(text, line));
+  std::uint32_t line = 0;
+  for (Slice at : absl::StrSplit(text, '\n')) {
+    if (++line >= before) break;
+    at = absl::StripLeadingAsciiWhitespace(at);
     const bool header = absl::ConsumePrefix(&at, "[");
     if (absl::ConsumePrefix(&at, name)) {
       at = absl::StripLeadingAsciiWhitespace(at);

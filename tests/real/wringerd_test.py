@@ -99,6 +99,7 @@ class WringerdTest(unittest.TestCase):
                 ('password = "hidden" x', "may contain a password"),
                 ('password = hidden', "may contain a password"),
                 ('pasword = "hidden"', "may contain a password"),
+                ('password = "p"\nusers = "ann:write:a ann:read:b"', "named twice"),
                 ('password = "p"\nusers = "ann:read:a hidden"', "no valid user")], 1):
             file.write_text(line + "\n", encoding="utf-8")
             self.node.process.send_signal(signal.SIGHUP)

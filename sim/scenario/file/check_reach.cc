@@ -200,6 +200,12 @@ void CheckRandomReach(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        absl::StrCat("this ", key, " hits no call"),
                        "name at least one: on = [\"write\"]");
   }
+  if (random.partition.weight > 0 &&
+      random.partition.shapes == PartitionShapes{false, false, false, false}) {
+    diagnostics->Error("faults.random.partition.shapes",
+                       "this partition has no shape",
+                       "name at least one: shapes = [\"halves\"]");
+  }
   if (random.clock_drift.weight > 0 &&
       random.clock_drift.rate == PpmRange{0, 0}) {
     diagnostics->Error("faults.random.clock-drift.rate",

@@ -211,7 +211,8 @@ void NodeLimitCodec::Read(const DocValue& value, const Field& field,
   if (value.is_string() && value.text == "minority") {
     *out = {true, 0};
   } else if (value.is_string() && absl::SimpleAtoi(value.text, &count)) {
-    *out = {false, count};  // --set passes numbers as text
+    // --set passes numbers as text.
+    if (InBounds(count, std::nullopt, value, field, log)) *out = {false, count};
   } else if (!value.is_integer()) {
     WrongType(value, field, "a number of nodes or \"minority\"",
               "write 1, or \"minority\" for the most below half", log);

@@ -212,6 +212,7 @@ TEST(Roster, ARepeatedCommandGoesOnAndAnotherMustWait) {
 TEST(Roster, ANodeThatIsBeingAddedCanBeGivenUp) {
   Roster roster = FirstRoster(3);
   ASSERT_FALSE(Begin({.adds = true}, &roster));
+  EXPECT_TRUE(Begin({.adds = true, .removes = 4}, &roster));
   EXPECT_FALSE(Begin({.removes = 4}, &roster));
   EXPECT_EQ(roster.Voters(), (Numbers{1, 2, 3}));
 }

@@ -76,6 +76,7 @@ TEST(Index, HelpsWithConditionsThatAllRowsFulfil) {
 
 TEST(Index, OrdersAreTexts) {
   EXPECT_FALSE(IsIndexOrder("scan * limit 1"));
+  EXPECT_TRUE(IsIndexOrder("drop\tindex a"));
   ASSERT_TRUE(IsIndexOrder(" create index by_city on user:* field city"));
   const auto create = ParseIndexOrder("create index i on user:* field 'a b'");
   ASSERT_TRUE(create.ok()) << create.status();
