@@ -110,7 +110,11 @@ class ImageTaker {
 
  private:
   void Walk(const Inode& directory, const std::string& path) {
+    above_.insert(directory.id);
     for (const auto& [name, id] : entries_(directory)) {
+      // If a crash loses one of several renames, a directory may contain
+      // itself. Like fsck, drop the name that closes the circle.
+      if (above_.contains(id)) continue;
       const Inode& inode = *tree_.Find(id);
       std::string child = absl::StrCat(path, "/", name);
       image_.SetAttributes(child, attributes_(inode));
@@ -123,6 +127,7 @@ class ImageTaker {
       if (is_new) at->second = image_.AddContents(contents_(inode));
       image_.AddFile(std::move(child), at->second);
     }
+    above_.erase(directory.id);
   }
 
   const FileTree& tree_;
@@ -131,6 +136,7 @@ class ImageTaker {
   AttributesFn attributes_;
   DurableImage image_;
   std::map<InodeId, std::size_t> numbers_;
+  std::set<InodeId> above_;  // the directories of the current path
 };
 
 // The names after a crash: the durable ones, with the pending changes that

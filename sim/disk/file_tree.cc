@@ -77,11 +77,15 @@ absl::StatusOr<FileTree::Place> FileTree::ResolvePlace(Slice path) const {
 }
 
 bool FileTree::IsBelow(const Inode& directory, const Inode& inode) const {
-  if (&directory == &inode) return true;
-  if (!inode.is_directory) return false;
-  for (const auto& [name, id] : inode.entries) {
-    const Inode* child = Find(id);
-    if (child->is_directory && IsBelow(directory, *child)) return true;
+  // After a crash, a directory may contain itself, so visit each only once.
+  std::vector<const Inode*> found = {&inode};
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (found[i] == &directory) return true;
+    for (const auto& [name, id] : found[i]->entries) {
+      const Inode* child = Find(id);
+      const bool known = std::ranges::find(found, child) != found.end();
+      if (child->is_directory && !known) found.push_back(child);
+    }
   }
   return false;
 }

@@ -14,7 +14,7 @@ class StateChecker {
  public:
   StateChecker(const Recording& recording,
                const std::vector<ProgramCrash>& crashes,
-               const std::vector<std::string>& promises, Verifier* verifier)
+               const Promises& promises, Verifier* verifier)
       : recording_(recording),
         crashes_(crashes),
         promises_(promises),
@@ -83,7 +83,7 @@ class StateChecker {
     return WithTimes(recording_, crashes_[crash].operation,
                      crashes_[crash].state);
   }
-  const std::string& PromisesOf(std::size_t crash) const {
+  std::string PromisesOf(std::size_t crash) const {
     return promises_[crashes_[crash].promises];
   }
 
@@ -97,7 +97,7 @@ class StateChecker {
 
   const Recording& recording_;
   const std::vector<ProgramCrash>& crashes_;
-  const std::vector<std::string>& promises_;
+  const Promises& promises_;
   Verifier& verifier_;
   std::size_t next_ = 0;
   std::vector<std::size_t> again_;  // states that need a second check
@@ -119,7 +119,7 @@ std::string KindOfMessage(const std::string& message) {
 
 absl::StatusOr<StateVerdicts> CheckStates(
     const Recording& recording, const std::vector<ProgramCrash>& crashes,
-    const std::vector<std::string>& promises, Verifier* verifier,
+    const Promises& promises, Verifier* verifier,
     const std::function<bool()>& is_over,
     const std::function<void(const StateVerdicts&)>& progress) {
   return StateChecker(recording, crashes, promises, verifier)

@@ -31,12 +31,11 @@ struct StateVerdicts {
 };
 
 // Checks `crashes` in order until `is_over` returns true. A state that fails is
-// checked a second time. `crashes` were found in `recording`. `promises[n]` is
-// the content of $WRINGER_ACKS after n promises. `progress` is called after
-// each state. `is_over` and `progress` may be empty.
+// checked a second time. `crashes` were found in `recording`. `progress` is
+// called after each state. `is_over` and `progress` may be empty.
 absl::StatusOr<StateVerdicts> CheckStates(
     const Recording& recording, const std::vector<ProgramCrash>& crashes,
-    const std::vector<std::string>& promises, Verifier* verifier,
+    const Promises& promises, Verifier* verifier,
     const std::function<bool()>& is_over,
     const std::function<void(const StateVerdicts&)>& progress);
 

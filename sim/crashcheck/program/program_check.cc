@@ -108,7 +108,7 @@ bool EndsWithin(pid_t process, int seconds) {
 // and the results of checking them.
 struct TestedRun {
   Recording recording;
-  std::vector<std::string> promises = {""};  // contents of $WRINGER_ACKS
+  Promises promises;
   CrashPoints points;
   StateVerdicts verdicts;
   std::string during;  // ProgramFinding::during
@@ -117,7 +117,8 @@ struct TestedRun {
 
 // Returns the contents of $WRINGER_ACKS after each promise. If `ended_well` is
 // true, first adds the program's exit to `recording` as the promise "done".
-std::vector<std::string> PromisesOf(bool ended_well, Recording* recording) {
+Promises PromisesOf(bool ended_well, Recording* recording,
+                    Promises promises = Promises()) {
   constexpr auto kPromise = FileOperation::Kind::kPromise;
   auto& all = recording->operations;
   if (ended_well) {
@@ -125,10 +126,8 @@ std::vector<std::string> PromisesOf(bool ended_well, Recording* recording) {
     done.kind = kPromise;
     done.data = "done";
   }
-  std::vector<std::string> promises = {""};
   for (const FileOperation& op : all) {
-    if (op.kind != kPromise) continue;
-    promises.push_back(absl::StrCat(promises.back(), op.data, "\n"));
+    if (op.kind == kPromise) promises.Add(op.data);
   }
   return promises;
 }
@@ -405,7 +404,7 @@ class ProgramCheck {
           verifier_->Check(
               WithTimes(run_.recording, run_.recording.operations.size(),
                         run_.points.last),
-              run_.promises.back()));
+              run_.promises[run_.promises.count()]));
       // A busy machine must not make a slow check look like one that hangs.
       const auto took = std::chrono::duration_cast<std::chrono::seconds>(
           Clock::now() - start);
@@ -415,9 +414,8 @@ class ProgramCheck {
       return absl::FailedPreconditionError(absl::StrCat(
           "--verify fails although no power was lost: ", verdict.message));
     }
-    WR_ASSIGN_OR_RETURN(
-        const CheckOutcome verdict,
-        verifier_->Check(run_.points.first, run_.promises.front()));
+    WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
+                        verifier_->Check(run_.points.first, run_.promises[0]));
     if (verdict.good) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
         "--verify fails on the folder as it was before --run: ",
@@ -584,7 +582,7 @@ class ProgramCheck {
   bool CanRepeat() {
     ProgramCrash undamaged;
     undamaged.operation = run_.recording.operations.size();
-    undamaged.promises = run_.promises.size() - 1;
+    undamaged.promises = run_.promises.count();
     undamaged.state = run_.points.last;
     absl::Status done = Restore(undamaged);
     if (done.ok())
@@ -640,7 +638,7 @@ class ProgramCheck {
   // Cuts the power a second time, while the check recovers the program.
   absl::Status CheckRecovery(const ProgramCrash& crash, std::size_t* done) {
     WR_RETURN_IF_ERROR(Restore(crash));
-    const std::string& promised = run_.promises[crash.promises];
+    const std::string promised = run_.promises[crash.promises];
     TestedRun recovery;
     recovery.during = "while it recovers from an earlier power loss";
     std::string said;
@@ -653,8 +651,8 @@ class ProgramCheck {
     ++result_.recoveries;
     // The verify command may write more data and append its own promises to the
     // earlier ones.
-    recovery.promises = PromisesOf(false, &recovery.recording);
-    for (std::string& lines : recovery.promises) lines.insert(0, promised);
+    recovery.promises =
+        PromisesOf(false, &recovery.recording, Promises(promised));
     return CheckRun(&recovery);
   }
 

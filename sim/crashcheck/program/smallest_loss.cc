@@ -113,7 +113,7 @@ std::size_t LossReducer::PromisesBefore(std::size_t operation) const {
 absl::StatusOr<bool> LossReducer::StillFails(
     const std::vector<CrashUnit>& units) {
   const DurableImage state = StateOf(units);
-  const std::string& promises = promises_[PromisesBefore(replay_->done())];
+  const std::string promises = promises_[PromisesBefore(replay_->done())];
   CheckOutcome verdict;
   if (const CheckOutcome* known = verifier_.Known(state, promises)) {
     verdict = *known;

@@ -34,10 +34,9 @@ struct SmallestLoss {
 
 class LossReducer {
  public:
-  // All arguments must outlive this object. For `promises`, see CheckStates.
+  // All arguments must outlive this object.
   // `is_over` returns true when the time for reducing is over; it may be empty.
-  LossReducer(const Recording& recording,
-              const std::vector<std::string>& promises,
+  LossReducer(const Recording& recording, const Promises& promises,
               std::uint32_t tear_bytes, Verifier* verifier,
               std::function<bool()> is_over)
       : recording_(recording),
@@ -66,7 +65,7 @@ class LossReducer {
   absl::Status MoveEarlier(const Lost& lost, std::size_t* operation);
 
   const Recording& recording_;
-  const std::vector<std::string>& promises_;
+  const Promises& promises_;
   const std::uint32_t tear_bytes_;
   Verifier& verifier_;
   const std::function<bool()> is_over_;

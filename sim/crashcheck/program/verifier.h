@@ -18,6 +18,27 @@
 
 namespace wringer::sim {
 
+// The contents of $WRINGER_ACKS at each moment of a run.
+class Promises {
+ public:
+  explicit Promises(std::string before = "")
+      : text_(std::move(before)), ends_{text_.size()} {}
+
+  void Add(const std::string& line) {
+    text_ += line + "\n";
+    ends_.push_back(text_.size());
+  }
+  std::size_t count() const { return ends_.size() - 1; }
+  // The contents after `n` promises. REQUIRES: n <= count().
+  std::string operator[](std::size_t n) const {
+    return text_.substr(0, ends_[n]);
+  }
+
+ private:
+  std::string text_;
+  std::vector<std::size_t> ends_;
+};
+
 struct VerifierOptions {
   std::string command;  // for /bin/sh; exit code 0 means the check passed
   // `home`/folder has the state, `home`/acks the promises. The check sees both

@@ -91,6 +91,8 @@ void LostWrites::NoteClose(const OpenFile& closed) {
 
 std::optional<long> CallFailures::ResultOf(const TracedCall& call,
                                            const std::set<pid_t>& processes) {
+  // The file of promises is outside of the tested folder.
+  if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);
     if (result) return result;

@@ -174,6 +174,17 @@ class Programs(house.InScratch):
         for count in found["by_file_system"].values():
             self.assertGreater(count, 0)
 
+    def test_a_crash_may_leave_a_folder_inside_itself(self):
+        done, text = self.check("mv b a/b; mv a/b c; mv a c/a; mv c d", "true",
+                                "--file-system", "posix-strict", setup="mkdir a b")
+        self.assertEqual(done.returncode, 0, text)
+
+    def test_a_sync_of_the_promises_never_fails(self):
+        done, text = self.check(
+            "echo a > f; sync f .; echo ok >> $WRINGER_ACKS; sync $WRINGER_ACKS",
+            "true", "--also", "full")
+        self.assertEqual(done.returncode, 0, text)
+
     def test_with_this_sync_nothing_is_lost(self):
         done, text = self.check_save("folder")
         self.assertEqual(done.returncode, 0, text)
