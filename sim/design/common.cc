@@ -47,9 +47,15 @@ Mistake NeedsAllItsNodes(const Scenario& s) {
 }
 
 Mistake WhyWritesNeedAll(const Scenario& s) {
-  if (!WritesWaitForAll(s)) return {};
-  return {"writes of the level \"all\" wait for every replica",
-          "workload.levels.write = \"default\" does not"};
+  const WriteLevelSpec& level = s.workload.levels.write;
+  const bool counts_all = level.kind == WriteLevelSpec::Kind::kCount &&
+                          level.copies >= DesignOf(s).CopiesOfAKey(s);
+  if (!WritesWaitForAll(s) && !counts_all) return {};
+  const std::string name =
+      counts_all ? absl::StrCat("k(", level.copies, ")") : "all";
+  return {
+      absl::StrCat("writes of the level \"", name, "\" wait for every replica"),
+      "workload.levels.write = \"default\" does not"};
 }
 
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {

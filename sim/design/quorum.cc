@@ -35,10 +35,11 @@ constexpr DesignFacts kQuorumFacts = {
     .real_processes = true,
 };
 
-// Pauses and slow disks are in the fault class kClocks, but they do not change
-// a clock. The node reads the correct time when it continues.
+// Pauses, slow disks and slow CPUs are in the fault class kClocks, but they do
+// not change a clock. The node reads the correct time when it continues.
 bool ClockStaysTrue(const Scenario&, FaultKind kind) {
-  return kind == FaultKind::kPause || kind == FaultKind::kSlowDisk;
+  return kind == FaultKind::kPause || kind == FaultKind::kSlowDisk ||
+         kind == FaultKind::kSlowCpu;
 }
 
 // clang-format off
@@ -253,8 +254,8 @@ class Quorum final : public Design {
 
   Mistake WhyOneStops(const Scenario& s, bool reads) const override {
     const QuorumOptions& q = s.replication.quorum;
-    if ((reads ? q.r : q.w) < q.n)
-      return reads ? Mistake{} : WhyWritesNeedAll(s);
+    if ((reads ? q.r : CopiesOfAWrite(s)) < q.n) return {};
+    if (!reads && q.w < q.n) return WhyWritesNeedAll(s);
     return {absl::StrCat(reads ? "reads ask" : "writes wait for", " all ", q.n,
                          " owners of a key"),
             absl::StrCat("a smaller replication.quorum.", reads ? "r" : "w",

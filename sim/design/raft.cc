@@ -384,7 +384,7 @@ class Raft final : public Design {
   // The swarm adds removed nodes again, but that command fails if there is no
   // leader. If all these commands fail, only one voter may be left.
   bool MayRestOnOneDisk(const Scenario& s, bool /*others*/) const override {
-    std::size_t voters = s.cluster.nodes;
+    std::size_t voters = VotersOf(s);
     std::set<NodeId> leaving;
     for (const FaultSpec& fault : s.faults.timeline) {
       if (fault.kind != FaultKind::kMembership) continue;
