@@ -158,15 +158,28 @@ bool Meets(const ComparedCell& cell, const Need& need) {
          });
 }
 
+std::string MissedLimit(const Comparison& comparison,
+                        const ComparedCell& cell) {
+  const auto met = [](const ComparedRun& run) { return run.unmet.empty(); };
+  const auto missed = [](const ComparedRun& run) {
+    return !run.unmet.empty() && !run.unmeasured();
+  };
+  if (absl::c_any_of(cell.runs, missed) || absl::c_none_of(cell.runs, met)) {
+    return "[expect]";
+  }
+  for (const Need& need : comparison.needs) {
+    const bool is_limit = !need.is_guarantee && need.text != "lost_acks==0";
+    if (is_limit && !Meets(cell, need)) return need.text;
+  }
+  return "";
+}
+
 bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
-  return absl::c_all_of(cell.runs,
+  return MissedLimit(comparison, cell).empty() &&
+         absl::c_all_of(cell.runs,
                         [](const ComparedRun& run) {
-                          return run.defect.empty() && run.dead.empty() &&
-                                 (run.unmet.empty() || run.unmeasured());
+                          return run.defect.empty() && run.dead.empty();
                         }) &&
-         absl::c_any_of(
-             cell.runs,
-             [](const ComparedRun& run) { return run.unmet.empty(); }) &&
          absl::c_all_of(comparison.needs, [&cell](const Need& need) {
            return Meets(cell, need);
          });

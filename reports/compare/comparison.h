@@ -113,6 +113,10 @@ bool Meets(const ComparedRun& run, const Need& need);
 bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
+// Returns the first limit that the cell misses: "[expect]", or a need such as
+// "write_p99<5ms". Empty if there is none. Guarantees are not limits, because
+// the reader of the page chooses them.
+std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
 // True if the cell meets all needs, and no run had a defect, ended with a dead
 // cluster or missed a service level. Also, at least one run must have measured
 // all service levels.

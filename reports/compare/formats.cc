@@ -127,6 +127,7 @@ class JsonDocument {
     json_.Field("labels", cell.labels);
     json_.Field("command", cell.command);
     json_.Field("eligible", Eligible(c_, cell));
+    json_.Field("missed", MissedLimit(c_, cell));
     json_.Field("risk", cell.risk).Field("loses", std::uint64_t{cell.loses});
     json_.Key("values").Object();
     for (const Measure measure : MeasuresShown(c_)) {

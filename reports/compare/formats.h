@@ -26,6 +26,7 @@ namespace wringer::reports {
 //   ranks: [low, high]   indexes in the sorted runs: 95 % interval of median
 //   front: indexes in cells
 //   cells: [{name, labels, command, eligible, risk: sentence,
+//            missed: see MissedLimit
 //            loses: bits, one for each class of faults
 //            values: {write_p99: [one for each seed; null: none], ..},
 //            guarantees: {linearizable: "+.-?", ..}   a sign for each seed:

@@ -60,6 +60,7 @@ function Row({ doc, design, columns, by, first, at, show }: {
   return (
     <tr class={first ? 'first' : ''}>
       <th scope="row">{design.name}{first && <small>best for your needs</small>}
+        {design.missed && <small class="risk">does not meet {design.missed}</small>}
         {design.risk && <small class="risk">{design.risk}</small>}</th>
       {questionable(doc).map((g) => {
         if (!broken(design, g.id)) return <td>{resultText(design, g.id)}</td>;

@@ -10,7 +10,8 @@ export interface Measure {
   blur: number;  // differences up to this many per mille are ignored
 }
 export interface Design {
-  name: string; labels: string[]; command: string; eligible: boolean;
+  name: string; labels: string[]; command: string;
+  missed: string;  // a limit that it misses, such as "write_p99<5ms"; empty if none
   values: Record<string, (number | null)[]>;
   // One character per seed: + holds, . not checked, - violated, ? undecided.
   guarantees: Record<string, string>;
@@ -106,7 +107,7 @@ export function cost(design: Design, measure: Measure): number {
 }
 
 export const meets = (design: Design, needed: ReadonlySet<string>) =>
-  Object.keys(design.defects).length === 0 && Object.keys(design.dead).length === 0 &&
+  !design.missed && Object.keys(design.defects).length === 0 && Object.keys(design.dead).length === 0 &&
   [...needed].every((id) => broken(design, id) === 0 && count(design, id, '+') > 0);
 
 // Returns the safest designs. A design is left out if another design keeps

@@ -149,6 +149,13 @@ test('readable without scripts', async () => {
   await plain.close();
 });
 
+test('a comparison: a design that misses a limit is not recommended', async () => {
+  const page = await browser.show(file('limit'));
+  assert.match(await page.locator('.advice').textContent(), /^No design meets/);
+  assert.equal(await page.locator('tr.first').count(), 0);
+  await page.close();
+});
+
 test('a comparison: what is needed decides, and a number leads to its worst run', async () => {
   const page = await browser.show(file('compare'));
   const best = page.locator('tr.first th');
