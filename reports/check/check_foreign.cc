@@ -428,10 +428,17 @@ CheckResult CheckForeign(const ForeignHistory& history,
   ForeignHistory from_zero = history;
   from_zero.initial = from_zero.values.Intern("0");
   CheckResult other = ForeignChecker(from_zero, budget).Run();
-  if (!other.findings.empty() || !other.holds()) return result;
+  // If both fail, report the value with which more of the history is valid.
+  const auto failed_at = [&history](const CheckResult& check) {
+    return history.ops[check.findings[0].witness_op].ret;
+  };
+  if (!other.findings.empty() && failed_at(other) <= failed_at(result)) {
+    return result;
+  }
   other.notes.push_back(
-      "valid only if the registers started as 0 and not as nil; --initial "
-      "says how they did");
+      absl::StrCat(other.holds() ? "valid only if" : "this assumes that",
+                   " the registers started as 0 and not as nil; --initial "
+                   "says how they did"));
   return other;
 }
 

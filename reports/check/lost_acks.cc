@@ -160,6 +160,7 @@ class LostAckChecker {
   void Passed(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;
+    if (op.Observes() && WeakRead(op)) return;  // it may show an old state
     if (!ReturnOf(op.key, tag, &ret)) return;
     std::size_t at = FirstAfter(tag, ret);
     for (; at < acked_.size() && earliest_[at] < op.call_seq; ++at) {

@@ -304,7 +304,9 @@ class ScanChecker {
     for (std::size_t i = 0; i < facts.versions.size() && !fit.any; ++i) {
       const Version& version = facts.versions[i];
       if (fresh && version.replaced_by < scan.call_seq) continue;
-      if (!seen(version.op)) continue;
+      const bool future = version.op != kNoOp &&
+                          history_.op(version.op).call_seq > scan.return_seq;
+      if (future || !seen(version.op)) continue;
       const Span span = SpanOf(facts, i, since);
       if (span.from <= span.to) fit.spans.push_back(span);
     }
@@ -417,7 +419,8 @@ class ScanChecker {
     }
     const auto pair = Contradiction(fits);
     const KeyId bad = pair ? pair->second->key : WorstOf(fits, part.at);
-    Finding finding{.kind = stale ? "stale-scan" : "torn-scan", .key = bad};
+    Finding finding{.kind = "torn-scan", .key = bad};
+    if (stale) finding.kind = "stale-scan";
     AddOps(scan, bad, &finding);
     if (pair) AddOps(scan, pair->first->key, &finding);
     Complete(history_, &finding);

@@ -385,7 +385,12 @@ Slice GuessFormat(Slice text) {
   const Slice event = start.substr(0, start.find('\n'));
   if (absl::StartsWith(event, "{\"format\":\"wringer-history"))
     return "wringer";
-  if (absl::StrContains(event, "jepsen.util - ")) return "jepsen-log";
+  // A log may begin with other messages than operations.
+  if (absl::StrContains(event, "jepsen.util - ") ||
+      (absl::StartsWith(event, "INFO") &&
+       absl::StrContains(event, "jepsen."))) {
+    return "jepsen-log";
+  }
   Slice opened = start;
   absl::ConsumePrefix(&opened, "[");
   opened = absl::StripLeadingAsciiWhitespace(opened);

@@ -78,7 +78,8 @@ class Timeline {
       end_ = std::max({end_, op.call_ns, EndNs(op)});
     }
     const std::int64_t air = std::max<std::int64_t>(1, (end_ - start_) / 40);
-    start_ -= std::min(start_, air);
+    // Only operations of the preload have negative times.
+    start_ -= start_ < 0 ? air : std::min(start_, air);
     end_ += air;
   }
 

@@ -15,7 +15,7 @@ struct AnomalyRow {
 };
 
 constexpr AnomalyRow kAnomalies[kAnomalyCount] = {
-    {"G0", "writes of transactions are interleaved", TxnLevel::kReadUncommitted,
+    {"G0", "interleaved writes of transactions", TxnLevel::kReadUncommitted,
      TxnLevel::kReadUncommitted},
     {"G1a", "a read of a value whose transaction was aborted",
      TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},

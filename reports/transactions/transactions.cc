@@ -324,9 +324,11 @@ CheckResult CheckSums(const History& history) {
     std::int64_t sum = 0;
     for (const TxnAccess& access : txn.accesses) sum += access.number;
     if (sum == *txn.expected_sum) continue;
-    Finding finding{.kind = "changed-sum",
-                    .key = txn.accesses.empty() ? 0 : txn.accesses[0].key};
-    Complete(history, &finding);
+    Finding finding{.kind = "changed-sum"};
+    if (!txn.accesses.empty()) {
+      finding.key = txn.accesses[0].key;
+      Complete(history, &finding);
+    }
     finding.at_ns = txn.return_ns;
     finding.explanation = {
         absl::StrCat("client ", txn.client, " read all ", txn.accesses.size(),

@@ -163,6 +163,7 @@ TEST(JepsenEdn, EachKeyIsARegisterOfItsOwn) {
   EXPECT_EQ(ErrorOf(ImportJepsenEdn(
                 TwoKeys(1, 1) + "{:process 0 :type :invoke :f :read}", {})),
             "line 7: no :key, which other operations of the file have");
+  EXPECT_EQ(GuessFormat("INFO  jepsen.core - Worker 0 starting"), "jepsen-log");
   EXPECT_EQ(GuessFormat("{:process 0 :type :invoke :f :read :key \"a\"}"),
             "jepsen-edn");
 }

@@ -94,6 +94,14 @@ CheckResult Checked(Written* w, Check check, CheckOptions options) {
   return CheckHistory(w->s.history, options)[0];
 }
 
+TEST(Scans, ALaterDeleteDoesNotExcuseAMissingRow) {
+  Written w;
+  w.Scan({w.a2}, 4, ReadLevel::kStrong, 16);
+  const OpIndex later = w.s.Delete("b", 30, 31);
+  w.s[later].witness = {.index = 5, .sub = 0, .term = 1};
+  EXPECT_NE(KindOf(w.Judge()), "");
+}
+
 // The scan misses b2, which was acknowledged 5 ms before, and a2.
 TEST(Scans, AWeakScanIsAsOldAsItsOldestKey) {
   Written w;

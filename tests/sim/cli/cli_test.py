@@ -385,6 +385,17 @@ class Files(unittest.TestCase):
         done = self.check(calls[-1:] + calls[:-1], "--model", "cas-register")
         self.assertNotIn("FAILS", done.stdout)
 
+    def test_registers_that_start_as_zero_blame_the_right_read(self):
+        done = wringer("check", "tests/testdata/histories/stale-read-from-zero.edn",
+                       "--model", "multi-register")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("this assumes that the registers started as 0", done.stdout)
+
+    def test_times_before_zero_can_be_drawn(self):
+        done = wringer("check", "tests/testdata/histories/lost-before-zero.jsonl",
+                       "--level", "all")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+
     def test_standard_input_is_a_file(self):
         with open(os.path.join(SOURCE, "tests/testdata/histories",
                                "starts-at-nil.edn"), "rb") as file:
