@@ -129,4 +129,14 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
   return false;
 }
 
+bool MayBeSaved(const std::vector<std::string>& settings) {
+  for (const std::string& setting : settings) {
+    if (!setting.starts_with("deployment")) continue;
+    Complain("[deployment] has no effect on simulated runs",
+             "leave out --set deployment...");
+    return false;
+  }
+  return true;
+}
+
 }  // namespace wringer::cli

@@ -46,6 +46,10 @@ absl::Status WriteFile(const std::string& path, Slice text);
 // may take minutes.
 bool CanWriteTo(const std::string& path, const std::string& flag);
 
+// Campaigns save their settings with their results. Complains and returns false
+// if one of `settings` is for [deployment], because it may be a password.
+bool MayBeSaved(const std::vector<std::string>& settings);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_LOAD_H_

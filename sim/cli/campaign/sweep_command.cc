@@ -241,6 +241,10 @@ class Sweep {
     }
     plan_ = PlanSweep(common_, options_);
     if (!plan_) return kUsage;
+    if (options_.guided && plan_->scenarios().size() > 1) {
+      return Complain("--guided takes at most one scenario",
+                      "name one file of the folder");
+    }
     return options_.resume.empty() ? MakeResults() : kHeld;
   }
 
@@ -268,8 +272,12 @@ class Sweep {
         options_.worker_bytes.value_or(kDefaultWorkerBytes);
     limits.pool.job_real_ns = 0;
     for (const sim::PlannedScenario& planned : plan_->scenarios()) {
-      limits.pool.job_real_ns = std::max<std::int64_t>(
-          limits.pool.job_real_ns, planned.scenario.run.limits.wall);
+      // With --swarm, --set is applied only to the drawn scenario.
+      const sim::Scenario drawn =
+          ScenarioOfSeed(options_.swarm, planned.scenario, options_.settings,
+                         options_.first_seed);
+      limits.pool.job_real_ns = std::max<std::int64_t>(limits.pool.job_real_ns,
+                                                       drawn.run.limits.wall);
     }
     if (options_.run_ns) limits.pool.job_real_ns = *options_.run_ns;
     limits.real_ns = options_.real_ns;

@@ -164,13 +164,7 @@ bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
 
 std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
                                        const SweepOptions& options) {
-  // A sweep saves its settings with its results, and these may be passwords.
-  for (const std::string& setting : options.settings) {
-    if (!setting.starts_with("deployment")) continue;
-    Complain("[deployment] has no effect on simulated runs",
-             "leave out --set deployment...");
-    return std::nullopt;
-  }
+  if (!MayBeSaved(options.settings)) return std::nullopt;
   std::vector<PlannedScenario> scenarios;
   for (const std::string& place : options.scenarios) {
     if (!AddScenarios(common, options, place, &scenarios)) return std::nullopt;

@@ -154,6 +154,10 @@ class Compare {
       return Complain(absl::StrCat("--json and --format ", options_.format,
                                    " cannot be combined"));
     }
+    if (!MayBeSaved(options_.settings) || !MayBeSaved(options_.axes) ||
+        !MayBeSaved(options_.baseline)) {
+      return kUsage;
+    }
     std::optional<sim::Scenario> base =
         LoadOrComplain(common_, options_.scenario, options_.settings);
     if (!base) return kUsage;

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
+#include "reports/transactions/levels.h"
 #include "sim/cli/program.h"
 #include "sim/design/design.h"
 #include "sim/scenario/names.h"
@@ -160,6 +161,8 @@ constexpr KindWords kKinds[] = {
     {"wrong-count", "counted keys wrongly"},
     {"early-expiry", "deleted a value that had not expired"},
     {"revived-value", "returned a value that had already expired"},
+    {"changed-sum", "showed accounts whose sum had changed"},
+    {"stale-holder", "accepted a write from a former holder of a lock"},
     {"no-expiry", "kept a value long after its time to live"},
 };
 
@@ -185,6 +188,12 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
     if (kind == Slice(words.kind)) {
       return absl::StrCat(DesignName(run.scenario), " ", words.head);
     }
+  }
+  for (std::size_t i = 0; i < reports::kAnomalyCount; ++i) {
+    const auto anomaly = static_cast<reports::Anomaly>(i);
+    if (kind != reports::AnomalyName(anomaly)) continue;
+    return absl::StrCat(DesignName(run.scenario), " allowed ",
+                        reports::AnomalyText(anomaly));
   }
   return "";
 }

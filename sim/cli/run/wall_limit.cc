@@ -31,6 +31,8 @@ constexpr std::int64_t kPatience = 60'000'000'000;
 volatile std::int64_t wall_end = 0;
 // The CPU time of the process when the run last checked the time limit.
 volatile std::int64_t cpu_at_look = 0;
+// True while a line of the trace is printed, which may wait for its reader.
+volatile bool printing = false;
 
 // The real time and CPU time of the last run if it exceeded its limit; else 0.
 std::int64_t late_real_ns = 0;
@@ -46,7 +48,7 @@ void SetTimer(long seconds) {
 // A signal handler: calls only async-signal-safe functions.
 void OnWallTimer(int) {
   const std::int64_t late = sim::HostNanos() - wall_end;
-  if (late < kGrace) return;
+  if (late < kGrace || printing) return;
   constexpr char kEndless[] =
       "INCONCLUSIVE   run.limits.wall passed, and an event does not end or is "
       "very slow: a bug of the database or of the simulator\n";
@@ -88,8 +90,10 @@ void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
   run->trace_sink =
       [print = std::move(run->trace_sink)](const sim::TraceLine& line) {
         const std::int64_t began = sim::HostNanos();
+        printing = true;
         print(line);
         wall_end = wall_end + (sim::HostNanos() - began);
+        printing = false;
       };
 }
 

@@ -56,10 +56,12 @@ std::string ModelOf(Mutant mutant) {
 void ScoreBoard::AddClean(const std::string& model, std::uint64_t seed,
                           RunRecord record) {
   clean_[model].insert_or_assign(seed, std::move(record));
+  for (const auto& [mutant, runs] : runs_) NoteDetection(mutant, seed);
 }
 
 void ScoreBoard::Add(std::size_t mutant, std::uint64_t seed, RunRecord record) {
   runs_[mutant].insert_or_assign(seed, std::move(record));
+  NoteDetection(mutant, seed);
 }
 
 const RunRecord* ScoreBoard::Clean(std::size_t mutant,
@@ -77,13 +79,12 @@ bool ScoreBoard::Detects(std::size_t mutant, std::uint64_t seed,
          record.verdict == RunVerdict::kFailed;
 }
 
-bool ScoreBoard::Detected(std::size_t mutant) const {
-  const auto runs = runs_.find(mutant);
-  if (runs == runs_.end()) return false;
-  for (const auto& [seed, record] : runs->second) {
-    if (Detects(mutant, seed, record)) return true;
+void ScoreBoard::NoteDetection(std::size_t mutant, std::uint64_t seed) {
+  const std::map<std::uint64_t, RunRecord>& runs = runs_.at(mutant);
+  const auto run = runs.find(seed);
+  if (run != runs.end() && Detects(mutant, seed, run->second)) {
+    detected_.insert(mutant);
   }
-  return false;
 }
 
 MutantScore ScoreBoard::Of(std::size_t mutant) const {

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,7 +64,7 @@ class ScoreBoard {
   void Add(std::size_t mutant, std::uint64_t seed, sim::RunRecord record);
 
   // Whether a seed fails with the mutant and passes without it.
-  bool Detected(std::size_t mutant) const;
+  bool Detected(std::size_t mutant) const { return detected_.contains(mutant); }
   // Evaluates the runs in the order of their seeds, not of their arrival.
   MutantScore Of(std::size_t mutant) const;
   // All zero if no mutant was detected.
@@ -78,8 +79,10 @@ class ScoreBoard {
   const sim::RunRecord* Clean(std::size_t mutant, std::uint64_t seed) const;
   bool Detects(std::size_t mutant, std::uint64_t seed,
                const sim::RunRecord& record) const;
+  void NoteDetection(std::size_t mutant, std::uint64_t seed);
 
   std::vector<Mutant> mutants_;
+  std::set<std::size_t> detected_;
   std::map<std::string, std::map<std::uint64_t, sim::RunRecord>> clean_;
   std::map<std::size_t, std::map<std::uint64_t, sim::RunRecord>> runs_;
 };

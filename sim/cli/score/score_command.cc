@@ -74,7 +74,7 @@ class Score {
 
   const ScoreBoard& board() const { return board_; }
   // True if every mutant was detected or had its maximum number of runs.
-  bool complete() const { return next_ == jobs_.size() && interrupted == 0; }
+  bool complete() const { return AllGiven() && interrupted == 0; }
 
   void Run() {
     // Install the handlers before the workers start, so that Ctrl-C does not
@@ -95,21 +95,25 @@ class Score {
   }
 
  private:
-  // For each seed, plans first the clean runs of all models, then the runs of
-  // all mutants.
+  // Every seed has the same jobs: first the clean runs of all models, then the
+  // runs of all mutants.
   void PlanJobs() {
     std::set<std::string> models;
     for (const Mutant mutant : board_.mutants()) models.insert(ModelOf(mutant));
-    for (std::uint64_t i = 0; i < options_.runs; ++i) {
-      const std::uint64_t seed = options_.first_seed + i;
-      for (const std::string& model : models) {
-        jobs_.push_back({model, std::nullopt, seed});
-      }
-      for (std::size_t m = 0; m < board_.mutants().size(); ++m) {
-        jobs_.push_back({ModelOf(board_.mutants()[m]), m, seed});
-      }
+    for (const std::string& model : models) {
+      jobs_.push_back({model, std::nullopt});
+    }
+    for (std::size_t m = 0; m < board_.mutants().size(); ++m) {
+      jobs_.push_back({ModelOf(board_.mutants()[m]), m});
     }
   }
+
+  Job JobOf(std::uint64_t number) const {
+    Job job = jobs_[number % jobs_.size()];
+    job.seed = options_.first_seed + number / jobs_.size();
+    return job;
+  }
+  bool AllGiven() const { return next_ / jobs_.size() >= options_.runs; }
 
   bool TimeIsUp() const {
     return options_.real_ns && status_.elapsed_ns() >= *options_.real_ns;
@@ -117,8 +121,8 @@ class Score {
 
   // Skips mutants that were detected already.
   std::optional<std::uint64_t> Next() {
-    for (; next_ < jobs_.size(); ++next_) {
-      const Job& job = jobs_[next_];
+    for (; !AllGiven(); ++next_) {
+      const Job job = JobOf(next_);
       if (job.mutant && board_.Detected(*job.mutant)) continue;
       if (TimeIsUp()) break;
       return next_++;
@@ -127,7 +131,7 @@ class Score {
   }
 
   std::string Work(std::uint64_t number) {
-    const Job& job = jobs_[number];
+    const Job job = JobOf(number);
     SwarmFlags flags;
     flags.on = true;
     flags.model = job.model;
@@ -142,7 +146,7 @@ class Score {
   }
 
   void Done(const sim::JobResult& result) {
-    const Job& job = jobs_[result.job];
+    const Job job = JobOf(result.job);
     if (sim::KilledFromOutside(result)) {
       status_.Clear();
       Err(absl::StrCat(
@@ -205,8 +209,8 @@ class Score {
   const sim::Scenario& base_;
   ScoreBoard board_;
   fiber::StackReserve stacks_;  // used in workers
-  std::vector<Job> jobs_;
-  std::size_t next_ = 0;
+  std::vector<Job> jobs_;       // of one seed
+  std::uint64_t next_ = 0;
   StatusLine status_;
   std::uint64_t runs_ = 0;
   std::uint64_t last_seed_ = 0;

@@ -22,6 +22,9 @@ std::vector<Nanos> MomentsAround(Nanos at, Nanos end) {
     if (at + by < end) moments.push_back(at + by);
   }
   std::sort(moments.begin(), moments.end());
+  // "Any later time" is true only if the end of the run was tried too.
+  const Nanos last = end - kMillisecond;
+  if (last - moments.back() > kSecond) moments.push_back(last);
   return moments;
 }
 

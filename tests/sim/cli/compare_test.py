@@ -42,6 +42,7 @@ class Command(house.InScratch):
         _, data = compare(self.tiny, "--axis", "wal.delay=100us,50ms", "--seeds", "1",
                           "--set", "expect.latency.p99=20ms")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
+        self.assertEqual([cell["missed"] for cell in data["cells"]], ["", "[expect]"])
 
     def test_a_design_whose_disks_fill_just_before_the_end_is_refused(self):
         _, data = compare("tests/testdata/cases/disks-fill-up.toml", "--seeds", "1",
@@ -83,6 +84,7 @@ class Command(house.InScratch):
         for args, words in [([], "--axis"),
                             (["--axis", "storage.engine"], "is not an axis"),
                             ([*self.AXIS, *self.AXIS[:2]], "is an axis twice"),
+                            ([*self.AXIS, "--set", "deployment.password=p"], "no effect"),
                             ([*self.AXIS, "--best", "speed"], "write_p99"),
                             ([*self.AXIS, "--where", "speed<1"], "write_p99")]:
             done = house.wringer("compare", self.tiny, *args)

@@ -154,6 +154,8 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
     def test_the_headline_names_the_failure_and_not_the_rule(self):
         page = page_of("scenarios/mutants/expiry_lost_at_boot.toml", "--no-expect")[1]
         self.assertIn("long after its time to live", data_of(page)["head"])
+        page = page_of("scenarios/mutants/txn_reads_through_locks.toml", "--no-expect")[1]
+        self.assertTrue(data_of(page)["head"].startswith("Raft "))
 
     def test_explain_names_damage_that_is_allowed(self):
         with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:

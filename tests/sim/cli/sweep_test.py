@@ -185,6 +185,15 @@ class Resume(InScratch):
                    self.latest("findings.json"))
         self.assertEqual(self.sweep("--resume", self.latest()).returncode, 1)
 
+    def test_a_guided_sweep_takes_one_scenario(self):
+        done = self.sweep("--swarm", "--guided", "--runs", "2",
+                          os.path.join(house.SOURCE, "scenarios/swarm"))
+        self.assertEqual(done.returncode, 2, done.stdout)
+
+    def test_a_swarm_keeps_the_time_limit_that_was_set(self):
+        done = self.sweep("--swarm", "--seeds", "392..392", "--set", "run.limits.wall=1ms")
+        self.assertIn("engine/hang", done.stdout)
+
     def test_a_guided_sweep_has_no_shards(self):
         self.sweep("--swarm", "--guided", "--for", "0s")
         for words in (["--shards", "2"], ["--shard", "1/2"]):
