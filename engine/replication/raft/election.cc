@@ -216,8 +216,23 @@ void Raft::OnVoteReply(NodeId from, Term term, const VoteReply& reply,
   CountVotes(ready);
 }
 
+// Rule 9: true if this leader can never commit again, but an election in which
+// all voters take part can succeed.
+bool Raft::BlockedByOldCopies() const {
+  std::set<NodeId> counted = {options_.self};
+  for (const auto& [node, progress] : progress_) {
+    if (!progress.forgot || IsPardoned(node, progress)) {
+      counted.insert(node);
+    } else if (voters().Includes(node) && !IsOldCopy(progress.loss_id)) {
+      return false;
+    }
+  }
+  return !HasQuorum(voters(), counted);
+}
+
 void Raft::CheckQuorum(Ready& ready) {
   Arm(kElection, raft_.election.high, ready);
+  if (BlockedByOldCopies()) return BecomeFollower(term_, kNoNode, ready);
   if (!raft_.check_quorum) return;
   std::set<NodeId> heard = {options_.self};
   for (auto& [node, progress] : progress_) {

@@ -36,6 +36,7 @@
 //     still votes, but marks its vote. Marked votes count only if all voters
 //     elect the same candidate: then no disk has a newer log. The new leader
 //     sends these voters a Pardon, and they vote normally again.
+//     If a node still leads, it steps down, so that this election can begin.
 // 10. A witness votes and keeps the terms of the log, not its contents (Paris:
 //     Voting with Witnesses, ICDCS 1986). It never leads. If it had an entry
 //     that no other voter has, it would refuse every candidate (tikv/rfcs#31).
@@ -156,6 +157,7 @@ class Raft : public Replicator {
   bool AllVoted(const std::set<NodeId>& votes) const;
   void OnPardon(NodeId from, const Pardon& pardon, Ready& ready);
   bool IsPardoned(NodeId node, const Progress& progress) const;
+  bool BlockedByOldCopies() const;
   bool MayBeNeeded() const;
   // A candidate's log must reach at least this far to get this node's vote.
   LogPosition VoteFloor() const { return std::max(log_.last(), promised_); }
