@@ -26,7 +26,14 @@ std::string ItemPath(const std::string& path, std::size_t i,
 void CheckTargets(const Scenario& s, const std::vector<Target>& targets,
                   const std::string& path, DiagnosticsByPath* diagnostics) {
   for (std::size_t i = 0; i < targets.size(); ++i) {
-    CheckTarget(s, targets[i], ItemPath(path, i, *diagnostics), diagnostics);
+    const std::string at = ItemPath(path, i, *diagnostics);
+    if (CheckTarget(s, targets[i], at, diagnostics) &&
+        targets[i].kind == Target::Kind::kNode &&
+        IsConfigNode(targets[i].node) && !DesignOf(s).TakesEpochsOf(s)) {
+      diagnostics->Error(at, "this design runs no config service",
+                         "only primary_backup with failover = \"fenced\" or "
+                         "\"scripted\" has one");
+    }
   }
 }
 
