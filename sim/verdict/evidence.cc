@@ -142,6 +142,13 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
   const std::optional<FaultKind> kind = Felt(entry);
   if (!kind) return MayViolate(scenario, {});
   std::uint8_t may = MayViolate(scenario, {*kind});
+  if (kind == FaultKind::kClockDrift) {
+    // Only the rate of this fault counts, because others may never fire.
+    Scenario alone = scenario;
+    alone.faults.timeline = {entry.fault};
+    alone.faults.random.reset();
+    may = MayViolate(alone, {*kind});
+  }
   const std::vector<NodeId>& losers = result.silent_losers;
   const bool silent =
       TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
