@@ -24,7 +24,8 @@ DirectoryClient::DirectoryClient(ClientOptions options, shard::Table born,
     : next_op_(std::move(next_op)),
       write_level_(options.register_level),
       client_(Fit(std::move(options), next_op_ != nullptr), env, this),
-      known_(std::move(born)) {}
+      born_(std::move(born)),
+      known_(born_) {}
 
 void DirectoryClient::Start() { client_.Start(); }
 
@@ -40,7 +41,7 @@ void DirectoryClient::BeginRead() {
   for (auto& [since, done] : std::exchange(waiting_, {})) {
     readers_.push_back(std::move(done));
   }
-  read_.emplace(known_);
+  read_.emplace(known_, &born_);
   SendRead(called);
 }
 

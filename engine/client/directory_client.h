@@ -82,6 +82,7 @@ class DirectoryClient final : private CompletionSink {
   const NextOp next_op_;
   const wire::WriteLevel write_level_;
   Client client_;
+  const shard::Table born_;
   shard::Directory known_;
   std::optional<shard::DirectoryRead> read_;
   std::vector<Done> readers_;                    // wait for the current read

@@ -144,10 +144,12 @@ void Driver::Persist(Ready& ready) {
   }
   if (!ready.append.empty()) {
     const LogIndex before{ready.append.front().index.value() - 1};
+    const replication::Role role = parts_->replicator->status().role;
     parts_->observer->OnAppended({.node = parts_->options.replication.self,
                                   .incarnation = parts_->outbox->incarnation(),
                                   .before = parts_->log->TermAt(before),
-                                  .entries = &ready.append});
+                                  .entries = &ready.append,
+                                  .leads = role == replication::Role::kLeader});
     parts_->log->SubmitAppend(std::move(ready.append));
   }
   if (ready.meta.has_value()) KeepMeta(ready);

@@ -283,7 +283,8 @@ txn::Batch Directory::ChangeFrom(const Directory& before, OpId op) const {
   return batch;
 }
 
-DirectoryRead::DirectoryRead(Directory known) : directory_(std::move(known)) {
+DirectoryRead::DirectoryRead(Directory known, const Table* born)
+    : directory_(std::move(known)), born_(born) {
   Ask(Part::kHead);
 }
 
@@ -311,6 +312,11 @@ absl::StatusOr<bool> DirectoryRead::OnAnswer(
     const OpId known =
         part_ == Part::kHead ? directory_.version_ : next_->version_;
     if (tag == known) return part_ == Part::kHead ? true : Finish();
+    // Group 1 was restored from a backup that is older than the first change.
+    if (tag == OpId()) {
+      directory_ = Directory(*born_);
+      return true;
+    }
     next_.emplace();
     rows_.clear();
     paged_ = false;

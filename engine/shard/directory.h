@@ -132,7 +132,8 @@ class Directory {
 // changed.
 class DirectoryRead {
  public:
-  explicit DirectoryRead(Directory known);
+  // `born` is the initial table, and must outlive this object.
+  DirectoryRead(Directory known, const Table* born);
 
   // The next read to send.
   const txn::MultiRead& request() const { return request_; }
@@ -152,6 +153,7 @@ class DirectoryRead {
   absl::StatusOr<bool> Finish();
 
   Directory directory_;
+  const Table* born_;
   Part part_ = Part::kHead;
   txn::MultiRead request_;
   bool paged_ = false;

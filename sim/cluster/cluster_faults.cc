@@ -197,7 +197,7 @@ void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
 }
 
 void Cluster::TellSilentLoss(NodeId node) const {
-  TellOracles(node, [node](Oracle* oracle) { oracle->OnSilentLoss(node); });
+  TellGroups(node, [node](GroupWatch* watch) { watch->OnSilentLoss(node); });
 }
 
 void Cluster::TellUnsyncedLoss(GroupId group) const {

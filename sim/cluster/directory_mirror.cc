@@ -1,6 +1,7 @@
 #include "sim/cluster/directory_mirror.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -9,56 +10,69 @@
 #include "engine/wire/messages.h"
 
 namespace wringer::sim {
+namespace {
 
-void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
-  const LogIndex index = applied.position.index;
-  const std::pair entry(applied.position.term, applied.payload_hash);
-  if (index.value() <= executed_.size()) {
-    // A restored group executes other entries in place of those that it lost.
-    if (!restored_ || executed_[index.value() - 1] == entry) return;
-    GoBackBefore(index);
-  }
-  executed_.resize(index.value());
-  executed_.back() = entry;
-  // Skip batches that the group did not execute: a retry, a batch whose session
-  // had expired, or a batch whose precondition failed.
+// The batch that the entry has executed. There is none for a retry, for a batch
+// whose session had expired, or for a batch whose precondition failed.
+std::optional<txn::Batch> ExecutedBatch(const replica::EntryApplied& applied) {
   const session::Result& result = *applied.result;
   const bool executed = result.outcome == wire::Outcome::kOk &&
                         result.position == applied.position &&
                         result.cas_applied;
-  if (!executed || applied.kind != replication::EntryKind::kCommand) return;
+  if (!executed || applied.kind != replication::EntryKind::kCommand) return {};
   wire::CommandView command;
   txn::Batch batch;
   if (!wire::DecodeCommand(applied.payload, &command).ok() ||
       command.kind != wire::OpKind::kBatch ||
       !txn::DecodeBatch(command.value, &batch).ok()) {
-    return;
+    return {};
   }
-  const auto done = txn::Execute(
-      batch,
-      [this](Slice key) -> absl::StatusOr<txn::Version> {
-        const auto item = items_.find(key);
-        return item == items_.end() ? txn::Version() : item->second;
-      },
-      [this, index](Slice key, const txn::Version& version) {
-        txn::Version& item = items_[std::string(key)];
-        undo_.push_back(
-            {index, std::string(key), std::exchange(item, version)});
-      });
-  // Fails only if the group has lost entries that it had executed.
-  if (done.ok() && !done->failed) Publish();
+  return batch;
 }
 
-void DirectoryMirror::GoBackBefore(LogIndex index) {
-  for (; !undo_.empty() && undo_.back().index >= index; undo_.pop_back()) {
-    items_[undo_.back().key] = undo_.back().before;
+}  // namespace
+
+void DirectoryMirror::OnAppended(const replica::EntriesAppended& appended) {
+  const LogPosition first = appended.entries->front().position();
+  if (!appended.leads || first.term == appended.before) return;
+  before_[first.term] = {appended.before, first.index.prev()};
+}
+
+void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
+  const LogPosition at = applied.position;
+  shown_ = std::max(shown_, at);
+  if (items_.contains(at)) return;
+  const auto before = before_.find(at.term);
+  const bool begins =
+      before != before_.end() && before->second.index.next() == at.index;
+  const std::optional<txn::Batch> batch = ExecutedBatch(applied);
+  if (!begins && !batch) return;
+  Items& items = items_[at] = Items(ItemsAt(begins ? before->second : at));
+  if (batch) {
+    // Fails only if the group has lost entries that it had executed.
+    txn::Execute(
+        *batch,
+        [&items](Slice key) -> absl::StatusOr<txn::Version> {
+          const auto item = items.find(key);
+          return item == items.end() ? txn::Version() : item->second;
+        },
+        [&items](Slice key, const txn::Version& version) {
+          items[std::string(key)] = version;
+        })
+        .IgnoreError();
   }
-  directory_ = shard::Directory(born_);
-  Publish();
+  if (at == shown_) Publish();
+}
+
+// The group may use the number of the term again.
+void DirectoryMirror::OnEntriesLost(Term term) {
+  std::erase_if(items_,
+                [term](const auto& one) { return one.first.term == term; });
+  shown_ = {term, LogIndex()};
 }
 
 void DirectoryMirror::Publish() {
-  shard::DirectoryRead read(directory_);
+  shard::DirectoryRead read(shard::Directory(born_), &born_);
   for (absl::StatusOr<bool> all = false; !*all;) {
     all = read.OnAnswer(Answer(read.request()));
     WR_CHECK(all.ok());
@@ -99,6 +113,7 @@ void DirectoryMirror::NoteMembers() {
 
 txn::MultiReadResult DirectoryMirror::Answer(
     const txn::MultiRead& request) const {
+  const Items& items = ItemsAt(shown_);
   txn::MultiReadResult result;
   const auto add = [&](const std::string& key, const txn::Version& version) {
     result.items.push_back({.key = key,
@@ -107,12 +122,12 @@ txn::MultiReadResult DirectoryMirror::Answer(
                             .value = version.value.value_or("")});
   };
   for (const std::string& key : request.keys) {
-    const auto item = items_.find(key);
-    add(key, item == items_.end() ? txn::Version() : item->second);
+    const auto item = items.find(key);
+    add(key, item == items.end() ? txn::Version() : item->second);
   }
   if (!request.keys.empty()) return result;
-  for (auto item = items_.lower_bound(request.begin);
-       item != items_.end() && item->first < request.end; ++item) {
+  for (auto item = items.lower_bound(request.begin);
+       item != items.end() && item->first < request.end; ++item) {
     if (item->second.value.has_value()) add(item->first, item->second);
   }
   return result;

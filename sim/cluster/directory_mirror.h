@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,15 +39,20 @@ class DirectoryMirror final : public Oracle {
   // changed a little earlier.
   std::vector<DatedMembers> Members() const;
 
+  void OnAppended(const replica::EntriesAppended& appended) override;
   // Replicas apply the same entry at different times. Only the first report of
   // each entry is used.
   void OnApplied(const replica::EntryApplied& applied) override;
-  void OnGroupRestored() override { restored_ = true; }
+  void OnEntriesLost(Term term) override;
 
  private:
-  // Undoes the log entries from `index` on.
-  void GoBackBefore(LogIndex index);
-  // Makes `directory_` equal to `items_`, and reports the change.
+  using Items = StringMap<txn::Version>;
+
+  // The data of group 1 after the entry at `position`.
+  const Items& ItemsAt(LogPosition position) const {
+    return std::prev(items_.upper_bound(position))->second;
+  }
+  // Makes `directory_` equal to the data at `shown_`, and reports the change.
   void Publish();
   void NoteMembers();
   // Converts world time `at` to scenario time. Returns 0 if `at` is before the
@@ -62,16 +69,11 @@ class DirectoryMirror final : public Oracle {
   // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
-  // Term and payload hash of each executed entry, from index 1 on.
-  std::vector<std::pair<Term, std::uint64_t>> executed_;
-  StringMap<txn::Version> items_;
-  struct Undo {
-    LogIndex index;
-    std::string key;
-    txn::Version before;
-  };
-  std::vector<Undo> undo_;  // for each change of `items_`
-  bool restored_ = false;   // the group continues from old copies of its disks
+  // The data after the first entry of each term, and after each change. Old
+  // data are kept, because a restored group continues from them.
+  std::map<LogPosition, Items> items_ = {{LogPosition(), Items()}};
+  std::map<Term, LogPosition> before_;  // the entry before each term's first
+  LogPosition shown_;                   // the newest executed entry
 };
 
 }  // namespace wringer::sim

@@ -1,6 +1,7 @@
 #include "sim/cluster/group_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/status/status.h"
 
@@ -27,7 +28,31 @@ void GroupWatch::TellInterested(Oracle::Frequent report, Tell tell) {
 void GroupWatch::OnDeath(DeathNotice death) {
   death.disk_wiped |= reset_.erase(death.node) > 0;
   death.disk_failed = failed_.erase(death.node) > 0;
+  began_[death.node] = Term();
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
+}
+
+void GroupWatch::OnSilentLoss(NodeId node) {
+  forgettable_ = terms_;
+  for (Oracle* oracle : observers_) oracle->OnSilentLoss(node);
+}
+
+void GroupWatch::OnTermBegins(const replica::EntriesAppended& appended) {
+  const LogPosition first = appended.entries->front().position();
+  terms_.insert(first.term);
+  bool survives = false;  // a replica may have old entries of this term
+  for (auto& [node, held] : may_hold_) {
+    survives |= held >= first.term;
+    held = std::max(held, first.term);
+  }
+  if (forgettable_.empty()) return;
+  const bool again = forgettable_.contains(first.term);
+  if (again) begun_twice_.insert(first.term);
+  const LogPosition last{appended.before, first.index.prev()};
+  for (Oracle* oracle : observers_) {
+    if (again || last < newest_executed_) oracle->OnEntriesLost(first.term);
+    if (again && survives) oracle->OnTermReused(first.term);
+  }
 }
 
 void GroupWatch::NoteState(const replica::ReplicaView& view) {
@@ -40,6 +65,11 @@ void GroupWatch::NoteState(const replica::ReplicaView& view) {
 bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
                                 const std::vector<NodeId>& members) {
   replaced_[node] = old_copy;
+  // The copy may bring back the old entries of these terms.
+  for (const Term term : begun_twice_) {
+    if (!old_copy) break;
+    for (Oracle* oracle : observers_) oracle->OnTermReused(term);
+  }
   bool has_copy = false;
   std::size_t count = 0;
   LogPosition executed;  // by a member whose disk was replaced
@@ -57,17 +87,15 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
                     (2 * count > members.size() && kept < executed);
   if (!has_copy || !lost) return false;
   leader_term_ = Term();
-  for (Oracle* oracle : observers_) {
-    for (const NodeId member : members) {
-      oracle->OnDiskDamaged(member);
-      oracle->OnSilentLoss(member);
-    }
-    oracle->OnGroupRestored();
+  for (const NodeId member : members) {
+    for (Oracle* oracle : observers_) oracle->OnDiskDamaged(member);
+    OnSilentLoss(member);
   }
   return true;
 }
 
 void GroupWatch::OnServing(const replica::ReplicaView& view) {
+  may_hold_[view.id] = std::max(view.log_last, view.log_base).term;
   for (Oracle* oracle : observers_) oracle->OnServing(view);
   listener_->OnServing(options_.group, view.id);
 }
@@ -79,12 +107,19 @@ void GroupWatch::OnPromise(const replica::PromisingMessageSent& promise) {
 }
 
 void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
+  const Term term = appended.entries->back().term;
+  if (appended.leads && std::exchange(began_[appended.node], term) != term) {
+    OnTermBegins(appended);
+  }
+  Term& held = may_hold_[appended.node];
+  held = std::max(held, term);
   TellInterested(Oracle::kAppended,
                  [&](Oracle* oracle) { oracle->OnAppended(appended); });
 }
 
 void GroupWatch::OnApplied(const replica::EntryApplied& applied) {
   served_[applied.node] = 1;
+  newest_executed_ = std::max(newest_executed_, applied.position);
   TellInterested(Oracle::kApplied,
                  [&](Oracle* oracle) { oracle->OnApplied(applied); });
 }

@@ -61,6 +61,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
+  void OnSilentLoss(NodeId node);
   // Call it before a replica dies, and for all replicas before OnDiskReplaced.
   void NoteState(const replica::ReplicaView& view);
   // The greatest end of the node's durable log that NoteState has seen.
@@ -97,6 +98,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   // ignore it (see Oracle::Frequent).
   template <typename Tell>
   void TellInterested(Oracle::Frequent report, Tell tell);
+  // Called with the first entries that a node appends as leader.
+  void OnTermBegins(const replica::EntriesAppended& appended);
 
   const GroupWatchOptions options_;
   GroupListener* const listener_;
@@ -115,6 +118,13 @@ class GroupWatch final : public replica::ReplicaObserver {
   ByNode<LogPosition> longest_;
   ByNode<LogPosition> executed_;  // when NoteState last saw the node
   ByNode<std::uint8_t> served_;
+  ByNode<Term> began_;  // the last term that the node has begun since its boot
+  std::set<Term> terms_;        // all terms that a node has begun
+  std::set<Term> forgettable_;  // `terms_` at the last silent loss
+  std::set<Term> begun_twice_;
+  // The greatest term in a node's log, or in messages on their way to it.
+  std::map<NodeId, Term> may_hold_;
+  LogPosition newest_executed_;
   NodeId leader_;
   NodeId former_leader_;
   Term leader_term_;

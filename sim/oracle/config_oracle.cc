@@ -36,7 +36,7 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
   const replication::ClusterView& view = *installed.view;
   const auto [it, first] = views_.emplace(view.epoch, view);
   if (!first) {
-    if (it->second == view) return;
+    if (it->second == view || view.epoch <= forgettable_) return;
     log_->Add(installed.node, "view",
               absl::StrCat("installed a view of epoch ", view.epoch.value(),
                            " that differs from the one installed before"));
@@ -50,7 +50,7 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
         absl::StrCat("the primary of epoch ", view.epoch.value(),
                      " is not in sync, or an in-sync node is not a member"));
   }
-  if (it == views_.begin()) return;
+  if (it == views_.begin() || std::prev(it)->first <= forgettable_) return;
   CheckStep(installed.node, std::prev(it)->second, view);
 }
 

@@ -34,6 +34,9 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
   void OnDeath(const DeathNotice& death) override {
     SetLeads(death.node, false);
   }
+  void OnEntriesLost(Term) override {
+    if (!views_.empty()) forgettable_ = views_.rbegin()->first;
+  }
   void AfterEvent(NodeId node, const replication::Status* status) override {
     Leader* const leader = leaders_.Find(node);
     if (status == nullptr || leader == nullptr) return;
@@ -60,6 +63,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
 
   FindingLog* const log_;
   std::map<Epoch, replication::ClusterView> views_;
+  Epoch forgettable_;  // the service may have lost the views up to this one
   ByNode<Leader> leaders_;
 };
 

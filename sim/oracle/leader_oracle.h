@@ -22,7 +22,7 @@ class LeaderOracle final : public Oracle {
   void OnDiskDamaged(NodeId node) override {
     replicas_[node].greatest = replicas_[node].promised = Term();
   }
-  void OnGroupRestored() override { leaders_.clear(); }
+  void OnEntriesLost(Term term) override { leaders_.erase(term); }
 
  private:
   struct Replica {

@@ -123,10 +123,13 @@ class Oracle : public replica::ReplicaObserver {
   // The node lost synced data, and its disk shows no sign of the loss. Follows
   // a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
-  // The group can continue only from old copies of its disks
-  // (GroupWatch::OnDiskReplaced). It has lost its latest terms and entries, so
-  // it may use their numbers again.
-  virtual void OnGroupRestored() {}
+  // After a silent loss, a node begins to lead this term with a log that lacks
+  // entries which a replica has executed, or which an earlier leader of the
+  // same term has made.
+  virtual void OnEntriesLost(Term) {}
+  // After a silent loss, the term began twice, and a replica may still have its
+  // old entries. So two different entries may have the same term and index.
+  virtual void OnTermReused(Term) {}
   // The scrub of the replica has read bytes that a fault had damaged.
   virtual void OnDamageScrubbed(NodeId) {}
   // A fault has made a file call of the node fail. `read`: the call was a read,

@@ -35,9 +35,11 @@ class OwnerOracle final : public Oracle {
   void OnRest();
 
   void OnServed(const KeysServed& served) override;
-  // A group that continues from old copies may own a range again that it had
-  // given away. So all checks end, unless no range has begun to move yet.
-  void OnGroupRestored() override { holds_ &= frozen_.empty(); }
+  // A group that has lost entries may own a range again that it had given away.
+  // So all checks end, unless no range has begun to move yet.
+  void OnEntriesLost(Term) override { holds_ &= frozen_.empty(); }
+  // The replicas of a group may now disagree about what it owns.
+  void OnTermReused(Term) override { holds_ = false; }
 
  private:
   struct Group {

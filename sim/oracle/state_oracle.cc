@@ -20,7 +20,9 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
   const bool known = slot.term != Term();
   const bool same = known && slot.term == applied.position.term &&
                     slot.payload_hash == applied.payload_hash;
-  if (known && !same && (final_ || slot.term == applied.position.term)) {
+  if (known && !same &&
+      (final_ ||
+       (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
     log_->Add(applied.node, "log",
               absl::StrCat("executed ", PositionText(applied.position),
                            " where ", NodeName(slot.node), " had executed ",
@@ -28,7 +30,7 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
                            " with other contents"),
               applied.position.index);
   }
-  if (same && slot.state_digest != applied.state_digest) {
+  if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
     log_->Add(
         applied.node, "state",
         absl::StrCat("after ", PositionText(applied.position),
@@ -76,7 +78,7 @@ void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   if (installed.node == promises_.witness) return;
   const Slot& slot = At(installed.position.index);
   if (slot.term == installed.position.term &&
-      slot.state_digest != installed.state_digest) {
+      slot.state_digest != installed.state_digest && reused_.empty()) {
     log_->Add(installed.node, "state",
               absl::StrCat(
                   "installed a snapshot at ", PositionText(installed.position),

@@ -14,6 +14,7 @@
 #define WR_SIM_ORACLE_STATE_ORACLE_H_
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "sim/oracle/oracle.h"
@@ -42,7 +43,16 @@ class StateOracle final : public Oracle {
     if (promises_.only_copy) slots_.clear();
   }
   void OnUnsyncedLoss() override { OnSilentLoss(kNoNode); }
-  void OnGroupRestored() override { slots_.clear(); }
+  void OnEntriesLost(Term term) override {
+    for (Slot& slot : slots_) {
+      if (slot.term == term) slot = {};
+    }
+  }
+  // Replicas cannot tell the old entries of the term from the new ones. So they
+  // may differ from now on, even after entries of later terms.
+  void OnTermReused(Term term) override { reused_.insert(term); }
+
+  bool term_reused() const { return !reused_.empty(); }
 
  private:
   struct Slot {
@@ -57,6 +67,7 @@ class StateOracle final : public Oracle {
 
   const OraclePromises promises_;
   bool final_;  // executed entries are final
+  std::set<Term> reused_;
   FindingLog* const log_;
   std::vector<Slot> slots_;                // by index, from 1
   std::map<NodeId, LogPosition> cursors_;  // since the last boot

@@ -96,6 +96,11 @@ class Runner {
   void HealCore();
   void AwaitDetectors();
   void FindWhyStuck();
+  bool TermWasReused() const {
+    return absl::c_any_of(oracles_, [](const auto& oracles) {
+      return oracles->states().term_reused();
+    });
+  }
   void ReadReplicas(FinalLook* look);
   void CountLost(const std::vector<const SimNode*>& core);
   absl::flat_hash_map<OpId, bool> KeptByLogs(
@@ -466,6 +471,11 @@ void Runner::Settle() {
 void Runner::FindWhyStuck() {
   result_.waited = world_.scenario_now() - result_.load_ended;
   result_.stuck_because = core_->WhyNot();
+  if (result_.stuck_because.empty() && TermWasReused()) {
+    result_.stuck_because =
+        "a term began twice after a disk had lost data unnoticed, so replicas "
+        "cannot tell its old entries from the new ones";
+  }
   if (result_.stuck_because.empty()) return;
   if (!SyncsItsStore(scenario_.storage)) {
     result_.stuck_because += " (storage.sqlite.synchronous is \"off\")";
@@ -720,6 +730,7 @@ void Runner::Collect() {
   result_.events = world_.events_run();
   result_.ended = world_.now();
   result_.curves = curves_->Curves();
+  result_.term_reused = TermWasReused();
   if (!oracles_.empty()) {
     oracles_.front()->CheckShards();
     result_.copies = oracles_.front()->CheckCopies(result_.history);

@@ -189,6 +189,8 @@ struct RunResult {
   // Set for kStuck: why the design need not recover from these faults. Empty if
   // it must recover.
   std::string stuck_because;
+  // A group has used a term again after a silent loss (Oracle::OnTermReused).
+  bool term_reused = false;
 
   // Acknowledged writes that no replica has at the end: no replica has their
   // log entry or, in leaderless models, their version or a newer one. Unset if

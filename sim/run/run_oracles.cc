@@ -215,6 +215,7 @@ void RunOracles::WatchShards() {
     cluster_->AddObserver(owners_.get(), group.group);
     cluster_->AddObserver(decisions_.get(), group.group);
   }
+  cluster_->AddObserver(owners_.get(), kClusterGroup);
   cluster_->set_on_directory([this](const shard::Directory& directory) {
     owners_->OnTable(directory.table());
   });

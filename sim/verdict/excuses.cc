@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
+#include "sim/verdict/losses.h"
 
 namespace wringer::sim {
 namespace {
@@ -115,7 +116,9 @@ bool ForksExplain(const RunResult& result) {
   for (const LedgerEntry& one : faults) {
     // True if `other` copied a disk while `one` waited to restore its own copy.
     const auto overlaps = [&](const LedgerEntry& other) {
-      return &other != &one && restored(other) &&
+      const bool wiped = other.fault.kind == FaultKind::kWipe &&
+                         other.nodes == one.nodes && other.effect.count > 0;
+      return &other != &one && (restored(other) || wiped) &&
              one.fired_at <= other.fired_at && other.fired_at <= one.ended_at;
     };
     if (restored(one) && absl::c_any_of(faults, overlaps)) return false;
@@ -145,6 +148,11 @@ History WithoutExcused(std::int64_t from_ns, const RunResult& result,
     }
     if (promises) --coverage->judged;
   }
+  if (!result.term_reused) return rest;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.effect.count > 0 && TakesData(entry)) rest.CutAt(entry.fired_at);
+  }
+  coverage->judged = CoverageOf(rest, /*judged=*/true).judged;
   return rest;
 }
 

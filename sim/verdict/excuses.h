@@ -36,14 +36,15 @@ struct Coverage {
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // True if the entries that the logs lost (RunResult::forks) show which answers
-// are excused. False if two `old-disk` faults overlap, because the second
-// restore may bring back what the first removed.
+// are excused. False if a restore may bring back what a wipe or another restore
+// has removed.
 bool ForksExplain(const RunResult& result);
 
 // Returns the history without the excused answers: an excused write gets an
 // unknown outcome, and an excused read counts as failed. `*coverage` counts the
 // remaining answers. `from_ns` is the time of the first fault that can excuse
-// an answer. REQUIRES: ForksExplain(result).
+// an answer. If a term was used twice, the logs are ambiguous, so the history
+// ends at the first fault that destroyed data. REQUIRES: ForksExplain(result).
 reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
                                 Coverage* coverage);
 

@@ -277,6 +277,7 @@ class Judgement {
                                       : Before(from, result_, &coverage),
                 always);
     }
+    if (result_.term_reused) ExcusePhantoms();
     if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
     JudgeEarlyStaleness(always);
     // OverlapOracle has checked each answer of a leaderless group against the
@@ -290,26 +291,35 @@ class Judgement {
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
+  // If replicas differ, one may execute a write that the leader has refused.
+  void ExcusePhantoms() {
+    for (CheckResult& check : verdict_.checks) {
+      const bool violated = check.status == CheckStatus::kViolated;
+      if (violated && check.id == "phantoms") check.promised = false;
+    }
+  }
+
   void JudgeRest(const reports::History& rest, std::uint8_t always) {
     reports::CheckOptions options = Promises(scenario_, result_, always);
     options.checks = {Check::kLinearizable, Check::kLostAcks,
                       Check::kAtMostOnce};
     std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
-    if (ForksExplain(result_))
+    if (ForksExplain(result_) && !result_.term_reused)
       AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
     KeepViolated(std::move(checks));
   }
 
-  // Checks the transactions, scans and sessions of the history before `until`.
+  // Checks transactions, scans, sessions and phantoms before `until`.
   void JudgeBefore(Nanos until, std::uint8_t always) {
     const reports::History& all = result_.history;
     const SessionGuarantees sessions = SessionsOf(scenario_, always);
     const bool excused = sessions != SessionsOf(scenario_, verdict_.may);
-    if (!excused && all.transactions().empty() && all.scans().empty()) return;
+    const bool plain = all.transactions().empty() && all.scans().empty();
+    if (!excused && plain && !result_.term_reused) return;
     reports::History before = all;
     before.CutAt(until);
     reports::CheckOptions options = Promises(scenario_, result_, always);
-    options.checks = {Check::kScans};
+    options.checks = {Check::kScans, Check::kPhantoms};
     if (excused) options.checks.push_back(Check::kSessions);
     std::vector<CheckResult> checks = reports::CheckHistory(before, options);
     PromiseSessions(sessions, &checks);

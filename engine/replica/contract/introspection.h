@@ -66,6 +66,7 @@ struct EntriesAppended {
   Incarnation incarnation;
   Term before;  // 0: there is no such entry, or the log no longer has it
   const std::vector<replication::LogEntry>* entries = nullptr;  // not empty
+  bool leads = false;  // the node has made these entries itself
 };
 
 // One log entry was executed. Its effects, its session record and the applied

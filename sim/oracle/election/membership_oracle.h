@@ -36,6 +36,9 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
   void OnUnsyncedLoss() override { holds_ = false; }
+  // The position of a change no longer tells which snapshots contain it.
+  void OnEntriesLost(Term) override { holds_ &= changes_.empty(); }
+  void OnTermReused(Term) override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
  private:

@@ -7,6 +7,7 @@ namespace wringer::sim {
 void SilentLosses::OnLog(NodeId node, LogPosition durable, LogPosition proven) {
   Disk& disk = disks_[node];
   disk.durable = durable;
+  disk.longest = std::max(disk.longest, durable);
   disk.proven = proven > disk.maybe_undetected ? proven : LogPosition{};
 }
 
@@ -31,13 +32,17 @@ void SilentLosses::OnServing(const replica::ReplicaView& view) {
       disk.damaged && found < disk.durable && found >= disk.proven;
   if (silent) disk.lost = std::max(disk.lost, disk.durable);
   if (silent) on_loss_(view.id);
+  // A disk that went back also loses the record of an earlier, noticed loss.
+  const bool hidden = std::exchange(disk.went_back, false) &&
+                      found < disk.longest && !view.replication->forgot;
+  if (hidden) disk.lost = disk.longest;
   disk.damaged = std::exchange(disk.damaged_in_boot, false);
   disk.maybe_undetected = {};
 }
 
 void SilentLosses::OnDeath(const DeathNotice& death) {
   Disk& disk = disks_[death.node];
-  if (death.disk_wiped) disk = Disk();
+  if (death.disk_wiped) disk.longest = std::exchange(disk, Disk()).longest;
   disk.damaged_in_boot = false;
 }
 

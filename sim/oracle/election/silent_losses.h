@@ -31,6 +31,7 @@ class SilentLosses final : public Oracle {
   void OnServing(const replica::ReplicaView& view) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override;
+  void OnSilentLoss(NodeId node) override { disks_[node].went_back = true; }
   // Reports how far the node's log is durable and proven. Call it after each
   // event in which the log may have changed.
   void OnLog(NodeId node, LogPosition durable, LogPosition proven);
@@ -53,6 +54,8 @@ class SilentLosses final : public Oracle {
     // Damaged during the current boot, maybe after recovery had read these
     // bytes.
     bool damaged_in_boot = false;
+    bool went_back = false;  // OnSilentLoss was called since the last start
+    LogPosition longest;     // the greatest `durable`, also on earlier disks
     LogPosition lost;
   };
 

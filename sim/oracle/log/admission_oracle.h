@@ -25,6 +25,8 @@ class AdmissionOracle final : public HeldLogs {
       : HeldLogs(std::move(replicas), probe), log_(log) {}
 
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
+  // The primary may lack the writes that were acknowledged until now.
+  void OnSilentLoss(NodeId) override { acknowledged_ = {}; }
   void OnView(const replica::ViewInstalled& installed) override;
 
  private:

@@ -5,8 +5,8 @@ namespace wringer::sim {
 void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
   Log& log = logs_[appended.node];
   // A leader may append while it boots. The recovered log ends before the first
-  // appended entry.
-  if (log.boots) {
+  // appended entry. After a loss, a node may also have cut off damaged entries.
+  if (log.boots || log.lost_silently) {
     log.entries.TruncateAfter(appended.entries->front().index.prev());
   }
   for (const replication::LogEntry& entry : *appended.entries) {

@@ -33,9 +33,11 @@ class LeaderLogs final : public Oracle {
   void OnDeath(const DeathNotice& death) override {
     if (death.disk_wiped) logs_[death.node].entries.Restart({});
   }
-  // A restored group may reuse the numbers of its last terms with shorter logs.
-  void OnGroupRestored() override { terms_.clear(); }
-  void OnSilentLoss(NodeId node) override { logs_[node].newest = Term(); }
+  void OnEntriesLost(Term term) override { terms_.erase(term); }
+  void OnSilentLoss(NodeId node) override {
+    logs_[node].newest = Term();
+    logs_[node].lost_silently = true;
+  }
 
   // Whether the entry was in the log of the leader of `term` when that term
   // began. False if the term is not known.
@@ -45,6 +47,7 @@ class LeaderLogs final : public Oracle {
   struct Log {
     TermRuns entries;    // all entries, durable or not
     bool boots = false;  // recovery has not reported its result yet
+    bool lost_silently = false;
     // Set when an entry with a different term is appended: that term, and the
     // log as it was before the entry.
     Term newest;

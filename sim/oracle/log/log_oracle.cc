@@ -26,6 +26,13 @@ void LogOracle::OnDeath(const DeathNotice& death) {
   }
 }
 
+void LogOracle::OnEntriesLost(Term term) {
+  for (auto& seen : seen_) {
+    const auto gone = [term](const Seen& s) { return s.term == term; };
+    seen.erase(std::remove_if(seen.begin(), seen.end(), gone), seen.end());
+  }
+}
+
 void LogOracle::Check(NodeId node, const replication::LogEntry& entry,
                       Term before) {
   WR_CHECK(entry.index.value() > 0);
@@ -35,6 +42,7 @@ void LogOracle::Check(NodeId node, const replication::LogEntry& entry,
   const std::uint64_t hash = Hash64(entry.payload, std::uint64_t(entry.kind));
   for (Seen& seen : seen_[place]) {
     if (seen.term != entry.term) continue;
+    if (reused_.contains(entry.term)) return;
     const auto text = [&](Slice what) {
       return absl::StrCat("took entry ", entry.term.value(), "/",
                           entry.index.value(), " with other ", what, " than ",

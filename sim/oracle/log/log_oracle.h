@@ -15,6 +15,7 @@
 #define WR_SIM_ORACLE_LOG_LOG_ORACLE_H_
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -30,7 +31,8 @@ class LogOracle final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const DeathNotice& death) override;
   void OnUnsyncedLoss() override { holds_ = false; }
-  void OnGroupRestored() override { seen_.clear(); }
+  void OnEntriesLost(Term term) override;
+  void OnTermReused(Term term) override { reused_.insert(term); }
 
  private:
   struct Seen {
@@ -44,6 +46,7 @@ class LogOracle final : public Oracle {
   void Check(NodeId node, const replication::LogEntry& entry, Term before);
 
   bool holds_;
+  std::set<Term> reused_;  // the entries of these terms may differ
   const NodeId witness_;
   FindingLog* const log_;
   // By index, from 1: one item for each term that had an entry there.

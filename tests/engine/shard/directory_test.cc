@@ -11,6 +11,8 @@
 namespace wringer::shard {
 namespace {
 
+const Directory kBorn(Table({"m"}));
+
 class Group1 {
  public:
   // False if the directory had changed since `before` was read.
@@ -51,7 +53,7 @@ class Group1 {
   }
 
   Directory Read(const Directory& known, std::size_t at_once = 100) {
-    DirectoryRead read(known);
+    DirectoryRead read(known, &kBorn.table());
     for (;;) {
       const auto done = read.OnAnswer(Answer(read.request(), at_once));
       EXPECT_TRUE(done.ok()) << done.status();
@@ -65,8 +67,6 @@ class Group1 {
   std::map<std::string, txn::Version> items_;
   std::uint64_t last_op_ = 0;
 };
-
-const Directory kBorn(Table({"m"}));
 
 Directory With(Directory directory, const Order& order) {
   EXPECT_TRUE(directory.Add(order).ok());
@@ -121,7 +121,7 @@ TEST(Directory, AReaderBeginsAnewIfTheDirectoryChangesBetweenItsPages) {
   Directory first = With(kBorn, {Order::Kind::kSplit, "d"});
   ASSERT_TRUE(group.Write(kBorn, first));
   first = group.Read(kBorn);
-  DirectoryRead read(kBorn);
+  DirectoryRead read(kBorn, &kBorn.table());
   for (int i = 0; i < 3; ++i) {
     ASSERT_FALSE(*read.OnAnswer(group.Answer(read.request(), 1)));
   }
@@ -261,8 +261,14 @@ TEST(Directory, HoldsTheMembersOfGroupsThatHaveChanged) {
   EXPECT_EQ(group.Read(before).groups(), read.groups());
 }
 
+TEST(Directory, AReaderFollowsARestoreToBeforeTheFirstChange) {
+  Group1 group;
+  ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Order::Kind::kSplit, "d"})));
+  EXPECT_EQ(Group1().Read(group.Read(kBorn)), kBorn);
+}
+
 TEST(Directory, DamagedRowsAreRefused) {
-  DirectoryRead read(kBorn);
+  DirectoryRead read(kBorn, &kBorn.table());
   ASSERT_FALSE(*read.OnAnswer({.items = {{.found = true, .tag = OpId{1}}}}));
   txn::MultiReadResult rows;
   rows.items.push_back({"cluster", true, OpId{1}, "nonsense"});

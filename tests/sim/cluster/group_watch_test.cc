@@ -30,6 +30,9 @@ struct Witness final : Oracle {
   void OnView(const replica::ViewInstalled&) override { ++views; }
   void OnRole(const replica::RoleChanged&) override { ++roles; }
 
+  void OnTermReused(Term term) override { reused.push_back(term); }
+
+  std::vector<Term> reused;
   std::vector<bool> wiped;
   int damaged = 0;
   int views = 0;
@@ -57,6 +60,31 @@ TEST(GroupWatch, RemembersTheLeaderOfTheGreatestTermAndTheOneBefore) {
   EXPECT_EQ(watch.former_leader(), kOne);
   EXPECT_EQ(watch.leader_term(), Term(4));
   EXPECT_EQ(listener.roles, 4);
+}
+
+TEST(GroupWatch, OnlyALaterSilentLossExplainsThatATermBeginsTwice) {
+  Listener listener;
+  Witness witness;
+  GroupWatch watch({.group = kFirstDataGroup}, &listener);
+  watch.AddObserver(&witness);
+  const auto lead = [&](NodeId node, std::uint64_t term) {
+    std::vector<replication::LogEntry> entries(1);
+    entries[0].term = Term(term);
+    entries[0].index = LogIndex(1);
+    watch.OnAppended({.node = node,
+                      .incarnation = {},
+                      .before = {},
+                      .entries = &entries,
+                      .leads = true});
+  };
+  lead(kOne, 1);
+  watch.OnSilentLoss(kTwo);
+  lead(kOne, 1);  // it still leads
+  lead(kOne, 2);
+  lead(kTwo, 2);
+  EXPECT_TRUE(witness.reused.empty());
+  lead(kTwo, 1);
+  EXPECT_EQ(witness.reused, std::vector<Term>{Term(1)});
 }
 
 TEST(GroupWatch, AReplicaThatSetItsLogAsideDiesWithAnEmptyDisk) {
