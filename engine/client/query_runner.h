@@ -69,11 +69,11 @@ class QueryRunner final : private env::TimerTarget {
   // runner. If the query failed, the status is
   //   kDeadlineExceeded   the time of the query has passed
   //   kUnavailable        a group does not answer
-  //   kUnimplemented      the replication model has no queries
+  //   kUnimplemented      the model has no queries at this read level
   //   kInvalidArgument    too many results, or a sum overflows
   void Start(OpId op, Done done);
   void OnCompleted(Completion& completion);
-  // Sends no more requests, and never calls `done`.
+  // Stops the query and releases its pin. `done` is never called.
   void Cancel();
   // True if the locks of transactions have made the query start again.
   bool met_locks() const { return !locked_.empty(); }

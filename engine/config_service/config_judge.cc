@@ -65,8 +65,8 @@ bool ConfigJudge::LeaseForbids(Nanos now, const View& view, NodeId primary,
         });
     if (forbids) {
       awaited_ = in_sync;
-      // Renew no lease of a leaving member until the change is tried again.
-      // That is at the next tick, which may come after a short lease has ended.
+      // Give the leaving members no new lease before the change is tried again.
+      // `2 * lease` could end before that, so wait at least `failover_after`.
       awaited_until_ =
           now + std::max(2 * options_.lease, options_.failover_after);
     }
@@ -160,7 +160,8 @@ std::optional<ConfigCommand> ConfigJudge::Propose(Nanos now, NodeId primary,
 
 bool ConfigJudge::GrantLease(Nanos now, const ConfigRequest& request,
                              const View& view) {
-  // Do not renew the lease while an operator's appointment waits for its end.
+  // An operator has chosen another primary, which must wait until this lease
+  // expires. So do not renew the lease.
   if (wish_ && !options_.shared_leases && wish_->primary != view.primary) {
     return false;
   }
@@ -200,7 +201,8 @@ Epoch ConfigJudge::TakenByHand(const View& view) const {
 }
 
 bool ConfigJudge::Outdated(const View& view) const {
-  // Epochs that are taken by hand are in the second half of a round.
+  // Epochs come in ranges of kEpochsPerRound. The service grants the first half
+  // of a range; a replica that an operator promotes uses the second half.
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Epoch kept = one.second.kept;
@@ -262,7 +264,8 @@ NodeId ConfigJudge::Candidate(Nanos now, const View& view, bool fenced) const {
   }
   if (best == kNoNode || !Counts()) return best;
   if (members_.at(best).durable < view.floor) return kNoNode;
-  // The last primary of the epoch holds every write acknowledged in it.
+  // The primary has stopped and holds every acknowledged write. The log of
+  // `best` is at least as long, so no more reports are needed.
   if (Resigned(now, view)) return best;
   const std::size_t members = view.in_sync.size();
   const std::size_t needed =

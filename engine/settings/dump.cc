@@ -15,7 +15,8 @@ bool IsSection(const Field& field) {
 
 // Returns the text of a field of `object`, or nullopt if it is the same in
 // `standard`. Required keys are always written. If `standard` is null, all keys
-// are written.
+// are written. A list of rows is not compared: it is written unless it is
+// empty.
 std::optional<std::string> FieldText(const Field& field, const void* object,
                                      const void* standard);
 

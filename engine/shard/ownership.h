@@ -1,6 +1,11 @@
 // The keys that a group owns, and since which epoch. Derived only from the
 // group's own log.
 //
+// A range moves in four steps: the new group copies it (import), the old group
+// stops serving it (freeze), the new group becomes its owner (grant), and the
+// old group deletes it (drop). Each move has a number, its epoch. A mover
+// (mover.h) that starts a move again uses a higher term.
+//
 // The intervals of a group cover all keys exactly once. Each interval has one
 // state, and changes (change.h) in the group's log move it to the next state:
 //
@@ -15,7 +20,7 @@
 //                           grant(e > s)                owned since e
 //   frozen(e)               drop(e), until empty        none(e)
 //
-// e, f and s are epochs; t is the term of the mover (mover.h).
+// e, f and s are epochs; t is the term of the mover.
 //
 // A range with keys that transactions have locked cannot be frozen. The first
 // freeze that fails for this reason closes the range: it is still owned, but no
@@ -56,7 +61,7 @@ enum class Holding : std::uint8_t {
 struct Interval {
   std::string end;  // excluded; empty: all keys that follow
   Holding holding = Holding::kNone;
-  ShardEpoch epoch;  // kOwned: when it was granted; else the last move
+  ShardEpoch epoch;  // of the grant if it is owned; else of the last move
   // kImporting.
   Term term{};
   std::uint64_t next_part = 0;
@@ -81,7 +86,7 @@ class Ownership {
   bool Owns(Slice key, ShardEpoch routed) const;
   // True if the group owns all of the keys.
   bool Owns(const KeyRange& keys, ShardEpoch routed) const;
-  // True if the key's records are being copied to or from another group.
+  // True if this group is importing the key, or has frozen it.
   bool IsMoving(Slice key) const {
     const Holding holding = At(key)->second.holding;
     return holding == Holding::kImporting || holding == Holding::kFrozen;
@@ -115,7 +120,8 @@ class Ownership {
   // import: only the summary of the whole import is known.
   bool Cut(const std::string& at);
   // Splits or joins intervals so that one interval has exactly `keys`, and
-  // returns it. Null if the keys are in different states.
+  // returns it. Null if that would split an import, or join intervals that
+  // are not all kNone or all kOwned.
   Interval* Isolate(const KeyRange& keys);
   static ChangeResult::Status Import(const Change& change, Interval* interval);
   static ChangeResult::Status Grant(const Change& change, Interval* interval);

@@ -2,13 +2,13 @@
 // these groups at one point in time.
 //
 // A pin is a transaction that locks every key of its groups against writes.
-// Once all groups have voted yes, their newest states belong to one moment. The
-// caller then reads the first page of each group, and releases the pin. That
-// takes some milliseconds. Each group keeps its state for the later pages.
+// Once every group has confirmed its lock, their newest states belong to one
+// moment. The caller then reads the first page of each group, and releases the
+// pin. That takes some milliseconds. Each group keeps its state for the later
+// pages.
 //
-// A pin first sends each group a step without effect, and waits for all
-// answers. So while one group is down, it does not stop the writes of the
-// others.
+// A pin of several groups first checks that all of them answer, with a request
+// that changes nothing. So if one group is down, the pin locks no other group.
 //
 // Under load a group always has running transactions. So the group refuses new
 // writers as soon as the pin arrives, and the pin retries until the running
@@ -39,7 +39,7 @@ class Pin {
     kProbing,  // no writes are stopped yet
     kAsking,
     kHolds,      // read now, then call Release
-    kRefused,    // another transaction has locked a key: try again
+    kRefused,    // a group has locked keys or is down: try again
     kReleasing,  // the groups have not answered yet
     kReleased,   // all reads belong to one moment
     kBroken,     // the reads may belong to different moments

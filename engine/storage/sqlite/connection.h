@@ -5,9 +5,8 @@
 //   staged                                                     new contents
 //
 // `state` changes in the same transaction as `entries`. It holds the sequence
-// number of the last applied batch and the number of keys. `staged` has the
-// same columns as `entries`, and is renamed to `entries` when a replacement is
-// committed.
+// number of the last applied batch and the number of keys. To replace all
+// contents at once, the engine fills `staged` and renames it to `entries`.
 //
 // Every function must be called inside Vfs::Run. Only the destructor may also
 // be called after the Vfs is fenced (see vfs.h). Error codes have the same
@@ -81,7 +80,8 @@ class Connection {
   void EndRead() { sqlite3_reset(statements_[kReadState]); }
   absl::StatusOr<DatabaseState> ReadState();
   absl::Status Get(Slice key, std::string* value, bool* found);
-  // Reads some rows from key `from` on. Sets `*end` if no rows follow them.
+  // Reads some rows from key `from` on. If `*end` is then true, no rows follow;
+  // if it is false, more rows may follow.
   absl::Status Scan(Slice from, std::vector<Row>* rows, bool* end);
   // Reads some rows directly before key `*before`, or the last rows if it is
   // null. The rows are returned in ascending order.
@@ -89,7 +89,8 @@ class Connection {
 
   // ---- maintenance, outside of transactions ----
   // Copies the write-ahead log into the database, as far as readers allow.
-  // All commits are durable afterwards, also those that were not copied.
+  // Afterwards all commits are durable, even those that were not copied, unless
+  // the option `synchronous` is off.
   absl::Status CopyLogBack();
   // After a checkpoint, the log file is truncated to at most `bytes`.
   absl::Status LimitLog(std::uint64_t bytes);

@@ -1,11 +1,12 @@
 // A checksum at the end of every page of a SQLite database.
 //
-// SQLite leaves 8 bytes of each page to its VFS (SQLITE_FCNTL_RESERVE_BYTES):
+// SQLite leaves the last 8 bytes of each page to our file layer (vfs.h):
 //   u32 CRC-32C of (path of the file, rest of the page)
 //   u32 page number, counted from 0
 // They are written with the page and checked whenever it is read. So a page
 // that the disk returns from the wrong location is detected as damage, even if
-// it is the same page of another replica on the node.
+// it is the same page of another replica on the node. Checksums of earlier
+// versions lack the path, and are still accepted.
 #ifndef WR_ENGINE_STORAGE_SQLITE_PAGE_CHECKSUM_H_
 #define WR_ENGINE_STORAGE_SQLITE_PAGE_CHECKSUM_H_
 
@@ -42,9 +43,12 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes);
 // damage. SQLite would copy a damaged page into the database, where the page
 // would get a valid checksum. So pages in a journal end with their own
 // checksum:
-//   u32 CRC-32C of (`number`, the bytes before the checksum), "jrnl"
+//   u32 CRC-32C of (the record's page number, the rest of the page)
+//   the four bytes "jrnl"
 // Damage to the header of a journal, or to SQLite's checksum in a record, is
 // not detected: SQLite treats it as the end of the journal.
+//
+// True if `bytes` bytes at `offset` of a journal are the page of a record.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes);
 void SealJournalPage(Slice number, std::string* page);
 // kDataLoss if the checksum is wrong. A page without a checksum is accepted,

@@ -48,8 +48,9 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   for (const sim::ScenarioEntry& entry : *entries) {
     auto scenario = LoadOrComplain(common, entry.path, {});
     if (!scenario) return false;
-    // With the tag "regression", the expected violation is not the bug, but
-    // another one that the design allows.
+    // A scenario that expects its own bug passes while the bug exists, so
+    // refuse it. With the tag "regression", the design allows the expected
+    // violation.
     if (scenario->expect.violation &&
         !absl::c_linear_search(scenario->tags, "regression")) {
       Complain(

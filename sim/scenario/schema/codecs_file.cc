@@ -1,4 +1,5 @@
-// Codecs of the file's own keys, of marks and mutants, and of the matrix.
+// Reads and writes these values of a scenario: format, seed, lists of words,
+// names of marks, mutants and violations, and the table [matrix].
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
