@@ -86,6 +86,10 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(
   const int code =
       sqlite3_open_v2(path.c_str(), &connection->db_, flags, vfs->name());
   if (code != SQLITE_OK) return connection->Error(code);
+  // Otherwise a failed start would delete the write-ahead log when it closes
+  // the connection, and the next start would report that file as lost.
+  sqlite3_db_config(connection->db_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1,
+                    nullptr);
   WR_RETURN_IF_ERROR(connection->Configure());
   return connection;
 }
