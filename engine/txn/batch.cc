@@ -111,6 +111,10 @@ class Execution {
     if (it == keys_.end()) return;
     Held& held = it->second;
     const std::size_t size = held.size();
+    if (held.fields && !held.stays_decoded) {
+      held.stays_decoded = ++decoded_ <= kMostDecoded;
+      if (!held.stays_decoded) held.Encoded();
+    }
     if (held.changed) {
       written_ = written_ - std::exchange(held.written, size) + size;
     } else if (!held.kept) {
@@ -128,6 +132,9 @@ class Execution {
   }
 
  private:
+  // A decoded record takes up to 20 times the memory of its bytes.
+  static constexpr std::size_t kMostDecoded = 64;
+
   struct Held {
     Version now;
     bool changed = false;
@@ -137,13 +144,14 @@ class Execution {
     // of times. While `fields` is set, `now.value` may have old bytes.
     std::optional<Fields> fields{};
     std::size_t record_bytes = 0;  // the encoded size of `fields`
+    bool stays_decoded = false;
 
     std::size_t size() const {
       if (fields) return record_bytes;
       return now.value ? now.value->size() : 0;
     }
     const Version& Encoded() {
-      if (fields && now.value) now.value = EncodeRecord(*fields);
+      if (fields && changed && now.value) now.value = EncodeRecord(*fields);
       fields.reset();
       return now;
     }
@@ -405,6 +413,7 @@ class Execution {
   StringMap<Held> keys_;
   Held stored_;  // only for the planted bug
   std::size_t returned_ = 0;
+  std::size_t decoded_ = 0;  // records that were decoded
   bool overfull_ = false;    // a value did not fit into the answer
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept
