@@ -112,14 +112,17 @@ std::optional<ConfigCommand> ConfigJudge::OnTick(Nanos now, const View& view) {
   if (candidate == kNoNode && options_.unsynced) {
     candidate = LastResort(now, view, sealed);
   }
+  if (Outdated(view)) candidate = LongestLog(now);
   if (candidate == kNoNode) return std::nullopt;
-  if (Outdated(view) && !HasLongestLog(candidate, now)) return std::nullopt;
   if (Counts() && !sealed && !Resigned(now, view)) {
     WR_MARK(kConfigSeals);
     ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode,
                        view.in_sync};
     seal.above = TakenByHand(view);
-    if (Outdated(view)) seal.floor = members_.at(candidate).durable;
+    if (Outdated(view)) {
+      seal.in_sync = {candidate};
+      seal.floor = members_.at(candidate).durable;
+    }
     return seal;
   }
   return Propose(now, candidate, {}, view);
@@ -210,12 +213,13 @@ bool ConfigJudge::Outdated(const View& view) const {
   });
 }
 
-bool ConfigJudge::HasLongestLog(NodeId node, Nanos now) const {
-  return std::all_of(members_.begin(), members_.end(), [&](const auto& one) {
-    const Member& other = one.second;
-    return !Silent(now, other.heard_at, other.arrivals) &&
-           other.durable <= members_.at(node).durable;
-  });
+NodeId ConfigJudge::LongestLog(Nanos now) const {
+  NodeId best = members_.begin()->first;
+  for (const auto& [node, member] : members_) {
+    if (Silent(now, member.heard_at, member.arrivals)) return kNoNode;
+    if (member.durable > members_.at(best).durable) best = node;
+  }
+  return MayLead(best, now) ? best : kNoNode;
 }
 
 bool ConfigJudge::Silent(Nanos now, Nanos heard_at,

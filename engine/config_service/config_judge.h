@@ -42,10 +42,11 @@
 // Restore rule. If the service was restored from old copies, a member may
 // report an epoch that the service has granted and forgotten. The in-sync set
 // then proves nothing. So the service grants no lease and no change of that
-// set. It appoints a primary only if all members report and that one has the
-// longest log. The others must catch up to be in sync again. This cannot help
-// if all members that know the newer epoch are down: the service then grants
-// that epoch again, and acknowledged writes may be lost.
+// set. When all members report, it appoints the one with the longest log, even
+// if that one is not in the set. The others must catch up to be in sync again.
+// The service does not notice the restore if all members that know the newer
+// epoch are down, or if that epoch looks like one of a promotion by hand (see
+// kEpochsPerRound). Acknowledged writes may then be lost.
 //
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge
@@ -155,8 +156,9 @@ class ConfigJudge {
   Epoch TakenByHand(const View& view) const;
   // True if a member has stored an epoch that the service granted after `view`.
   bool Outdated(const View& view) const;
-  // True if all members send heartbeats, and none has a longer log than `node`.
-  bool HasLongestLog(NodeId node, Nanos now) const;
+  // The member with the longest log. kNoNode if a member is silent, or if that
+  // member has lost data.
+  NodeId LongestLog(Nanos now) const;
   bool Silent(Nanos now, Nanos heard_at,
               const failure_detector::PhiEstimator& arrivals) const;
   // True if the primary has stopped, or has never begun to lead its epoch.
