@@ -71,7 +71,7 @@ class Cluster final : public FaultTarget,
   void AddObserver(Oracle* observer, GroupId group = kFirstDataGroup);
   // Tells all observers that the node lost synced data and cannot detect the
   // loss.
-  void TellSilentLoss(NodeId node) const;
+  void TellSilentLoss(NodeId node, bool only_log) const;
   // Calls Oracle::OnUnsyncedLoss of all observers of the group.
   void TellUnsyncedLoss(GroupId group) const;
   // Like AddObserver, for the config service. Does nothing if there is no

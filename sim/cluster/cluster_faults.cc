@@ -193,11 +193,12 @@ void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
   // Report losses at two or more disk locations as two damages. One location
   // may have held the record that would have revealed the loss at the other.
   if (losses.places > 1) TellDamage(node);
-  if (losses.silent > 0) TellSilentLoss(node);
+  if (losses.silent > 0) TellSilentLoss(node, /*only_log=*/false);
 }
 
-void Cluster::TellSilentLoss(NodeId node) const {
-  TellGroups(node, [node](GroupWatch* watch) { watch->OnSilentLoss(node); });
+void Cluster::TellSilentLoss(NodeId node, bool only_log) const {
+  TellGroups(node,
+             [=](GroupWatch* watch) { watch->OnSilentLoss(node, only_log); });
 }
 
 void Cluster::TellUnsyncedLoss(GroupId group) const {

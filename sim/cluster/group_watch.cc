@@ -32,8 +32,9 @@ void GroupWatch::OnDeath(DeathNotice death) {
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
 }
 
-void GroupWatch::OnSilentLoss(NodeId node) {
-  forgettable_ = terms_;
+void GroupWatch::OnSilentLoss(NodeId node, bool only_log) {
+  lost_silently_ = true;
+  if (!only_log) forgettable_ = terms_;
   for (Oracle* oracle : observers_) oracle->OnSilentLoss(node);
 }
 
@@ -45,7 +46,7 @@ void GroupWatch::OnTermBegins(const replica::EntriesAppended& appended) {
     survives |= held >= first.term;
     held = std::max(held, first.term);
   }
-  if (forgettable_.empty()) return;
+  if (!lost_silently_) return;
   const bool again = forgettable_.contains(first.term);
   if (again) begun_twice_.insert(first.term);
   const LogPosition last{appended.before, first.index.prev()};

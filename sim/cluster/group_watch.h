@@ -61,7 +61,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
-  void OnSilentLoss(NodeId node);
+  // `only_log`: the node still has its term and vote, so no term can repeat.
+  void OnSilentLoss(NodeId node, bool only_log = false);
   // Call it before a replica dies, and for all replicas before OnDiskReplaced.
   void NoteState(const replica::ReplicaView& view);
   // The greatest end of the node's durable log that NoteState has seen.
@@ -122,6 +123,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::set<Term> terms_;        // all terms that a node has begun
   std::set<Term> forgettable_;  // `terms_` at the last silent loss
   std::set<Term> begun_twice_;
+  bool lost_silently_ = false;
   // The greatest term in a node's log, or in messages on their way to it.
   std::map<NodeId, Term> may_hold_;
   LogPosition newest_executed_;

@@ -290,8 +290,9 @@ RunOracles::Elections RunOracles::NewElections(
     const std::vector<NodeId>& nodes, const std::vector<NodeId>& first_voters,
     std::vector<StatusWatcher*>* watchers) {
   Elections elections;
-  elections.losses = std::make_unique<SilentLosses>(
-      this, [this](NodeId id) { cluster_->TellSilentLoss(id); });
+  elections.losses = std::make_unique<SilentLosses>(this, [this](NodeId id) {
+    cluster_->TellSilentLoss(id, /*only_log=*/true);
+  });
   elections.commits = std::make_unique<CommitOracle>(
       nodes, this, elections.losses.get(), &findings_);
   elections.majorities = std::make_unique<MajorityOracle>(

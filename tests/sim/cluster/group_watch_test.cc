@@ -78,6 +78,9 @@ TEST(GroupWatch, OnlyALaterSilentLossExplainsThatATermBeginsTwice) {
                       .leads = true});
   };
   lead(kOne, 1);
+  watch.OnSilentLoss(kTwo, /*only_log=*/true);
+  lead(kTwo, 1);  // a bug, which this loss cannot explain
+  watch.OnDeath({.node = kTwo, .incarnation = {}});
   watch.OnSilentLoss(kTwo);
   lead(kOne, 1);  // it still leads
   lead(kOne, 2);
