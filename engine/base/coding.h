@@ -49,7 +49,8 @@ class Writer {
     for (; v >= 0x80; v >>= 7) *at_++ = static_cast<char>(v | 0x80);
     *at_++ = static_cast<char>(v);
   }
-  // Zig-zag, for values that may be negative.
+  // Encodes 0, -1, 1, -2, ... as 0, 1, 2, 3, ... ("zig-zag"), so that small
+  // negative values are short too.
   void SignedVarint(std::int64_t v) {
     Varint((static_cast<std::uint64_t>(v) << 1) ^
            static_cast<std::uint64_t>(v >> 63));

@@ -8,7 +8,8 @@
 
 namespace wringer {
 
-// The CRC of `bytes` appended to data whose CRC is `crc` (0 for none).
+// Returns the CRC of `bytes`. For data in several pieces, pass the CRC of the
+// earlier pieces as `crc`.
 std::uint32_t Crc32c(Slice bytes, std::uint32_t crc = 0);
 
 }  // namespace wringer

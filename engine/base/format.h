@@ -1,9 +1,16 @@
 // The format of a group: which commands its log may contain.
 //
+// While a cluster is upgraded, some nodes run the old program and others the
+// new one, and all of them must execute every entry of the log alike. So the
+// format is a part of the replicated state. Every replica refuses a command
+// that is newer than the group's format, because an old program would refuse it
+// too. When all members support a newer format, the leader writes that format
+// into the log (engine/replica/upgrader.h).
+//
 //   1   the first one
 //   2   batches may have the operations kPutPart, kAddDecimal and kSetNewFields
-//       (engine/txn/batch.h); a leader may order the steps that build an index
-//       (engine/replica/index_builder.h)
+//       (engine/txn/batch.h); a leader may add log entries that build an
+//       index (engine/replica/index_builder.h)
 //   3   a batch that writes more than kMostWrittenBytes is refused. The same
 //       limit holds for all prepared transactions of a group together. A pin
 //       keeps new writers away while it waits for the old ones
@@ -11,13 +18,6 @@
 //       result of a session has its own record (engine/session/session_table.h)
 //   4   a batch that would return more than kMostReturnedBytes is refused as a
 //       whole
-//
-// While a cluster is upgraded, some nodes run the old program and others the
-// new one, and all of them must execute every entry of the log alike. So the
-// format is a part of the replicated state. Every replica refuses a command of
-// a later format, because an old program would refuse it too. When all members
-// of a group run the new program, the leader writes the next format into the
-// log (engine/replica/upgrader.h).
 //
 // To change what a log may contain: add a row above, and raise kNewestFormat.
 #ifndef WR_ENGINE_BASE_FORMAT_H_

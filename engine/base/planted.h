@@ -21,7 +21,7 @@
 
 namespace wringer {
 
-// Their numbers continue those of Mutant.
+// The values follow those of Mutant, so a Planted can be cast to a Mutant.
 enum class Planted : std::uint16_t {
   kLastMutant = std::uint16_t(Mutant::kCount) - 1,
 #define WR_MUTANT_DEF(id, name, source, about) id,

@@ -1,6 +1,7 @@
 // Keyed random numbers: every draw is a pure function of (seed, purpose,
 // entity, ordinal). So removing one fault or operation from a run does not
-// change any unrelated draw.
+// change any unrelated draw. The purpose says what the draw is for, the entity
+// for whom (a node, a link), and the ordinal counts the draws.
 //
 //   Random r(seed, Purpose("net.latency"), link_id);
 //   Nanos d = r.At(ordinal).Between(lo, hi);       // no state: by ordinal
@@ -49,7 +50,7 @@ constexpr std::uint64_t RandomKey(std::uint64_t seed, std::uint64_t purpose,
 template <typename Derived>
 class Distributions {
  public:
-  // Uniform in [0, n). REQUIRES: n > 0. Multiply-shift: bias below n / 2^64.
+  // Uniform in [0, n), with an error below n / 2^64. REQUIRES: n > 0.
   std::uint64_t Below(std::uint64_t n) {
     return static_cast<std::uint64_t>(
         (static_cast<unsigned __int128>(self().Next()) * n) >> 64);

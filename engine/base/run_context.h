@@ -2,9 +2,9 @@
 // switches of mutants, and the handler of failed checks.
 //
 // The event loop sets the current context before it calls engine or sim code
-// and restores the former one afterwards. Without a run (in unit tests) a
-// default context is used: marks are counted, mutants are off, and a failed
-// check prints and aborts.
+// and restores the former one afterwards. Without a run (in unit tests and real
+// nodes) a default context is used: marks are counted, mutants are off, and a
+// failed check prints and aborts.
 #ifndef WR_ENGINE_BASE_RUN_CONTEXT_H_
 #define WR_ENGINE_BASE_RUN_CONTEXT_H_
 

@@ -38,7 +38,8 @@ inline bool IsClient(NodeId id) { return id.value() > kClientNodeBase; }
 // "n3", "m1", "c7"; "-" for kNoNode.
 std::string NodeName(NodeId id);
 
-// Counts the starts of one node, from 1. Every message carries the sender's.
+// Counts the starts of one node, from 1. Every message carries this number of
+// its sender.
 using Incarnation = StrongInt<struct IncarnationTag, std::uint32_t>;
 
 // Election term. Models whose epochs are granted by the config service store

@@ -5,8 +5,8 @@
 //     absl::StatusOr<txn::BatchResult> result = BatchResultOf(completion);
 //
 // A batch is executed at most once, like any write; a retry gets the result of
-// the first execution. Only replication models with a log support these
-// operations (replication::Capabilities::operations).
+// the first execution. Not every replication model supports these operations:
+// see replication::Capabilities::operations.
 #ifndef WR_ENGINE_CLIENT_BATCHES_H_
 #define WR_ENGINE_CLIENT_BATCHES_H_
 

@@ -4,6 +4,7 @@
 //
 //  1. One operation is one request. Every attempt carries the same client id
 //     and sequence number, so that the session table executes it only once.
+//     (A request without an open attempt may get a new number: see Renumber.)
 //  2. An attempt is open from when it is sent until an answer to this attempt
 //     says that it was not executed and never will be.
 //  3. The result is ok if any attempt succeeded, failed if the client gave up
@@ -14,8 +15,8 @@
 //     the target node, so the node rejects a late copy after it restarts.
 //  5. Every answer has a token: how new the state is that the client has seen.
 //     The client merges all tokens and sends the result with every request.
-//     Reads of level `session` need it (read-your-writes, monotonic reads).
-//     Leaderless coordinators need it to number writes (monotonic writes).
+//     So a read of level `session` never returns an older state, and a
+//     leaderless coordinator gives each write a higher version than the last.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -117,7 +118,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Sends the write again, with the node's current boot number.
   void SendToOtherBoot(Requests::iterator it);
   // Sends the request again to `next`, immediately if `prompt`, else after a
-  // pause. Gives up if it must not be sent again.
+  // pause. Gives up after max_attempts. If rule 4 forbids sending it again,
+  // waits for an answer until the deadline.
   void Retry(Requests::iterator it, NodeId next, bool prompt);
   bool MaySendAgain(const Pending& request) const;
   Nanos Left(const Pending& request) const;
@@ -142,7 +144,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
-  // The epochs of those moves to this group that `token_` is known to cover.
+  // The epochs of shard moves to this group that are not newer than `token_`. A
+  // `session` read of any other moved shard is sent as a `strong` read.
   std::set<ShardEpoch> moves_seen_;
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.

@@ -56,9 +56,10 @@ class DirectoryClient final : private CompletionSink {
   // caller began to wait; 0 means now. `done` gets kUnavailable if no answer
   // comes within the client's deadline.
   void Refresh(Nanos called, Done done);
-  // Changes are made one after the other. `done` gets the status that `edit`
-  // returned, or kUnavailable. After kUnavailable the directory may or may not
-  // have been changed. REQUIRES: `next_op` was given to the constructor.
+  // Changes are made one after the other. A failed write is repeated, without a
+  // deadline. `done` gets the status that `edit` returned, or the error of a
+  // read, usually kUnavailable. After such an error the directory may or may
+  // not have been changed. REQUIRES: `next_op` was given to the constructor.
   void Change(Edit edit, Done done);
 
  private:

@@ -51,15 +51,16 @@ const char* FateName(Fate fate);
 struct Completion {
   OpId op;
   Fate fate = Fate::kUnknown;
-  // The last refusal, if the fate is not ok; kUnknown if no node refused.
+  // If the fate is not kOk: the last refusal; kUnknown if no node refused;
+  // kUnavailable if the deadline passed before the operation was sent.
   wire::Outcome reason = wire::Outcome::kOk;
   // Times on the client's monotonic clock.
   Nanos called = 0;
   Nanos returned = 0;
   GroupId group{};             // the group that was asked
-  NodeId node;                 // the node that answered; 0 if none did
+  NodeId node;                 // the node that executed it; 0 if not known
   std::uint32_t attempts = 0;  // total over all groups
-  // Position of the command in its MULTI, from 1; 0 if not in a MULTI.
+  // Position of the command in its Redis transaction (MULTI), from 1; else 0.
   std::uint32_t place = 0;
   ClientId client;  // the session in which it was executed
   RequestSeq seq;

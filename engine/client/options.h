@@ -19,7 +19,7 @@ namespace wringer::client {
 // Where to send reads that any replica may answer (local, session, bounded).
 enum class ReadRouting : std::uint8_t {
   kLeader,  // to the leader, like writes
-  kHome,    // to the same node every time, until it fails to answer
+  kHome,    // first to the same node every time; on failure, to others
   kSpread,  // to a random node for each operation
 };
 
@@ -38,10 +38,12 @@ struct ClientOptions {
   // failed.
   bool leaderless = false;
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
-  // Whether the model keeps sessions. If not, a write is sent only once.
+  // Whether the model keeps sessions. If not, a write that may have been
+  // executed is not sent again.
   bool sessions = true;
   // If true, reads that any replica may answer do not wait for the session. So
-  // they work even if no majority is reachable to open a session.
+  // they work even if no majority is reachable to open a session. This needs a
+  // `read_routing` other than kLeader.
   bool reads_before_session = false;
   // If not null, the client keeps its token here. Clients that share this map
   // count as one for the read level `session`. It must outlive them.
@@ -53,15 +55,16 @@ struct ClientOptions {
   // Distinguishes the clients of one node; less than 16.
   std::uint32_t lane = 0;
   // Whether the network may deliver a message twice. Then a refusal does not
-  // prove that the second copy was not executed, so every write that does not
-  // succeed has an unknown outcome.
+  // prove that the second copy was not executed, so a refused write usually has
+  // an unknown outcome.
   bool links_duplicate = false;
 
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
-  std::uint32_t max_attempts = 100;
+  std::uint32_t max_attempts = 100;  // waits for a lock do not count
   // The pause before the n-th retry is random in [b / 4, b], where b =
-  // min(backoff_max, backoff_min << (n - 1)).
+  // min(backoff_max, backoff_min << (n - 1)). There is no pause after a
+  // timeout.
   Nanos backoff_min = 5 * kMillisecond;
   Nanos backoff_max = 200 * kMillisecond;
   // How long a coordinator that failed is avoided: first shun_min, then twice
@@ -76,7 +79,7 @@ struct ClientOptions {
   std::size_t max_outstanding = 256;
 };
 
-// A pause that begins at `first` and has doubled `times` times, up to `most`.
+// Doubles `first` min(`times`, 10) times. The result is at most `most`.
 constexpr Nanos Doubled(Nanos first, std::uint32_t times, Nanos most) {
   return std::min(most, first << std::min<std::uint32_t>(times, 10));
 }

@@ -3,12 +3,12 @@
 //
 // If a shard moves during the query, its former group refuses the request. Then
 // the query starts again with the newest shard table, until its deadline. That
-// is safe, because a query changes nothing. A snapshot query also starts again
-// if it could not read all groups at the same point in time.
+// is safe, because a query changes nothing. A snapshot query must read all
+// groups at one point in time; it also starts again if that fails.
 //
 // A group refuses a query while a transaction has locked one of its keys. If
-// that lasts, the query starts again and blocks the writers of that group with
-// a pin, as a snapshot query does for all groups.
+// the lock stays, the query starts again and blocks the writers of that group
+// with a pin, as a snapshot query does for all groups.
 //
 // QueryRunner never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_QUERY_RUNNER_H_
@@ -70,7 +70,8 @@ class QueryRunner final : private env::TimerTarget {
   //   kDeadlineExceeded   the time of the query has passed
   //   kUnavailable        a group does not answer
   //   kUnimplemented      the model has no queries at this read level
-  //   kInvalidArgument    too many results, or a sum overflows
+  //   kInvalidArgument    too many results, a sum overflows, or an answer is
+  //                       malformed
   void Start(OpId op, Done done);
   void OnCompleted(Completion& completion);
   // Stops the query and releases its pin. `done` is never called.

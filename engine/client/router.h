@@ -18,20 +18,21 @@ namespace wringer::client {
 
 class Router {
  public:
-  // `draws` chooses the first node and the nodes of spread reads. REQUIRES:
-  // valid options.
+  // `draws` chooses the first guess of the leader, and the nodes for
+  // ReadRouting::kSpread. REQUIRES: valid options.
   Router(const ClientOptions& options, NodeId self, RandomStream draws);
 
   // The state of one operation's search for a node. The search tries the nodes
-  // in ring order. At each position it also follows leader hints, but each hint
-  // only once and without advancing the position. So the search reaches every
-  // node, even if two nodes name each other as leader.
+  // in the order of options.nodes, as a ring. At each position it also follows
+  // hints (a node that refuses may name the leader), but each hint only once
+  // and without advancing the position. So the search reaches every node, even
+  // if two nodes name each other as leader.
   struct Search {
     NodeId asked;  // position in the ring; starts at the result of First()
     absl::InlinedVector<NodeId, 4> followed;  // hints tried at this position
   };
 
-  // True if `operation` need not go to the leader.
+  // True if any node may answer `operation`, given the routing options.
   bool AnyNodeAnswers(const Operation& operation) const;
   // Returns the node for the first attempt of `operation`. Here and below,
   // `now` is the client's monotonic clock.
@@ -40,8 +41,8 @@ class Router {
   // answer. `hint` is the node that `failed` named as leader; 0 if none.
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
               Search* search);
-  // An attempt at `node` timed out. Ignore hints to `node` until it answers
-  // again: a node that is cut off may still name a dead leader.
+  // An attempt at `node` timed out. The router ignores hints to `node` until
+  // OnHeard(node), because other nodes may still name a dead leader.
   void OnSilence(NodeId node) { silent_.insert(node); }
   void OnHeard(NodeId node) { silent_.erase(node); }
   // Call when `node` has executed `operation`.

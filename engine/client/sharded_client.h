@@ -4,10 +4,11 @@
 // An operation is sent to the group that the table names, with the epoch of the
 // table. If that group does not own the key (any more), it answers kWrongShard
 // and will never execute the operation. Then this client reads the newest table
-// from the directory in group 1 and tries again until the operation's deadline.
-// While a range moves, which takes milliseconds, no group accepts its keys. If
-// group 1 is down, all clients go on with the tables that they have. If the
-// members of groups can change, the directory also lists them.
+// from the directory in group 1 and tries again until the operation's deadline
+// (but see Operation::several_keys and SubmitTo). While a range moves, which
+// takes milliseconds, no group accepts its keys. If group 1 is down, all
+// clients go on with the tables that they have. If the members of groups can
+// change, the directory also lists them.
 //
 // This class translates user keys to routing keys (engine/shard/placement.h).
 // Completions contain the user keys again.
@@ -69,7 +70,7 @@ class ShardedClient final : public env::MessageReceiver,
   void SetNodes(const std::vector<NodeId>& nodes);
   // The newest known table of shards. Valid until the next event.
   const shard::Table& Table() const;
-  // Includes the groups that own no keys.
+  // All data groups, even those that own no keys. Empty unless sharded().
   std::vector<GroupId> Groups() const;
   // True if there are several groups and a directory.
   bool sharded() const { return directory_ != nullptr; }

@@ -6,11 +6,12 @@
 //
 // If all keys are in one group, the batch is one entry of its log. Otherwise
 // each group gets its part of the batch, and votes (engine/txn/coordinator.h).
-// The caller gets the answer after one round of replication, as with one group.
-// Afterwards the client sends the decision to the groups.
+// Without conflicts, the caller gets the answer after one round of replication,
+// as with one group. Afterwards the client sends the decision to the groups.
 //
 // If a key is locked by another transaction, or its shard moves, the client
-// tries again until the deadline. All transactions are strict serializable.
+// tries again until the deadline. Each transaction seems to take effect at one
+// moment between its call and its answer (strict serializability).
 //
 // This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_TXN_CLIENT_H_
@@ -38,15 +39,14 @@ struct TxnOptions {
   // Write level for votes, which must survive the loss of a leader.
   wire::WriteLevel vote_level;
   Nanos deadline = 3 * kSecond;
-  // Transactions get this number and the following ones. No other client may
-  // use them.
+  // Transactions get the numbers after this one. No other client may use them.
   OpId first_txn;
 };
 
 struct TxnResult {
   // kOk: executed, or refused because an expectation does not hold.
   Fate fate = Fate::kUnknown;
-  wire::Outcome reason = wire::Outcome::kOk;  // the last refusal, unless kOk
+  wire::Outcome reason = wire::Outcome::kOk;  // why the fate is not kOk
   // The result, as if all keys were in one group.
   txn::BatchResult batch{};
   std::uint32_t groups = 0;    // number of groups that took part
@@ -76,7 +76,8 @@ class TxnClient final : private env::TimerTarget {
   // Tells `group`, after a short delay, that it may delete its record of `txn`.
   void Forget(GroupId group, OpId txn);
 
-  // If this object sent the operation, handles the completion and returns true.
+  // Handles the completion if this object sent the operation. Returns true for
+  // every batch or step that was sent with SubmitTo, even by other code.
   bool Takes(const Completion& completion);
 
   // Number of transactions that are undecided, or whose decision has not yet

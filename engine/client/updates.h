@@ -12,13 +12,14 @@
 // the update is retried from the start, until the deadline. The isolation level
 // decides which keys are checked and how they are read:
 //
-//   serializable    checks all keys read; each may be read at a different time
+//   serializable    checks all keys read; each may be read at a different time.
+//                   If nothing is written, reads all keys at one moment
 //   snapshot        checks the keys written; reads all keys at one moment
 //   read committed  checks no keys; reads from any replica
 //
-// To get the values of one moment, all keys are read twice. If no key changed
-// in between, all keys had these values at the end of the first read. Every
-// version has its own tag, so every change is detected.
+// To get the values of one moment from several groups, the keys are read until
+// two reads in a row agree. All keys then had these values between the two
+// reads. Every version has its own tag, so every change is detected.
 #ifndef WR_ENGINE_CLIENT_UPDATES_H_
 #define WR_ENGINE_CLIENT_UPDATES_H_
 
@@ -44,7 +45,7 @@ struct UpdateOptions {
 };
 
 struct UpdateResult {
-  // As in TxnResult. A transaction that writes nothing and fails has no effect.
+  // As in TxnResult. Never kUnknown if there was nothing to write.
   Fate fate = Fate::kUnknown;
   wire::Outcome reason = wire::Outcome::kOk;
   std::vector<txn::Version> read{};  // in the order of the keys
@@ -59,8 +60,9 @@ struct UpdateResult {
 
 class Updates final : private env::TimerTarget {
  public:
-  // Returns the writes for the versions that were read. Called once for each
-  // attempt. It may write only keys that were read. Updates sets the tags.
+  // Returns the writes for the versions that were read. Called after each read,
+  // so possibly several times in one attempt. It may write only keys that were
+  // read. Updates sets the tags.
   using Decide =
       std::function<std::vector<txn::Op>(const std::vector<txn::Version>&)>;
   using Done = absl::AnyInvocable<void(UpdateResult result)>;
@@ -77,7 +79,7 @@ class Updates final : private env::TimerTarget {
   // reason is then kOk, because no node has refused it.
   void Read(OpId op, std::vector<std::string> keys, wire::ReadLevel level,
             Done done);
-  // If this object sent the operation, handles the completion and returns true.
+  // Like TxnClient::Takes, but also takes multi-key reads.
   bool Takes(const Completion& completion);
   TxnClient& transactions() { return transactions_; }
   const TxnClient& transactions() const { return transactions_; }

@@ -1,11 +1,13 @@
-// Decides which members are alive, which may lead, and when to appoint a new
-// primary. The judge knows only the heartbeats that it receives, so it may
-// replace a primary that still runs but is cut off. That is safe because the
-// new epoch fences the old primary: replicas reject messages of older epochs.
+// The part of the config service that decides which members (the replicas of
+// the data group) are alive, which may lead, and when to appoint a new primary.
+// The judge knows only the heartbeats that it receives, so it may replace a
+// primary that still runs but is cut off. That is safe because the new epoch
+// fences the old primary: replicas reject messages of older epochs.
 //
-// Its state is neither replicated nor durable. Each new leader of the config
-// group begins with an empty judge. The judge produces a ConfigCommand, which
-// takes effect only when it is executed (config_state.h).
+// Its state is neither replicated nor durable. The service runs on a Raft
+// group, the config group, and each new leader of that group begins with an
+// empty judge. The judge produces a ConfigCommand, which takes effect only when
+// it is executed (config_state.h).
 //
 // Failover rule. If no primary has claimed to lead the current epoch for
 // `failover_after`, the service appoints an in-sync member with a recent
@@ -37,7 +39,7 @@
 // forever. So, as a last resort, the service appoints the member with the
 // highest position if three conditions hold: every in-sync member sends
 // heartbeats, all have stored the seal (if there is one), and the rules exclude
-// them all.
+// them all. Members that report lost data are never appointed this way.
 //
 // Restore rule. If the service was restored from old copies, a member may
 // report an epoch that the service has granted and forgotten. The in-sync set
@@ -58,8 +60,9 @@
 // before it removes that member from the in-sync set. While it waits, it does
 // not renew that lease.
 //
-// If `phi` is set, a phi accrual failure detector replaces `failover_after`: a
-// member is silent once its suspicion level reaches `phi`.
+// If `phi` is set, the time after which a member counts as silent is not
+// `failover_after`, but adapts to its earlier heartbeats
+// (engine/failure_detector/phi_estimator.h).
 #ifndef WR_ENGINE_CONFIG_SERVICE_CONFIG_JUDGE_H_
 #define WR_ENGINE_CONFIG_SERVICE_CONFIG_JUDGE_H_
 
@@ -117,11 +120,12 @@ class ConfigJudge {
   std::optional<ConfigCommand> OnTick(Nanos now, const View& view);
   // Appoints `primary` at the request of an operator, now or when the current
   // lease has expired (see OnTick). If `in_sync` is empty, the judge chooses
-  // the set. Returns false if the rules forbid the appointment.
+  // the set. Returns false if the rules of config_state.h forbid the
+  // appointment. The rules above that choose a candidate do not apply.
   bool Appoint(const View& view, NodeId primary, std::vector<NodeId> in_sync);
 
   // Whether the sender of `request` gets the lease that it asks for. If so, the
-  // judge proposes no other primary until the lease has expired.
+  // judge keeps the lease rule (see above) until the lease has expired.
   bool GrantLease(Nanos now, const ConfigRequest& request, const View& view);
   // Call after `command` was executed.
   void OnInstalled(Nanos now, const ConfigCommand& command);
@@ -151,10 +155,11 @@ class ConfigJudge {
   };
 
   void NoteRequest(Nanos now, const ConfigRequest& request, const View& view);
-  // The highest epoch that a member has stored although the service never
-  // granted it, because an operator promoted a replica by hand. 0: none.
+  // The highest epoch above that of `view` that a member has stored; 0: none.
+  // Usually an operator has promoted a replica by hand; see also Outdated.
   Epoch TakenByHand(const View& view) const;
-  // True if a member has stored an epoch that the service granted after `view`.
+  // True if a member has stored an epoch that the service granted after `view`
+  // and has forgotten (see the restore rule).
   bool Outdated(const View& view) const;
   // The member with the longest log. kNoNode if a member is silent, or if that
   // member has lost data.

@@ -38,7 +38,8 @@ struct ConfigRequest {
   std::optional<replication::ConfigPropose> propose;
 };
 
-// The promise that no other primary is appointed for `length` after `from`.
+// The promise that, for `length` after `from`, no other primary is appointed.
+// With shared leases: that the replica stays in the in-sync set.
 struct LeaseGrant {
   Incarnation incarnation;  // incarnation of the replica that asked
   Nanos from = 0;           // ConfigRequest::lease_from

@@ -37,8 +37,8 @@ class ConfigService {
   void OnTick(Nanos now, Output* out);
   // Appoints `primary` for the next epoch at the request of an operator, as
   // soon as no lease forbids it. If `in_sync` is empty, the service chooses the
-  // set. Returns false if the rules forbid it, because `primary` must be in the
-  // current in-sync set.
+  // set. Returns false if the rules of config_state.h forbid it, for example if
+  // `primary` or a node of `in_sync` is not in sync now.
   bool Grant(Nanos now, NodeId primary, std::vector<NodeId> in_sync,
              Output* out);
 

@@ -46,8 +46,9 @@ struct ConfigCommand {
   NodeId primary;               // none for kSeal
   std::vector<NodeId> in_sync;  // ascending
   LogPosition floor{};          // new value of ClusterView::floor, if higher
-  // The highest epoch that a replica took without the service, because it was
-  // promoted by hand. The next epoch must be higher. 0: none.
+  // The highest epoch that a replica has stored and the service does not know,
+  // for example after a promotion by hand. The next epoch must be higher. 0:
+  // none.
   Epoch above{};
   bool operator==(const ConfigCommand&) const = default;
 };

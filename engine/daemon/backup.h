@@ -36,7 +36,8 @@ std::string PlaceText(const BackupPlace& place);
 std::optional<BackupPlace> ReadPlace(Slice text);
 
 // Replaces the contents of `folder` with a backup of the data from `views`. If
-// `after` has entries, writes only the changes made after them. May yield.
+// `after` has entries, writes only the changes made after them. `after.cluster`
+// must always be set: the backup stores it as its cluster id. May yield.
 absl::Status WriteBackup(
     posix::World* world,
     absl::FunctionRef<absl::StatusOr<std::vector<GroupView>>()> views,

@@ -9,8 +9,9 @@
 //   committed   a log entry that is known to be committed, see NoteCommitted;
 //               further groups use g3-committed, ...
 //   exported    exists once the node must not run again, see SetExported
-//   lost        exists if the node replaces a node that had data. Its empty
-//               logs then mean lost data, not a new cluster
+//   lost        exists if the node was created for a cluster that has data.
+//               Its empty logs then mean missing data, not a new cluster
+//   g3-served   like `born` (see below), for each group other than 2
 //   origin      inode and creation time of node.id, see NoticeCopy
 //   split_at    how the keys are divided among groups, see KeepSplit
 //   witness     exists if the node has ever been a witness, so it lacks data
@@ -87,10 +88,11 @@ LogPosition ReadCommitted(const std::string& folder, GroupId group);
 class DataFolder {
  public:
   // Creates the folder if it does not exist, and writes the files into it.
-  // Returns kFailedPrecondition if the folder is not empty.
+  // Returns kFailedPrecondition if the folder has other files than those that
+  // an interrupted Format leaves.
   static absl::Status Format(const std::string& path, const NewNode& node);
-  // Returns kFailedPrecondition, with the reason, if the folder does not belong
-  // to a node or another process uses it.
+  // Returns kFailedPrecondition, with the reason, if the folder has no readable
+  // node.id or another process uses it.
   static absl::StatusOr<std::unique_ptr<DataFolder>> Open(
       const std::string& path);
   // Whether the folder has an identity.
@@ -107,9 +109,11 @@ class DataFolder {
   // Detects whether the folder was copied since the last start, for example
   // restored from a backup. The data may then be out of date, and its contents
   // do not show that. But a copied file has a different inode and creation
-  // time. If so, this function puts a marker file into each log folder
-  // (log_store/meta_cell.h), and the replica catches up from the other nodes
-  // before it votes. Call it before the replica starts.
+  // time. If it finds a copy and the node is `born`, this function puts a
+  // marker file into each log folder (log_store/meta_cell.h), and the replica
+  // catches up from the other nodes before it votes. A disk snapshot keeps the
+  // inodes, so after a restore from one the operator must create the marker in
+  // g2/log. Call it before the replica starts.
   absl::Status NoticeCopy();
   bool copied() const { return copied_; }
   // When the node first started with this copy of the folder, in milliseconds

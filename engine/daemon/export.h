@@ -6,9 +6,9 @@
 // The export needs no other node, so it can also rescue the data of a cluster
 // that has lost the majority of its disks. The log does not show which of its
 // last entries were committed, so all of them are executed. An acknowledged
-// write is lost only if this node did not have it. The node must not run again
-// afterwards, because it may have executed entries that its old cluster never
-// commits.
+// write is lost only if this node did not have it. If the cluster has other
+// nodes, this node can never run again (it *retires*), because it may have
+// executed entries that they never commit.
 #ifndef WR_ENGINE_DAEMON_EXPORT_H_
 #define WR_ENGINE_DAEMON_EXPORT_H_
 

@@ -22,8 +22,9 @@ namespace wringer::daemon {
 
 class MetricsText {
  public:
-  // Each of these begins a metric. Names get the prefix "wringer_". Counter
-  // names end in "_total", duration names in "_seconds".
+  // Each of these begins a metric. Names get the prefix "wringer_". The caller
+  // must end the name of a counter in "_total", and that of durations in
+  // "_seconds".
   MetricsText& Counter(Slice name, Slice help);
   MetricsText& Gauge(Slice name, Slice help);
   MetricsText& Durations(Slice name, Slice help);

@@ -27,8 +27,9 @@ struct GroupView {
 };
 
 // `replicas` are the replicas of the data groups. Blocks the calling fiber.
-// Returns kUnavailable if transactions or failures prevent a consistent view
-// for several seconds.
+// Returns kUnavailable if transactions, failures or a slow replica prevent a
+// consistent view. With several groups it tries 50 times, with one group only
+// once.
 absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
     posix::World* world, gateway::Cluster* cluster,
     const std::vector<replica::Replica*>& replicas);

@@ -26,7 +26,8 @@ struct Listening {
   bool operator==(const Listening&) const = default;
 };
 
-// Names of PEM files. Without a certificate, nothing is encrypted.
+// Names of PEM files. Without a certificate, nothing is encrypted. Encryption
+// between nodes also needs `authority`.
 struct TlsFiles {
   std::string certificate;
   std::string key;
@@ -57,7 +58,7 @@ struct NodeFile {
   wal::WalOptions wal;
   settings::ReplicationSpec replication;
 
-  std::string model() const;  // "raft"
+  std::string model() const;  // the replication model: "raft" or "quorum"
   bool operator==(const NodeFile&) const = default;
 };
 

@@ -62,11 +62,12 @@ class Process final : private replica::ReplicaObserver,
   // Opens the ports and starts the replica. An error means that an option is
   // invalid or the system refused a request.
   absl::Status Start();
-  // Serves until a signal or a disk error. Returns the exit code.
+  // Serves until SIGTERM or SIGINT, or until a replica halts. Returns the exit
+  // code.
   int Run();
-  // Whether the process should restart after a failure, and why. kDamage: the
-  // replica has moved its damaged data aside and will fetch it from the other
-  // nodes. kSpace: the disk was full.
+  // Whether the process should restart after a failure, and why. kDamage: data
+  // is damaged, and the next start may get it from the other nodes. kSpace: the
+  // disk was full, or too many files were open.
   enum class Again : std::uint8_t { kNo, kDamage, kSpace };
   Again again() const { return again_; }
   Nanos uptime() const { return world_->loop().Monotonic() - started_; }
@@ -119,10 +120,10 @@ class Process final : private replica::ReplicaObserver,
   void AddReplica(MetricsText& text) const;
   bool Leads() const { return replica_->leads(); }
   bool LeadsAny() const;
-  // Calls `give` for each group that this node leads. Returns the first
-  // refusal, or "" if there is none.
+  // Calls `give` for each replica that leads; if none does, for replica_.
+  // Returns the first refusal, or "" if there is none.
   std::string Order(absl::FunctionRef<Slice(replica::Replica*)> give) const;
-  NodeId Leader() const;  // 0 if unknown
+  NodeId Leader() const;  // of the first data group; 0 if unknown
   bool HasLeader() const { return replica_->capabilities().has_leader; }
   // Returns why clients cannot read and write now, or "" if they can.
   std::string WhyNotServing() const;

@@ -19,7 +19,8 @@ using Members = std::map<NodeId, std::string>;
 // Reads "n1=127.0.0.1:7379 n2=...", the value of `option`. Returns
 // kInvalidArgument, with the remedy, if it is malformed.
 absl::StatusOr<Members> ReadMembers(Slice option, const std::string& text);
-// Like ReadMembers for `file.members`, which must contain `self`.
+// Like ReadMembers for `file.members`, which must contain `self`. If it is
+// empty, returns only `self`, without an address.
 absl::StatusOr<Members> MembersOf(const NodeFile& file, NodeId self);
 
 // Returns kInvalidArgument if clients or monitoring cannot use the addresses in

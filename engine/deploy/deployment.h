@@ -1,5 +1,5 @@
-// Computes which nodes a deployment has, and what `up` must do. These functions
-// have no side effects.
+// Computes which nodes a deployment has, and what `wringer deploy up` must do.
+// These functions have no side effects.
 #ifndef WR_ENGINE_DEPLOY_DEPLOYMENT_H_
 #define WR_ENGINE_DEPLOY_DEPLOYMENT_H_
 
@@ -73,7 +73,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
 // Whether clients can use the cluster.
 struct Service {
   std::size_t voters = 0;   // leaderless: all nodes that are not joining
-  std::size_t serving = 0;  // voters that serve clients
+  std::size_t serving = 0;  // voters that serve and do not recover data
   std::size_t needed = 0;   // voters that must serve
   bool works = false;
 };

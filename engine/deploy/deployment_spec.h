@@ -23,7 +23,7 @@ struct DeploymentSpec {
   bool redirect = false;
   // The ssh destinations of the machines, such as "10.0.0.1 ann@10.0.0.2:2222".
   // n1 runs on the first, n2 on the second, and so on. These hosts replace the
-  // hosts in the addresses above. If empty, all nodes run on this machine.
+  // hosts in `clients` and `peers`. If empty, all nodes run on this machine.
   std::string hosts;
   // A folder on each of these machines with node.pem, node.key and ca.pem.
   // Empty: `wringer deploy` creates the certificates.
@@ -44,7 +44,8 @@ std::string AddressOfNode(Slice first, std::uint32_t node);
 
 std::vector<std::string> HostsOf(const DeploymentSpec& spec);
 // Like AddressOfNode, but with the node's own host, so that other machines can
-// reach it. Returns "" if `spec.hosts` has no host for the node.
+// reach it. If `spec.hosts` is empty, the host of `first` stays. Returns "" if
+// `spec.hosts` has too few hosts.
 std::string PublicAddressOf(const DeploymentSpec& spec, Slice first,
                             std::uint32_t node);
 

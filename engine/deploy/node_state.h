@@ -21,11 +21,10 @@ struct NodeState {
   // Why its machine is unreachable, or empty. If set, the other fields are
   // unknown.
   std::string unreachable{};
-  // The folder.
-  bool formatted = false;
+  bool formatted = false;    // true if the folder has a node.id
   std::string name;          // the node that the folder belongs to
   bool served = false;       // true if the folder may hold data
-  bool uncertified = false;  // true if it has no ca.pem, which is written last
+  bool uncertified = false;  // true if its last TLS file, ca.pem, is missing
   daemon::NodeFile options;  // node.toml
   // The id of the node's process; 0 if it does not run.
   int pid = 0;
@@ -58,7 +57,8 @@ struct NodeState {
   // The ids of all groups; only "2" if the node does not answer.
   std::vector<std::string> Groups() const;
   // The role of `node` in `group`, as this node sees it: "voter", "learner",
-  // "demoted" or "next_voter". Empty if `node` is not a member.
+  // "demoted" (lost its disk, does not vote yet) or "next_voter" (votes after
+  // the current membership change). Empty if `node` is not a member.
   std::string RoleOf(Slice node, Slice group = "2") const;
   // True if clients can use the node. Older versions have no `serving` metric;
   // for them, a known leader is enough.
@@ -70,8 +70,8 @@ struct NodeState {
   bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
   // True if the node started from a copy of its folder.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
-  // True if the node is connected to all nodes except `except`. Leaderless
-  // nodes need each other for every operation.
+  // True if the node is connected to all nodes except `except`. Also true if
+  // `metrics` is empty.
   bool ReachesAllBut(Slice except) const;
 
  private:
@@ -91,12 +91,14 @@ bool AskLeaders(const std::vector<NodeState>& states,
                 absl::FunctionRef<bool(Slice group, std::size_t leader)> done);
 
 // Sends the node a command, such as "GROUP LEADER", through its admin.sock.
-// Returns the reply, such as "+OK"; empty on timeout.
+// Returns the reply, such as "+OK"; empty on timeout or if the node does not
+// run.
 std::string GiveOrder(const std::string& folder, Slice order);
 
 // Sends the commands in `file` through the node's admin.sock, pipelined. Calls
-// `on_reply` with the first line of each reply. Returns kUnavailable if the
-// connection breaks.
+// `on_reply` with each reply, which must be a single line. Returns kUnavailable
+// if the file cannot be opened, the connection fails, or the node is silent for
+// 10 s.
 absl::Status SendCommands(const std::string& folder, const std::string& file,
                           const std::function<void(Slice reply)>& on_reply);
 

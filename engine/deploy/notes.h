@@ -1,5 +1,5 @@
-// What the managing machine remembers about a deployment between two commands,
-// apart from the roster.
+// What `wringer deploy` remembers on its own machine between two commands,
+// apart from the list of nodes (roster.h).
 #ifndef WR_ENGINE_DEPLOY_NOTES_H_
 #define WR_ENGINE_DEPLOY_NOTES_H_
 
@@ -11,14 +11,14 @@
 
 namespace wringer::deploy {
 
-// Returns false if another process has locked the deployment in `folder`. The
-// lock ends with this process.
+// Locks the deployment in `folder` until this process ends. Returns false if
+// another process on this machine has the lock.
 bool LockDeployment(const std::string& folder);
 
 // Remembers that a node on another machine has served, if `state` says so.
 void NoteServed(const Order& order, const NodeState& state);
-// Returns a refusal if a node has served. A new, empty cluster would then hide
-// that the data is missing.
+// Returns a refusal if NoteServed has recorded that a node has served. A new,
+// empty cluster would then hide that the data is missing.
 std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So

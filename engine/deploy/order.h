@@ -24,7 +24,7 @@ enum class Outcome : std::uint8_t {
   kDone,
   kRefused,    // nothing was done
   kUnhealthy,  // done, but some nodes are unhealthy; or not finished
-  kFailed,     // a system error on this machine
+  kFailed,     // an error on this machine or on that of a node
 };
 
 struct Order {
@@ -33,7 +33,7 @@ struct Order {
   std::uint32_t first_nodes = 0;  // initial number of nodes
   daemon::NodeFile settings;      // common to all nodes
   Deployment deployment;
-  std::vector<std::size_t> chosen;  // indexes of the nodes that the user named
+  std::vector<std::size_t> chosen;  // indexes of the named nodes; default: all
   Roster roster;
   std::optional<Change> change;  // for add, replace and remove
   bool plans = false;            // dry run: only print the change

@@ -35,7 +35,8 @@ absl::Status PrepareFolder(const Deployment& deployment,
                            const DeployedNode& node, const NodeState& state,
                            const DeployedNode* like, bool lost);
 
-// Tells all nodes, whether they run or not, the addresses of the others.
+// Tells all nodes, whether they run or not, the addresses of the others. Skips
+// nodes that have no folder or whose machine cannot be reached.
 absl::Status TellNodes(const Deployment& deployment);
 
 // Returns a refusal if a port of the node is in use. The node must be stopped.

@@ -65,7 +65,8 @@ struct Refusal {
 std::string CommandOf(const Roster& roster, Slice file);
 
 // Records the start of the change in `*roster`, unless it has started already.
-// Returns a refusal if the change is not possible.
+// Removing the node that an unfinished `add` adds cancels that `add`. Returns a
+// refusal if the change is not possible.
 std::optional<Refusal> Begin(const Change& change, Roster* roster);
 
 }  // namespace wringer::deploy

@@ -4,8 +4,9 @@
 //
 //   look FOLDER METRICS       returns the state of the node, for DecodeState
 //   why FOLDER [systemd]      returns the last line that the node has logged
-//   format FOLDER NODE LOST   creates the folder. Input: node.toml after the
-//                             result of `pattern`. LOST is "lost" or "new"
+//   format FOLDER NODE LOST   creates the folder. Input: the result of
+//                             `pattern` (for a new cluster, an empty line),
+//                             then node.toml. LOST is "lost" or "new"
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
 //   certify FOLDER            stores certificates. Input: their text

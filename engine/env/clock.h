@@ -4,8 +4,8 @@
 // fast or slow (drift) or stand still for a while. The wall clock may also be
 // off by any amount and may jump. While a node is paused, both clocks continue.
 // Use the monotonic clock for timeouts and leases. Use the wall clock only for
-// timestamps that people or last-writer-wins versions read. Reading a clock
-// never yields.
+// timestamps: for people, for the expiry of keys, and for versions where the
+// latest write wins. Reading a clock never yields.
 //
 // After a restart the monotonic clock starts from a new origin, so its values
 // must not be stored on disk.

@@ -1,8 +1,9 @@
 // Env: all interfaces through which a node reaches the outside world.
 //
-// Code in engine/ reads clocks, opens files, sends messages and draws random
-// numbers only through these. All pointers are non-null. They belong to the
-// world that runs the node and are valid until the node stops or crashes.
+// Code that runs both in the simulator and on real nodes reads clocks, opens
+// files, sends messages and draws random numbers only through these. All
+// pointers are non-null. They belong to the simulator or to posix::World, and
+// are valid until the node stops or crashes.
 #ifndef WR_ENGINE_ENV_ENV_H_
 #define WR_ENGINE_ENV_ENV_H_
 
@@ -23,7 +24,7 @@ class Cpu {
   virtual ~Cpu() = default;
   // Adds `cost` to the CPU time of the current handler or fiber. The node is
   // busy for that long: its later events wait, and messages sent from now on
-  // leave only after that time. Does not yield.
+  // leave only after that time. Does nothing on a real node. Does not yield.
   virtual void Charge(Nanos cost) = 0;
 };
 
@@ -39,9 +40,10 @@ struct Env {
   // pass the incarnation as `entity` to Stream() if a restart must not repeat
   // the draws of the last one.
   std::uint64_t random_seed = 0;
-  // A random number from the operating system. It differs at every start, even
-  // if the disk was wiped and the clock was set back. Use it only to make ids
-  // unique; use Stream() for all other random numbers.
+  // A random number from the operating system (simulated: from the seed). It
+  // differs at every start, even if the disk was wiped and the clock was set
+  // back. Use it only to make ids unique; use Stream() for all other random
+  // numbers.
   std::uint64_t entropy = 0;
 
   RandomStream Stream(std::uint64_t purpose, std::uint64_t entity = 0) const {

@@ -6,11 +6,11 @@
 // fibers: the event loop calls them directly, and they must not call anything
 // that may yield.
 //
-// Crash: when a node crashes, the stack of every parked fiber is unwound:
-// destructors run, but no other code. This works like an exception. So engine
-// code must not use `catch (...)`, functions that may yield must not be
-// noexcept, and destructors must not block. Timers of a crashed node never
-// fire.
+// Crash: when a simulated node crashes, the stack of every waiting (*parked*)
+// fiber is unwound: destructors run, but no other code. This works like an
+// exception. So engine code must not use `catch (...)`, functions that may
+// yield must not be noexcept, and destructors must not block. Timers of a
+// crashed node never fire.
 #ifndef WR_ENGINE_ENV_FIBERS_H_
 #define WR_ENGINE_ENV_FIBERS_H_
 

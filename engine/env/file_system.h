@@ -14,12 +14,12 @@
 //     rely on it even after a later successful sync, which may have skipped it.
 //
 // Errors: kNotFound, kAlreadyExists, kResourceExhausted (no space: nothing or a
-// prefix was written), kDataLoss (media error on read), kUnavailable (an I/O
-// error whose effect is unknown), kInvalidArgument (a bug of the caller). Paths
-// are absolute and separated by '/'. Every call on File and FileSystem may
-// yield unless its comment says otherwise, so call them on a fiber. If the node
-// crashes during a call, the calling fiber is unwound; the rules above say what
-// can be on disk.
+// prefix was written; or too many open files), kPermissionDenied, kDataLoss
+// (media error on read), kUnavailable (an I/O error whose effect is unknown),
+// kInvalidArgument (a bug of the caller). Paths are absolute and separated by
+// '/'. Every call on File and FileSystem may yield unless its comment says
+// otherwise, so call them on a fiber. If the node crashes during a call, the
+// calling fiber is unwound; the rules above say what can be on disk.
 #ifndef WR_ENGINE_ENV_FILE_SYSTEM_H_
 #define WR_ENGINE_ENV_FILE_SYSTEM_H_
 
@@ -83,6 +83,7 @@ class File {
   }
   virtual absl::Status Truncate(std::uint64_t size) = 0;
   // Reserves space, so that later writes below `size` do not run out of space.
+  // Does nothing, and returns OK, if the file system cannot reserve space.
   virtual absl::Status Allocate(std::uint64_t size) = 0;
   // fsync and fdatasync. On success all earlier writes are durable.
   virtual absl::Status Sync() = 0;

@@ -3,10 +3,10 @@
 //
 // A message can arrive after the term, configuration or incarnation in which it
 // was sent has ended, so receivers must check its contents. Sending never
-// blocks and never reports an error. The scenario chooses the order of
-// delivery. `fifo` (the default) keeps the order from each sender to each
-// receiver, like TCP; a crash or partition resets the connection and loses the
-// messages in flight. `any` reorders freely, like UDP.
+// blocks and never reports an error. In the simulator, the scenario chooses the
+// order of delivery. `fifo` (the default) keeps the order from each sender to
+// each receiver, like TCP; a crash or partition resets the connection and loses
+// the messages in flight. `any` reorders freely, like UDP.
 //
 // Crash: messages that a node sent before it crashed may still arrive. Nothing
 // is delivered to a node while it is down. A message that reaches a node after

@@ -36,8 +36,7 @@ class Trace {
   virtual ~Trace() = default;
   // Whether the trace of `component` is on. Do not build a text if it is off.
   virtual bool on(Component component) const = 0;
-  // `word` is the kind of event, as "component.verb" ("msg.send",
-  // "raft.commit").
+  // `word` is the kind of event, as "subject.verb" ("msg.send", "raft.commit").
   virtual void Log(Component component, Slice word, Slice detail) = 0;
 };
 

@@ -18,7 +18,7 @@ enum class DetectorKind : std::uint8_t {
 
 struct DetectorOptions {
   DetectorKind kind = DetectorKind::kNone;
-  // Time between heartbeats; for kSwim, the length of a protocol period.
+  // Time between heartbeats; for kSwim, the time between two pings.
   Nanos interval = 50 * kMillisecond;
   // For kTimeout: how long a member may be silent before it is reported as
   // down. For kSwim: how long a suspected member has to refute the suspicion.

@@ -3,7 +3,7 @@
 // (Hayashibara, Defago, Yared, Katayama: "The phi accrual failure detector",
 // SRDS 2004, section 4.2).
 //
-//   phi(now) = -log10 P(the next heartbeat comes later than this)
+//   phi(now) = -log10 P(the next heartbeat comes later than now)
 //
 // The time between heartbeats is assumed to be normally distributed, with the
 // mean and variance of a sliding window of past intervals. So a suspicion at

@@ -6,12 +6,14 @@
 //        within a third of the period, `indirect` other members are asked to
 //        ping it (ping-req). So one broken link alone causes no suspicion.
 //   4.2  A member that still does not answer is suspected, not declared dead.
-//        It has `timeout` to refute the suspicion with a higher incarnation
-//        number.
+//        It has `timeout` to refute the suspicion: to announce that it is
+//        alive, with a higher incarnation number (the version of its news).
+//        Suspects() is true only for members that were declared dead.
 //   4.3  Members are pinged in random order, each once per round. This limits
 //        the time until a crash is detected.
 //   4.1, 5  News (changes of members' states) is added to these messages. Each
-//        piece of news is sent at most 3 log2(n) times.
+//        piece of news is sent 3 log2(n) times, with n members. A suspected or
+//        dead member is told so again and again.
 //
 // Incarnation numbers must keep growing across restarts. Otherwise old news
 // about a member's death would always win (habitat-sh/habitat#5581). So the
@@ -54,7 +56,7 @@ class SwimDetector final : public FailureDetector {
     Nanos suspected_at = 0;
     std::uint32_t times_told = 0;  // how often the current news was sent
   };
-  // A ping that we send for `asker`. We forward the answer of `target` to it.
+  // A ping that we send for `asker`. The answer of `target` goes to `asker`.
   struct IndirectPing {
     NodeId asker;
     std::uint64_t asker_sequence = 0;

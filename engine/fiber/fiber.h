@@ -3,12 +3,12 @@
 // The event loop resumes a fiber, and the fiber suspends back to the loop;
 // fibers never switch to each other.
 //
-// A fiber ends by returning or by Unwind(). Unwind resumes it once more and
-// unwinds its stack, so that destructors run. This is a forced unwinding, like
-// that of a cancelled thread, and not an exception: it skips the search for a
-// handler, which halves the time of a simulated crash. An exception that leaves
-// the fiber's function terminates the program, with the throwing stack still
-// intact.
+// A fiber ends by returning, by Leave() or by Unwind(). Unwind resumes it once
+// more and unwinds its stack, so that destructors run. This is a forced
+// unwinding, like that of a cancelled thread, and not an exception: it skips
+// the search for a handler, which halves the time of a simulated crash. An
+// exception that leaves the fiber's function terminates the program, with the
+// throwing stack still intact.
 //
 // How stacks are switched depends on the platform: frames_native.h,
 // frames_wasm.h. A WebAssembly program cannot unwind a stack, so it abandons
@@ -40,7 +40,8 @@ class Fiber {
   // Runs the fiber until it suspends or ends. REQUIRES: not on a fiber.
   void Resume();
   // Returns control to the caller of Resume. REQUIRES: this fiber runs now, and
-  // no exception is in flight. Does not return if the fiber is being unwound.
+  // no exception is in flight. Does not return if Unwind() is called while the
+  // fiber is suspended.
   void Suspend();
   // Unwinds the running fiber from this call. Suspend calls it after Unwind().
   // REQUIRES: this fiber runs now, and may_leave().
@@ -55,7 +56,8 @@ class Fiber {
   void Unwind();
 
   bool done() const { return done_; }
-  // Returns false while destructors run, because they cannot be interrupted.
+  // Returns false while the stack is being unwound or the fiber's function is
+  // being destroyed, because those destructors cannot be interrupted.
   bool may_leave() const {
     return !body_left_ && !leaving_ && !exception_in_flight();
   }

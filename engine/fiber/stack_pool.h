@@ -2,9 +2,10 @@
 // stacks) and reused.
 //
 // An unused stack takes only address space; a used one takes two or three pages
-// of memory. The lowest page of each stack is inaccessible, so a stack overflow
-// crashes immediately in every native build. Under ASan free stacks are
-// poisoned, which detects pointers into the stack of a finished fiber.
+// of memory. The lowest page of each stack (the guard page) is inaccessible, so
+// a stack overflow crashes immediately in every native build. Under ASan free
+// stacks are poisoned, which detects pointers into the stack of a finished
+// fiber.
 #ifndef WR_ENGINE_FIBER_STACK_POOL_H_
 #define WR_ENGINE_FIBER_STACK_POOL_H_
 

@@ -1,10 +1,10 @@
 // One connection of a Redis client: bytes in, bytes out.
 //
 // Every command gets one reply, in order. Commands that arrive together and are
-// all reads or all writes form a "run" (run.h), which is executed as one read
-// request or one log entry. Only one run is executed at a time. So a client
-// that pipelines commands does not wait for each one, and still reads its own
-// writes.
+// all reads or all writes form a "run" (run.h), which is usually executed as
+// one read request or one log entry. Only one run is executed at a time. So a
+// client that pipelines commands does not wait for each one, and still reads
+// its own writes.
 #ifndef WR_ENGINE_GATEWAY_CONNECTION_H_
 #define WR_ENGINE_GATEWAY_CONNECTION_H_
 
@@ -42,7 +42,7 @@ class ReplySink {
 
 class Connection final : private TaskOwner {
  public:
-  // Limit of commands in a transaction.
+  // Limit of commands in a transaction, and of watched keys.
   static constexpr std::size_t kMostQueued = 16 << 10;
 
   // `address` is that of the client, for CLIENT LIST. An operator needs no
@@ -63,7 +63,8 @@ class Connection final : private TaskOwner {
     return task_ != nullptr || paused_ ? parser_.buffered() : 0;
   }
 
-  // Size of everything that the connection keeps in memory.
+  // Size of the input, commands and watched keys that the connection keeps in
+  // memory. Replies are not counted.
   std::size_t held_bytes() const {
     return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
            (transaction_ ? transaction_->run.bytes : 0);
@@ -112,8 +113,8 @@ class Connection final : private TaskOwner {
                             Request* request) const;
   // Answers a GET immediately from the local replica. False if it cannot.
   bool AnswerNow(const resp::CommandInfo& command);
-  // Fast path: starts a GET, or a SET without options, that arrived alone.
-  // Returns false for any other command.
+  // Fast path: starts a GET, or a SET without options, if no other command is
+  // waiting before or after it. Returns false for any other command.
   bool StartAlone(const resp::CommandInfo& command);
   void AddToRun(const resp::CommandInfo& command);
   void StartList();

@@ -31,7 +31,7 @@ class Cursors {
  private:
   struct Place {
     std::string next_key;
-    Nanos until = 0;  // ascending, like the cursors
+    Nanos until = 0;  // when it is dropped; grows with the cursor
   };
 
   void Expire();

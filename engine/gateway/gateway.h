@@ -60,7 +60,8 @@ struct GatewayOptions {
   StringMap<std::string> config;
 };
 
-// Information that only the process has.
+// What the gateway needs from its process: information about the cluster, and
+// the commands for operators.
 class GatewayHost {
  public:
   virtual ~GatewayHost() = default;
@@ -76,7 +77,8 @@ class GatewayHost {
   };
   virtual NodeId Self() { return NodeId{1}; }
   // The nodes whose addresses are known, the leader first. Empty while there is
-  // no leader. In a leaderless cluster, this node is first.
+  // no leader. If the leader's address is unknown, lists only this node, as the
+  // leader. In a leaderless cluster, this node is first.
   virtual std::vector<Member> Nodes() { return {}; }
   // Operator commands for the replicas. Each returns the reason for a refusal,
   // or an empty string if accepted. A host without replicas refuses all.
@@ -107,8 +109,8 @@ struct GatewayStats {
   // The time from the start of a command to its reply, indexed by Work.
   // Commands that are executed together get the same duration.
   std::array<DurationCounts, 3> durations;
-  std::uint64_t failed = 0;   // not executed
-  std::uint64_t unknown = 0;  // may have taken effect
+  std::uint64_t failed = 0;   // commands that were not executed
+  std::uint64_t unknown = 0;  // commands with an unknown outcome
 };
 
 class Connection;

@@ -14,8 +14,8 @@ namespace wringer::gateway {
 // Executes a run with RENAME or RENAMENX. REQUIRES: Run::renames.
 Task* StartRenames(Gateway* gateway, const Caller& caller, Run run);
 
-// SETRANGE, INCRBYFLOAT and HSETNX. REQUIRES: the words are valid for the
-// command.
+// Executes SETRANGE, INCRBYFLOAT or HSETNX. `words` are the command's name and
+// arguments. REQUIRES: they are valid.
 Task* StartUpdate(Gateway* gateway, const Caller& caller,
                   resp::CommandId command, std::vector<std::string> words);
 

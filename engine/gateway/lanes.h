@@ -5,8 +5,9 @@
 // its session's whole record, including all unacknowledged answers.
 //
 // With one group, the operations of a connection may use different lanes
-// (shortcuts/shortcuts.h). So the lanes then share their tokens: a read of
-// level `session` sees all that any lane has written or read.
+// (shortcuts/shortcuts.h). So the lanes then share what they have seen
+// (client::SessionTokens): a read of level `session` sees all that any lane has
+// written or read.
 #ifndef WR_ENGINE_GATEWAY_LANES_H_
 #define WR_ENGINE_GATEWAY_LANES_H_
 
@@ -24,10 +25,10 @@ namespace wringer::gateway {
 
 class Lanes final : public Cluster, private client::CompletionSink {
  public:
-  // Creates one lane for each env. Each env must have its own address on the
-  // message bus. `first_op` starts a range of operation ids that no other
-  // process and no earlier start of this process uses. `first_txn` starts such
-  // a range for transactions.
+  // Creates one lane for each env in `parties`. Each env must have its own
+  // address on the message bus. `first_op` starts a range of operation ids that
+  // no other process and no earlier start of this process uses. `first_txn`
+  // starts such a range for transactions.
   Lanes(client::ShardedOptions options, std::vector<env::Env*> parties,
         OpId first_op, OpId first_txn);
 

@@ -1,9 +1,11 @@
 // QUERY: a query in the language of engine/query/README.md. The replies are:
 //
-//   scan    [next key or nil, [[key, value or [field, value, ...]], ...]]
-//   count, sum    integer      min, max    value or nil
-//   with `by`     [[value of by or nil, result], ...]
-//   explain       lines of text
+//   scan       [next key or nil, [[key, value or [field, value, ...]], ...]]
+//   count      integer
+//   sum        integer, or text if the sum has decimals
+//   min, max   value or nil
+//   with `by`  [[value of by or nil, result], ...]
+//   explain    lines of text; the same for commands on indexes
 #ifndef WR_ENGINE_GATEWAY_QUERY_TASK_H_
 #define WR_ENGINE_GATEWAY_QUERY_TASK_H_
 

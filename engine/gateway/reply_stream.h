@@ -28,11 +28,12 @@ class ReplyStream {
   bool torn() const { return begun_ || open_; }
   // Appends the complete replies. Then appends the error `first` for the next
   // command, and the error `others` for each later command whose reply is not
-  // already known. Returns the number of errors. REQUIRES: !torn().
+  // already known. A transaction gets only `first`. Returns the number of
+  // errors. REQUIRES: !torn().
   std::size_t Fail(Slice first, Slice others, std::string* out);
 
  private:
-  // Appends the reply to the current item. False if results are missing.
+  // Appends the reply for `item` to `*out`. False if results are missing.
   bool WriteItem(const Run::Item& item, std::size_t* used, std::string* out);
 
   const Run* const run_;

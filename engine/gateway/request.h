@@ -35,8 +35,8 @@ inline constexpr char kWrongType[] =
 struct RequestLimits {
   std::size_t key_bytes = txn::kMostKeyBytes;
   std::size_t value_bytes = txn::kMostValueBytes;
-  // Limit for all keys and values together, because a batch is one message and
-  // one log entry.
+  // Limit for all keys and values of one write command or transaction, because
+  // a batch is one message and one log entry.
   std::size_t command_bytes = 3 << 20;
   // Limit for the KEYS replies that a node buffers, for all clients together.
   std::size_t listed_bytes = 128 << 20;
@@ -69,7 +69,7 @@ struct Request {
     return command->access == resp::Access::kWrite || IsUpdate(command->id) ||
            IsRename(command->id);
   }
-  // True if the operations are executed only when no key has a value.
+  // True if the operations are executed only if none of their keys exists.
   bool needs_absence() const { return command->id == resp::CommandId::kMsetnx; }
 };
 

@@ -1,9 +1,11 @@
 // A run: commands of one connection that take effect together.
 //
-// A run of only reads is one read request, answered from one point in time.
-// Only if its keys or values are too large for one message is it read in
-// several steps. Any other run is one batch: one log entry, executed completely
-// and exactly once, or not at all. A transaction (MULTI) is a run as well.
+// A run that writes, or has watched keys, is one batch: it is executed
+// completely and exactly once, or not at all. Any other run is one read
+// request. Its values are from one point in time (with several groups, only at
+// level `strong`), unless it is too large for one message and is read in steps.
+// A transaction (MULTI) is a run as well. A leaderless cluster guarantees less:
+// see single_run.h.
 //
 // A reply that is already known, like that of PING between two writes, keeps
 // its place in the run.
@@ -23,7 +25,8 @@
 namespace wringer::gateway {
 
 struct Run {
-  // Limits of one run. Further commands wait for the next run.
+  // Once a run has reached one of these limits, further commands wait for the
+  // next run. The limits do not apply to transactions.
   static constexpr std::size_t kMostItems = 128;
   static constexpr std::size_t kMostBytes = 256 << 10;
 

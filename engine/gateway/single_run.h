@@ -10,9 +10,9 @@
 // The operations are executed in order, one at a time. If one gets no answer,
 // the rest of the run is not executed.
 //
-// Commands that need an atomic step over several keys, or an atomic read and
-// write, are refused. DEL is an exception: if two clients delete a key at the
-// same time, both may count it as deleted.
+// Commands that must write several keys, or read and write a key, in one atomic
+// step are refused. DEL is accepted, but is not atomic: if two clients delete a
+// key at the same time, both may count it as deleted.
 #ifndef WR_ENGINE_GATEWAY_SINGLE_RUN_H_
 #define WR_ENGINE_GATEWAY_SINGLE_RUN_H_
 
@@ -22,8 +22,8 @@
 
 namespace wringer::gateway {
 
-// Returns the error if the command needs more than single-key operations, else
-// an empty string. `merges`: see GatewayOptions.
+// Returns the error if a leaderless cluster cannot execute the command, else an
+// empty string. `merges`: see GatewayOptions.
 std::string WhyNotSingle(const Request& request, bool merges);
 // The error for a command that reads a range of keys.
 std::string WhyNoRange(const resp::CommandInfo& command);

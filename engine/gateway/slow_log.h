@@ -18,7 +18,7 @@ namespace wringer::gateway {
 
 struct SlowCommand {
   std::uint64_t id = 0;
-  Nanos at = 0;                      // since 1970
+  Nanos at = 0;                      // when it ended, since 1970
   Nanos took = 0;                    // from its start to its reply
   std::vector<std::string> words{};  // shortened
   std::string client{};              // its address

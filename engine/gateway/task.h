@@ -1,8 +1,8 @@
 // A command that a connection waits for.
 //
 // A client may disconnect while its command is being executed. An operation of
-// the cluster cannot be cancelled, so the task continues without the
-// connection, and deletes itself at the end.
+// the cluster cannot be cancelled, so the task may outlive the connection. It
+// deletes itself when it ends.
 #ifndef WR_ENGINE_GATEWAY_TASK_H_
 #define WR_ENGINE_GATEWAY_TASK_H_
 
@@ -30,7 +30,7 @@ class TaskOwner {
 struct Caller {
   TaskOwner* owner = nullptr;
   int protocol = 2;
-  std::uint64_t spread = 0;  // chooses the session
+  std::uint64_t spread = 0;  // see Cluster::Submit
   wire::ReadLevel read_level;
   wire::WriteLevel write_level;
 };

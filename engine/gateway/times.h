@@ -6,7 +6,7 @@
 // A client may say "expire in 10 seconds". The gateway passes this on as a
 // duration and does not add its own clock time, because the clocks of nodes
 // differ. The leader's clock decides when the 10 seconds begin
-// (wire::Command::time).
+// (wire::Command::time). Only a leaderless cluster uses the gateway's clock.
 #ifndef WR_ENGINE_GATEWAY_TIMES_H_
 #define WR_ENGINE_GATEWAY_TIMES_H_
 

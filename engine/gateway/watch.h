@@ -22,7 +22,8 @@ namespace wringer::gateway {
 using Watched = StringMap<OpId>;
 
 // Adds the current versions of `keys` to `*watched`, except for keys that are
-// watched already. REQUIRES: `keys` is not empty.
+// watched already. Keys that cannot be read get a version that makes EXEC fail.
+// REQUIRES: `keys` is not empty.
 Task* StartWatch(Gateway* gateway, const Caller& caller,
                  std::vector<std::string> keys,
                  std::shared_ptr<Watched> watched);

@@ -2,7 +2,8 @@
 // the term, whether the entry is damaged, and the position of its record in the
 // WAL. This class does no I/O.
 //
-// Invariant: the slots cover all indexes after base() up to last().
+// base() is the position just before the first entry. The slots cover all later
+// indexes up to last(), without gaps.
 #ifndef WR_ENGINE_LOG_STORE_LOG_IMAGE_H_
 #define WR_ENGINE_LOG_STORE_LOG_IMAGE_H_
 
@@ -46,9 +47,10 @@ class LogImage {
   void AppendDamaged(LogIndex until, replication::SlotVerdict verdict);
   // Removes all entries after `after`. REQUIRES: after >= base().index.
   void TruncateSuffix(LogIndex after);
-  // Removes the entries up to `upto`. Removes all entries if the log does not
-  // hold an entry with this index and term. Damaged entries directly after
-  // `upto` have their term raised to at least upto.term.
+  // Removes the entries up to `upto`, which becomes the base. Does nothing if
+  // `upto` is not after the base. Removes all entries if the entry at that
+  // index is absent, or is intact and has another term. Damaged entries
+  // directly after `upto` have their term raised to at least upto.term.
   void DropPrefix(LogPosition upto);
   // Makes the log empty with a new base, which may be before or after the old
   // one.

@@ -4,7 +4,8 @@
 //   truncate  u8 2, lineage, term and index of the new last entry
 //   state     u8 3, lineage, base (term, index), last (term, index). The base
 //             is the position just before the first entry. If it is before the
-//             current base, the log is emptied and restarts there
+//             current base and the lineage has changed, the log is emptied and
+//             restarts there
 // Integers are varints. A state record is written at the start of every
 // segment, at every start of the node, and to drop a prefix of the log. It
 // describes the whole log except the entries.

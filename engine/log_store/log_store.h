@@ -11,8 +11,8 @@
 // stream is durable. This depends on the WAL's sync policy: with kNone and
 // kInterval, "durable" only means that the data is in the page cache.
 //
-// After a failed write or sync the store calls OnLogError once and refuses all
-// later changes until the node restarts.
+// After a failed write or sync the store calls OnLogError once and ignores all
+// later Submit calls until the node restarts.
 #ifndef WR_ENGINE_LOG_STORE_LOG_STORE_H_
 #define WR_ENGINE_LOG_STORE_LOG_STORE_H_
 
@@ -40,8 +40,8 @@ struct LogStoreOptions {
   std::size_t cached_entries = 4096;
 };
 
-// How far the stream is durable. Both values only grow, except that a
-// truncation first lowers `log` to the new end of the log.
+// How far the stream is durable. Both values only grow, except that `log` is
+// lowered when durable entries at the end of the log are removed.
 struct DurableMark {
   LogPosition log;
   MetaVersion meta;
@@ -72,7 +72,9 @@ class LogStore {
 
   // Reads the log, removes a torn tail, and increments the incarnation. Call
   // once, on a fiber; may yield. Damaged entries are listed in the result.
-  // Returns kDataLoss only if the hard state is lost or does not match the log.
+  // Returns kDataLoss if only one of the meta cell and the WAL is left or no
+  // copy in the meta cell is intact, and kFailedPrecondition if the files
+  // belong to another node.
   virtual absl::StatusOr<Recovery> Open(LogStoreListener* listener) = 0;
 
   // Appends entries that directly follow last(). Does not yield.
@@ -82,12 +84,12 @@ class LogStore {
   // Replaces the hard state. REQUIRES: its version is higher than the last one.
   virtual void SubmitMeta(replication::Meta meta) = 0;
   // Durably records that the replica's data (its state apart from the log) is
-  // lost. Open then reports the replica as blank, until the replication model
-  // has stored new hard state. Call it after the last SubmitMeta. May yield.
+  // lost. Open then sets RecoveredLog::blank, until the replication model has
+  // stored new hard state. Call it after the last SubmitMeta. May yield.
   virtual absl::Status NoteStateLost() = 0;
   // Removes the entries up to `upto`, which a durable checkpoint or snapshot
-  // covers. If `upto` is beyond last(), the log is empty afterwards and base()
-  // == upto.
+  // covers. If `upto` is beyond last(), or the intact entry there has another
+  // term, the log is empty afterwards and base() == upto.
   virtual void SubmitDropPrefix(LogPosition upto) = 0;
   // Replaces the log by an empty one that begins after `base`, which may lie
   // before the current base. Used by a replica whose log turned out to conflict
@@ -113,8 +115,11 @@ class LogStore {
   virtual std::uint64_t BytesAfter(LogIndex index) const = 0;
 
   // Appends the entries [from, to] to `*out`, which must be empty. Stops after
-  // about `max_bytes`, but reads at least one entry. Does not yield if the
-  // entries are cached. REQUIRES: base().index < from <= to <= last().index.
+  // about `max_bytes`, but reads at least one entry. Also stops before an entry
+  // that is known to be damaged or was removed meanwhile. Returns kDataLoss if
+  // the first entry is damaged, or the read finds new damage. Does not yield if
+  // the entries are cached. REQUIRES: base().index < from <= to <=
+  // last().index.
   virtual absl::Status ReadEntries(LogIndex from, LogIndex to,
                                    std::size_t max_bytes,
                                    std::vector<replication::LogEntry>* out) = 0;

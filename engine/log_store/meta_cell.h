@@ -1,4 +1,4 @@
-// A small durable register for the state that a node must never lose.
+// A small file for the state that a node must never lose.
 //
 // It holds the replication model's hard state (such as term and vote), the
 // number of starts, the WAL's id and the node's id. So a node notices if its
@@ -58,10 +58,10 @@ struct MetaContents {
   Incarnation incarnation{};
   wal::WalId wal{};
   NodeId node{};  // the node that wrote the cell; 0: unknown
-  // `forgot`: the disk was found empty, or the replica's data is lost.
-  // `copied`: the disk was restored from a copy. Both stay set until the
-  // replication model stores new hard state, because until then it may not have
-  // handled the situation.
+  // `forgot`: the disk was empty although LogStoreOptions::bootstrap was not
+  // set, or the replica's data is lost. `copied`: the disk was restored from a
+  // copy. Both stay set until the replication model stores new hard state,
+  // because until then it may not have handled the situation.
   bool forgot = false;
   bool copied = false;
   replication::Meta meta{};

@@ -21,7 +21,7 @@ namespace wringer::node {
 
 class Departures {
  public:
-  // Asks again after `patience` if the answers did not suffice. `env` must
+  // `patience` is the minimum time between two questions to a group. `env` must
   // outlive this object.
   Departures(std::uint64_t cluster, Nanos patience, env::Env* env)
       : cluster_(cluster),
@@ -33,7 +33,8 @@ class Departures {
   // node is not among them. Asks those members, unless they were asked
   // recently.
   void Ask(const replica::Replica& replica, const std::vector<NodeId>& members);
-  // Returns true if the node has left the group of `replica`.
+  // Records a member's answer. Returns true if the answers so far prove that
+  // this node has left the group of `replica`.
   bool OnAnswer(NodeId from, Slice body, const replica::Replica& replica);
   // Answers the question `body` of another node.
   void Answer(NodeId from, Slice body, const replica::Replica& replica) const;

@@ -1,5 +1,6 @@
 // Finds dead members of groups, and writes into the directory which nodes
-// replace them. ShardManager uses it while this node leads group 1.
+// replace them. Also writes there the voters that the leaders report.
+// ShardManager uses this class while this node leads group 1.
 // engine/shard/members.h describes all steps of a replacement.
 #ifndef WR_ENGINE_NODE_MEMBER_REPLACER_H_
 #define WR_ENGINE_NODE_MEMBER_REPLACER_H_

@@ -30,7 +30,7 @@
 namespace wringer::node {
 
 struct NodeCounters {
-  std::uint64_t frames = 0;  // received
+  std::uint64_t frames = 0;  // messages received
   // The other counters count frames that were dropped.
   std::uint64_t damaged = 0;    // wrong checksum, or too long
   std::uint64_t malformed = 0;  // correct checksum, malformed header
@@ -52,8 +52,8 @@ class Node final : public env::MessageReceiver {
   // frames once its recovery is done. Does not yield. Call once.
   void Boot();
 
-  // Call when nodes have joined or left the cluster. From now on, this node
-  // looks for the members of all groups among `nodes`.
+  // Call when nodes have joined or left the cluster. From now on, the
+  // TxnResolver looks for the members of all groups among `nodes`.
   void SetNodes(const std::vector<NodeId>& nodes) {
     if (transactions_ != nullptr) transactions_->SetNodes(nodes);
   }

@@ -1,5 +1,6 @@
-// Reports this node's state to the shard manager, and follows the directory
-// (engine/shard/members.h):
+// Reports to the shard manager which groups this node leads, and follows the
+// rows of the directory. A row lists the members of one group
+// (engine/shard/members.h). The reporter:
 //
 //   * creates a replica if the node should be a member of another group
 //   * as leader of a group, changes its members to match the directory
@@ -27,9 +28,9 @@
 namespace wringer::node {
 
 // Returns the next membership change that brings the leader's group closer to
-// the voters `wanted`. New members first become learners, then voters. Returns
-// nullopt if the group has these voters, or a change is in progress. Without
-// `joint`, one voter changes at a time.
+// the voters `wanted`. New members first become learners, then voters. Learners
+// that are not wanted are removed. Returns nullopt if nothing is left to do, or
+// the next change must wait. Without `joint`, one voter changes at a time.
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const std::vector<NodeId>& wanted,
     bool joint);

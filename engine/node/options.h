@@ -26,7 +26,8 @@ struct ShardManagerOptions {
 };
 
 struct TxnResolverOptions {
-  // As in ShardManagerOptions, but with a different `lane`.
+  // As in ShardManagerOptions, but `client.client.lane` must differ from the
+  // manager's.
   client::ShardedOptions client;
   OpId first_op;
 };

@@ -7,13 +7,13 @@
 //   /g2.deleted-0           an empty file: replica 0 is deleted
 //   /g2.1/log, /g2.1/data   replica 1
 //
-// The empty file makes the deletion atomic. While it is absent, replica 0 is
-// intact. Once it is durable, the folder is garbage; if the node crashes while
-// removing the folder, the next start removes the rest. The file stays, so no
-// number is used twice. Replica 0 may have voted and acknowledged entries, so
-// later replicas never bootstrap the group. They vote only when the group has
-// accepted them as empty, like a replica that has lost its disk (rule 7 in
-// engine/replication/raft/raft.h).
+// The empty file makes the deletion atomic. While that file is absent, replica
+// 0 is intact. Once the file is durable, the folder is garbage; if the node
+// crashes while removing the folder, the next start removes the rest. The file
+// stays, so no number is used twice. Replica 0 may have voted and acknowledged
+// entries, so later replicas never start the group as a new one (`bootstrap`).
+// They vote only when the group has accepted them as empty, like a replica that
+// has lost its disk (rule 7 in engine/replication/raft/raft.h).
 #ifndef WR_ENGINE_NODE_REPLICA_FOLDER_H_
 #define WR_ENGINE_NODE_REPLICA_FOLDER_H_
 
@@ -33,12 +33,12 @@ class ReplicaFolder {
   // and its engine have the same parent folder, which contains nothing else.
   explicit ReplicaFolder(replica::ReplicaOptions options);
 
-  // Reads which replicas are deleted. The functions below that return a status
-  // may yield, and may be called again if they fail.
+  // Reads which replicas are deleted. All functions that return a status may
+  // yield, and may be called again if they fail.
   absl::Status Read(env::FileSystem* files);
   // The number of the present replica, which is the first one not deleted.
   std::uint32_t number() const { return number_; }
-  // True if the present replica has stored files, or was about to.
+  // True if Read found the present replica's folder, or NoteCreated was called.
   bool exists() const { return exists_; }
   // The options of the present replica.
   replica::ReplicaOptions options() const;

@@ -56,8 +56,11 @@ class ReplicaSet {
   // Replicas that are being closed. Their files are still intact.
   const Replicas& closing() const { return closing_; }
 
-  // Both do nothing until the node has read its folders, and while a replica of
-  // this group is being deleted. Neither yields.
+  // Join creates and starts an empty replica of `group`, if there is none.
+  // Leave closes the replica, and deletes it in the background. Both do nothing
+  // if `changes` is false, if the options do not list the group, before the
+  // node has read its folders, and while a replica of this group is being
+  // deleted. Neither yields.
   void Join(GroupId group);
   void Leave(GroupId group);
 

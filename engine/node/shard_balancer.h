@@ -1,7 +1,8 @@
 // Balances data size and load between the groups. It periodically measures all
 // groups (a "survey"), lets the policy in engine/shard/balancer.h decide, and
-// writes the resulting Order into the directory. ShardManager uses it while
-// this node leads group 1 and fewer than kMovesAtOnce tasks exist.
+// writes the decision (split, move or merge a shard) into the directory.
+// ShardManager uses this class while this node leads group 1 and fewer than
+// kMovesAtOnce tasks exist.
 #ifndef WR_ENGINE_NODE_SHARD_BALANCER_H_
 #define WR_ENGINE_NODE_SHARD_BALANCER_H_
 

@@ -43,7 +43,9 @@ class ShardManager final : public env::MessageReceiver,
   void SetDirectory(const replica::Replica* directory);
   // Takes the replies of the groups.
   void OnMessage(NodeId from, Slice bytes) override;
-  // Handles a node's report. Returns false if this node does not lead group 1.
+  // Handles and answers a node's report (node_reporter.h). Returns false if
+  // this manager is not active, does not replace members, or `body` is
+  // malformed.
   bool OnReport(NodeId from, Slice body);
 
  private:

@@ -80,7 +80,8 @@ class TxnResolver final : private client::CompletionSink,
   // Transactions of the groups that this node leads.
   std::map<Key, Seen> seen_;
   // How many transactions this node is ending, for each set of participating
-  // groups. So a group that does not answer delays only its own transactions.
+  // groups. The limit applies to each set, so a group that does not answer
+  // delays only its own transactions.
   std::map<std::vector<GroupId>, std::size_t> ending_;
   // Created on first use.
   std::unique_ptr<client::ShardedClient> client_;

@@ -41,13 +41,13 @@ class DiskPool final : private Watcher {
   ~DiskPool() override;
 
   // Runs `work` on a disk thread while the calling fiber waits. May yield. If
-  // the loop is idle, runs `work` on the loop's thread instead: waking another
+  // Loop::is_idle(), runs `work` on the loop's thread instead: waking another
   // thread and waiting for it costs twice the CPU time of a sync.
   void Run(absl::FunctionRef<void()> work);
   // Runs `work`, which only copies a few kilobytes to the page cache. That
   // takes microseconds, less than a handoff to a disk thread, so it usually
   // runs on the calling thread. But the kernel blocks writers while there are
-  // too many dirty pages. After such a blocked call, the next calls use the
+  // too many dirty pages. If that happens repeatedly, the next calls use the
   // disk threads for a while. A call that was slow only because other programs
   // had the CPU does not count as blocked. May yield.
   void RunBriefly(absl::FunctionRef<void()> work);

@@ -1,10 +1,11 @@
 // An env::FileSystem in a real folder: the engine's path "/log/1" is
 // FOLDER/log/1.
 //
-// Every call that may wait for the disk runs on a thread of the DiskPool while
-// the calling fiber waits. A read returns immediately if all its bytes are in
-// the page cache, and a small write usually does (DiskPool::RunBriefly). Paths
-// that contain ".." or end in a symbolic link are refused.
+// Every call that may wait for the disk goes through DiskPool::Run, and the
+// calling fiber waits. A read returns immediately if all its bytes are in the
+// page cache, and a small write usually does (DiskPool::RunBriefly). Paths with
+// a part "." or ".." are refused. A symbolic link at the end of a path is not
+// followed.
 #ifndef WR_ENGINE_POSIX_FILES_H_
 #define WR_ENGINE_POSIX_FILES_H_
 

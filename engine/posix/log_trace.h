@@ -2,8 +2,8 @@
 //
 //   2026-12-19T18:09:38.120Z n1 raft.leader term=4
 //
-// Say() always writes a line. The engine's own trace calls are written only for
-// the components chosen with SetLevel.
+// Say() and Log() always write a line. The engine normally calls Log() only if
+// on() is true, that is, for the components chosen with SetLevel.
 #ifndef WR_ENGINE_POSIX_LOG_TRACE_H_
 #define WR_ENGINE_POSIX_LOG_TRACE_H_
 

@@ -2,10 +2,10 @@
 //
 // One turn of the loop:
 //   1. Run everything that is ready, in order: due timers, woken fibers, posted
-//      handlers. Work that becomes ready during this step runs in the same
-//      turn, in up to kRounds rounds. This is faster, because a request passes
-//      through several handlers and fibers, and polling the file descriptors
-//      takes longer than most of those steps.
+//      handlers. Fibers and posted handlers that become ready during this step
+//      run in the same turn, in up to kRounds rounds; new timers do not. This
+//      is faster, because a request passes through several handlers and fibers,
+//      and polling the file descriptors takes longer than most of those steps.
 //   2. Call the TurnEnds registered in this turn: sockets send the data that
 //      was collected for them.
 //   3. Wait for file descriptors until the next timer is due, or not at all if
@@ -54,14 +54,15 @@ class TurnEnd {
 
 struct LoopStats {
   std::uint64_t turns = 0;
-  // Turns that took more than 10 ms, not counting the wait for events.
+  // Turns whose steps 1 and 2 took more than 10 ms. Step 3, with the watchers,
+  // is not measured.
   std::uint64_t slow_turns = 0;
   Nanos longest_turn = 0;
 };
 
 class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
  public:
-  // Returns kUnavailable if the system cannot create an epoll instance.
+  // Fails if the system cannot create an epoll instance.
   static absl::StatusOr<std::unique_ptr<Loop>> Create();
   ~Loop() override;
   Loop(const Loop&) = delete;
@@ -77,8 +78,9 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
 
   // Calls `handler` after the caller has returned, in this turn or the next.
   void Post(absl::AnyInvocable<void()> handler);
-  // Calls `target` once, at the end of this turn. REQUIRES: `target` is not
-  // registered yet in this turn. Call Forget() before `target` is destroyed.
+  // Calls `target` once, the next time that the loop begins step 2. REQUIRES:
+  // `target` is not already waiting for that call. Call Forget() before
+  // `target` is destroyed.
   void AtTurnEnd(TurnEnd* target) { turn_ends_.push_back(target); }
   void Forget(const TurnEnd* target);
 

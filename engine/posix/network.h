@@ -4,8 +4,8 @@
 // client ids from FirstClientOf(n) on. We call each node or client a "party",
 // and Join() returns its env::MessageBus. All messages to the parties of
 // another node use one connection, which this node opens and only the other
-// node reads. So messages from one sender to one receiver arrive in order, as
-// env/message_bus.h requires. If the connection breaks or its queue is full,
+// node reads. So messages from one sender to one receiver arrive in order
+// (`fifo` in env/message_bus.h). If the connection breaks or its queue is full,
 // all queued messages are lost, and never only some from the middle.
 //
 // Both sides prove that they know the secret of the cluster before any message
@@ -72,7 +72,7 @@ struct NetworkOptions {
 struct NetworkStats {
   std::uint64_t sent = 0;
   std::uint64_t received = 0;
-  std::uint64_t dropped = 0;   // connection broken, or no such receiver
+  std::uint64_t dropped = 0;   // connection broken, queue full, or no receiver
   std::uint64_t refused = 0;   // connections closed because of invalid data
   std::uint64_t connects = 0;  // successful openings, in both directions
 };

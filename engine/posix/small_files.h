@@ -34,7 +34,7 @@ Fd OpenFile(const std::string& path, int flags);
 // Returns the first `most` bytes of the file.
 absl::StatusOr<std::string> ReadFile(const std::string& path,
                                      std::size_t most = SIZE_MAX);
-// An error begins with `what`.
+// The message of an error begins with `what`.
 absl::Status WriteAll(int fd, Slice bytes, Slice what);
 // Makes a file or a folder durable.
 absl::Status SyncPath(const std::string& path);
@@ -43,7 +43,7 @@ absl::Status SyncPath(const std::string& path);
 // folder, so that a service that runs as that user can read it.
 enum class Owner : std::uint8_t { kOfFolder, kThisUser };
 // Replaces the file atomically: readers see the old or the new text, also after
-// a power loss. Only the file's owner may read it.
+// a power loss. Only the file's owner may read it. `path` must contain a '/'.
 absl::Status ReplaceFile(const std::string& path, Slice text,
                          Owner owner = Owner::kOfFolder);
 

@@ -32,7 +32,8 @@ class SocketUser {
   // off, and close the socket later.
   virtual bool OnEnd() { return false; }
   // Called once, as the last call. `why` is OK if the other side closed the
-  // connection normally or Close() was called.
+  // connection normally, if Close() was called, or if the connection ended
+  // while reading was off.
   virtual void OnClosed(const absl::Status& why) = 0;
 };
 
@@ -58,7 +59,8 @@ class Socket final : private Watcher, private TurnEnd {
   std::size_t unsent() const {
     return output_.size() - sent_ + (tls_ ? tls_->output().size() : 0);
   }
-  // Number of bytes that the operating system has accepted so far.
+  // Number of bytes that the operating system has accepted so far. With TLS:
+  // the bytes of output() that were encrypted.
   std::uint64_t sent() const { return sent_before_ + sent_; }
   // Turns receiving on or off. While it is off, the other side has to wait.
   void SetReading(bool reading);
@@ -109,8 +111,8 @@ class Listener final : private Watcher {
       Loop* loop, const Address& address,
       absl::AnyInvocable<void(int fd, const Address& from)> on_accept);
   // Listens on a Unix socket file, to which only the user of this process can
-  // connect. Replaces a file that a dead process has left. The destructor
-  // removes the file.
+  // connect. Replaces any file of that name, even if another process listens on
+  // it. The destructor removes the file.
   static absl::StatusOr<std::unique_ptr<Listener>> CreateLocal(
       Loop* loop, const std::string& folder, const std::string& name,
       absl::AnyInvocable<void(int fd, const Address& from)> on_accept);

@@ -25,7 +25,7 @@ class TlsContext {
   struct Files {
     std::string certificate{};  // this node's certificate and its chain
     std::string key{};
-    std::string authority{};  // the CA certificate, which signs all nodes
+    std::string authority{};  // the CA that signs the nodes' certificates
   };
   // An error names the file and the reason.
   static absl::StatusOr<std::shared_ptr<const TlsContext>> Create(

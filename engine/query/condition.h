@@ -19,8 +19,9 @@ struct Item {
   Slice value;
 };
 
-// Returns the part of `item` that `operand` names: a field of a record, the
-// value of a string, or the key. Returns nullopt if `item` has no such part.
+// Returns the part of `item` that `operand` names: the key, a field of a record
+// (a Redis hash), or a value that is not a record. Returns nullopt if `item`
+// has no such part.
 std::optional<Slice> Look(const Operand& operand, const Item& item);
 
 // Returns less than 0 if `a` comes before `b`. Numbers come first, ordered by

@@ -1,4 +1,4 @@
-// The first rows of a scan, in the order that the query asks for.
+// The first rows of a scan, in ascending or descending order of keys.
 //
 // Rows may be added in any order. If some rows were left out, end() is the key
 // up to which the rows are complete; rows after it are unknown.
@@ -27,7 +27,8 @@ class FirstRows {
   // Ignores a row that is after end() or has the key of an existing row.
   void Add(Row row);
   // Drops rows from the end until at most `rows` rows and `bytes` bytes are
-  // left. Keeps at least one row.
+  // left. Keeps at least one row. If it drops rows, end() becomes the last key
+  // left.
   void Limit(std::size_t rows, std::size_t bytes);
   // Records that rows after `key` may be missing, and drops the rows after it.
   void EndAt(const std::string& key);
@@ -37,7 +38,7 @@ class FirstRows {
   std::size_t size() const { return rows_.size(); }
   std::size_t bytes() const { return bytes_; }
   const std::optional<std::string>& end() const { return end_; }
-  // Removes and returns all rows, in ascending order.
+  // Removes and returns all rows, ascending by key even if `descending`.
   std::vector<Row> Take();
 
  private:

@@ -5,7 +5,7 @@
 // Every group indexes its own records and stores the index next to them. The
 // log entry that changes a record also updates the index. So both always agree,
 // and a query that uses an index sees data as fresh as any other query. Only
-// records have fields, so strings are never indexed.
+// records (values with named fields) are indexed, never plain strings.
 //
 // An index is built in steps, each one a log entry, while clients read and
 // write. Queries use it when it is complete.
@@ -13,7 +13,7 @@
 // Every indexed record has one key in the index, which we call its "place". A
 // place begins with the field's value, in one of two encodings:
 //
-//   number   0x01, then the number in 16 bytes, big-endian
+//   number   0x01, then number * 10^9 (16 bytes, big-endian, sign bit inverted)
 //   text     0x02, then the first 64 bytes (0x00 is escaped as 0x00 0xff), then
 //            the end marker 0x00 0x01
 //
@@ -59,7 +59,7 @@ struct Index {
   // The log entry that completed the index; 0 during the build.
   LogIndex complete{};
   // During the build: records before this routing key (shard/placement.h) are
-  // indexed. Records written since the build began are always indexed.
+  // indexed. A later record is indexed early if a write changes its place.
   std::string built_to{};
   bool operator==(const Index&) const = default;
 };
@@ -75,7 +75,7 @@ struct IndexOrder {
 struct IndexAnswer {
   enum class Status : std::uint8_t {
     kDone = 0,
-    kOther = 1,    // kCreate: there is another index with this name
+    kOther = 1,    // kCreate: an index of this name has another spec
     kUnknown = 2,  // there is no index with this name
     kTooMany = 3,  // kCreate: the limit kMostIndexes is reached
   };
@@ -105,7 +105,8 @@ absl::Status DecodeIndexAnswer(Slice bytes, IndexAnswer* answer);
 
 // Returns the first part of a place: the encoded value, without the key.
 std::string PlaceOfValue(Slice value);
-// Returns the place of a record, or nullopt if the index does not cover it.
+// Returns the place of a record, or nullopt if its key lacks the index's prefix
+// or the record lacks the field.
 std::optional<std::string> PlaceOfRecord(const IndexSpec& spec,
                                          Slice routing_key, Slice record);
 // The routing key at the end of a place. Empty if the place is damaged.

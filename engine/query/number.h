@@ -1,9 +1,9 @@
-// Numbers in values: integers of 64 bits, with up to nine decimals.
+// Numbers in values: integers of 64 bits, with up to nine decimals. Any other
+// value is a text, for example "07", "+7" and "1e3".
 //
-// They are exact, so a sum does not depend on the order of the additions. But
-// every partial sum must fit into 64 bits, and that can depend on the order.
-// Any other value is a text, for example "07", "+7" (INCR also rejects both)
-// and "1e3".
+// Numbers are exact, so a sum does not depend on the order of the additions.
+// But every partial sum must fit into 64 bits, and that can depend on the
+// order.
 #ifndef WR_ENGINE_QUERY_NUMBER_H_
 #define WR_ENGINE_QUERY_NUMBER_H_
 

@@ -26,15 +26,16 @@
 namespace wringer::query {
 
 // Limits of one page: the number of keys that it reads (including deleted
-// ones), and the bytes of its answer.
+// ones), and the bytes of its rows. One row may take a page over that size.
 inline constexpr std::uint32_t kMostExamined = 10'000;
 inline constexpr std::size_t kMostPageBytes = 1 << 20;
 
 struct Page {
   std::vector<shard::KeyRange> keys;  // routing keys; ascending, no overlap
   shard::Placement placement = shard::Placement::kRange;
-  // With hash placement, `keys` are whole slots and this is the wanted range of
-  // user keys.
+  // With hash placement, a routing key begins with a hash slot
+  // (shard/placement.h). Then `keys` are whole slots, and this is the wanted
+  // range of user keys.
   shard::KeyRange user_keys{};
   Selection select;
   LogPosition at{};  // the state to read; index 0: the newest
@@ -70,17 +71,19 @@ struct PageResult {
     kDone = 0,
     kGone = 1,     // the replica does not have the state of Page::at
     kLate = 2,     // Page::within has passed
-    kTooMany = 3,  // `by` has too many different values
+    kTooMany = 3,  // see Totals::too_many
   };
   Status status = Status::kDone;
   std::vector<Row> rows{};      // kScan, by key
   std::vector<Total> totals{};  // all other verbs
   std::uint64_t examined = 0;
   bool more = false;
-  // If `more`: the routing key with which the next page begins.
+  // If `more`, some keys are not read yet, and the next page begins with this
+  // routing key.
   std::string next{};
-  // True if rows were left out because the page was full. The missing rows come
-  // after the last of `rows`, or before the first in a descending scan.
+  // True if matching rows were read but did not fit into the page; this happens
+  // only with hash placement. The missing rows come after the last of `rows`,
+  // or before the first in a descending scan.
   bool dropped = false;
   std::string index{};  // the index used (index.h); empty: full scan
   bool operator==(const PageResult&) const = default;

@@ -8,8 +8,8 @@
 
 namespace wringer::query {
 
-// Returns kInvalidArgument with the mistake, its position and how to correct
-// it:
+// If `text` is no valid query, returns kInvalidArgument with the mistake, its
+// position and how to correct it:
 //
 //   unknown word "wehre" at 13: scan user:* >wehre< city = 'Oslo'; did you mean
 //   "where"?

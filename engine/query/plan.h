@@ -17,9 +17,9 @@ struct GroupKeys {
   std::vector<shard::Row> shards{};  // ascending; only the keys to read
 };
 
-// Returns the parts sorted by group; none if `keys` is empty. With hash
-// placement any key range is spread over all shards, so each group must read
-// all its slots.
+// Returns what each group must read, sorted by group; nothing if no key can be
+// in `keys`. With hash placement any key range is spread over all shards, so
+// each group must read all its slots.
 std::vector<GroupKeys> Divide(const shard::KeyRange& keys,
                               const shard::Table& table);
 

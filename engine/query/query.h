@@ -19,7 +19,8 @@ namespace wringer::query {
 // different values of `by`.
 inline constexpr std::uint32_t kMostRows = 10'000;
 
-// The part of an item that a condition or a sum reads.
+// What a condition or a sum reads of a stored key: a field (only records have
+// fields), the key itself, or the value (only if it is no record).
 struct Operand {
   enum class Kind : std::uint8_t { kField = 0, kKey = 1, kValue = 2 };
   Kind kind = Kind::kField;
@@ -33,7 +34,7 @@ struct Literal {
   bool operator==(const Literal&) const = default;
 };
 
-// If a record does not have the field, every comparison with it is false.
+// If the operand is missing, every comparison is false, even kDiffers.
 struct Condition {
   enum class Kind : std::uint8_t {
     kAll = 0,  // all of `parts` hold; true if there are none
@@ -83,7 +84,7 @@ struct Query {
   bool explain = false;
   Selection select{};
   shard::KeyRange keys{};
-  std::optional<std::string> after{};  // kScan: return only keys after this one
+  std::optional<std::string> after{};  // kScan: only keys later in scan order
   std::optional<wire::ReadLevel> level{};
   Nanos within = 0;  // time limit; 0: the client's usual deadline
   // If true, all groups are read as they were at one moment, at level `strong`.
@@ -94,7 +95,8 @@ struct Query {
 // The keys to read: the part of the range that comes after `after`.
 shard::KeyRange KeysOf(const Query& query);
 
-// The text of the query in the query language. Parsing it gives an equal query.
+// The text of the query in the query language. Parsing it gives an equal query,
+// except that numbers are shortened: 1.50 becomes 1.5.
 std::string ToText(const Query& query);
 std::string ToText(const Condition& condition);
 std::string ToText(const Operand& operand);

@@ -27,7 +27,8 @@
 
 namespace wringer::query {
 
-// Limit of the bytes of all rows that a query returns.
+// Limit of the bytes of all rows that a query returns. The first row is
+// returned even if it is larger.
 inline constexpr std::size_t kMostAnswerBytes = 4 << 20;
 
 struct GroupAnswer {
@@ -41,8 +42,8 @@ struct GroupAnswer {
 struct Answer {
   Verb verb = Verb::kScan;
   std::vector<Row> rows{};  // kScan, in the requested order
-  // Set if there are more rows: the last key. A query with this key as `after`
-  // continues the scan.
+  // Set if there may be more rows: the last key. A query with this key as
+  // `after` continues the scan.
   std::optional<std::string> next{};
   std::vector<Total> totals{};      // all other verbs
   std::vector<std::string> plan{};  // only for `explain`, which reads no keys
@@ -75,14 +76,15 @@ class Run {
 
   // True if all requests were answered, or the query has failed.
   bool done() const { return !failure_.ok() || answered() == parts_.size(); }
-  // True if a snapshot query must start again, because a group has lost the
-  // state that the query was reading.
+  // True if a query with Query::snapshot over several groups must start again,
+  // because a group no longer has the state that the query was reading.
   bool lost() const { return lost_; }
   std::vector<GroupId> GroupsToAsk() const;
   std::size_t groups() const { return parts_.size(); }
   std::size_t answered() const;
-  // Returns kInvalidArgument if there are too many results or a sum does not
-  // fit into 64 bits. REQUIRES: done().
+  // Returns kInvalidArgument if there are too many totals (Totals::too_many) or
+  // a sum does not fit into 64 bits, and kDeadlineExceeded if a page was kLate.
+  // REQUIRES: done().
   absl::StatusOr<Answer> Finish();
 
  private:

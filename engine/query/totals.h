@@ -24,7 +24,7 @@ struct Total {
   std::uint64_t count = 0;
   std::uint64_t texts = 0;  // kSum: non-numeric values, not added
   Number sum{};             // kSum
-  bool overflowed = false;  // kSum: the sum does not fit into 64 bits
+  bool overflowed = false;  // kSum: a partial sum exceeded 64 bits
   std::string extreme{};    // kMin, kMax: the result, if count > 0
   bool operator==(const Total&) const = default;
 };

@@ -3,7 +3,7 @@
 //
 // A replica with damaged data must not serve, but the other replicas have the
 // same state. So the damaged folder is renamed, and the next start finds an
-// empty engine and asks the leader for a replica snapshot. The damaged copy is
+// empty engine and gets the data from the other replicas. The damaged copy is
 // kept until the replica has its state again. If all replicas were damaged, the
 // copy would be needed to recover the remaining data.
 #ifndef WR_ENGINE_REPLICA_DAMAGED_COPY_H_
@@ -16,7 +16,7 @@
 
 namespace wringer::replica {
 
-// Renames the engine's folder "/data" to "/data.damaged", durably. Replaces an
+// Renames `folder` durably, for example "/data" to "/data.damaged". Replaces an
 // earlier damaged copy. May yield.
 absl::Status SetDamagedCopyAside(env::FileSystem* files,
                                  const std::string& folder);

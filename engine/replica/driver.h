@@ -109,7 +109,8 @@ class Driver final : public Host,
   void Snapshots(replication::Ready& ready);
 
   // Sends one output if its promise holds, keeps it for later if not yet, and
-  // drops it if the promise can never hold.
+  // drops it if the promise can never hold. Instead of a dropped reply, the
+  // client gets kUnknown.
   template <typename Output>
   void Release(Output& output);
   void ReleaseHeld();
@@ -124,12 +125,14 @@ class Driver final : public Host,
   void Fetch(const replication::Fetch& fetch);
   void DropPrefix(LogPosition upto);
   void NoticeRole();
-  // Stops all parts. After this the replica sends no promises and no answers.
+  // Stops all parts, drops the outputs that wait for promises, and fails all
+  // open requests.
   void StopParts();
   void ReportHalt(const absl::Status& why);
   // Whether the data lost by `failure` can be restored from other replicas.
   bool Restorable(const absl::Status& failure) const;
-  // Discards the state and the log, because they have diverged from the group.
+  // Halts, because this replica has executed entries that the group has lost.
+  // Sets the state and the log aside if other replicas can restore them.
   void OnDiverged();
   // Removes the damaged copy once the replica has its state again.
   void NoticeRestored();

@@ -2,8 +2,9 @@
 //
 // Only the leader checks its clock. It deletes expired values through a log
 // entry (state/batch_executor.h), so all replicas delete a value at the same
-// log position. Clients may still read a value for a few milliseconds after it
-// expires, while it is locked, and while the group has no leader.
+// log position. Clients may still read an expired value: usually for a few
+// milliseconds, but longer if the key is locked, its shard is moving, or the
+// group has no leader.
 //
 // The entry has no effect on a locked key, and transactions may lock a busy key
 // nearly all the time. So if the deletion of a key has failed, it is proposed

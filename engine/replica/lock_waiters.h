@@ -1,15 +1,17 @@
-// Keeps transactions from starving other operations.
+// Keeps transactions from blocking other operations forever.
 //
 // An operation that meets a lock is refused, and its client tries again after a
 // pause. Transactions that follow each other may lock the key again during each
 // pause. So after some refusals the leader reserves the keys of the operation,
-// until it succeeds. Meanwhile the group votes no on new transactions that use
-// these keys, and their clients try again.
+// until its answer is not kLocked or its client gives up. Meanwhile the
+// group votes no on new transactions that use these keys, and their clients try
+// again.
 //
 // For that, the leader appends the step `vote` instead of `prepare`
-// (engine/txn/step.h). So the vote is in the log like any other, and a retry of
-// a part that was already prepared still gets its yes from the session. Only
-// the leader knows the reservations; if they are lost, no answer becomes wrong.
+// (engine/txn/step.h); that step votes no if the transaction is not prepared
+// yet. So the vote is in the log like any other, and a retry of a `prepare`
+// that was already executed still gets its yes from the session. Only the
+// leader knows the reservations; if they are lost, no answer becomes wrong.
 #ifndef WR_ENGINE_REPLICA_LOCK_WAITERS_H_
 #define WR_ENGINE_REPLICA_LOCK_WAITERS_H_
 
@@ -29,7 +31,8 @@ class LockWaiters {
  public:
   explicit LockWaiters(env::Clock* clock) : clock_(clock) {}
 
-  // The keys to reserve if `request` meets a lock. Empty for first attempts.
+  // The keys to reserve if `request` meets a lock. Empty for the first few
+  // attempts, and for requests other than get, put, delete, cas and batch.
   static std::vector<std::string> KeysOf(const wire::ClientRequest& request);
   // Reserves the keys of `open` if it has met a lock, and else frees them.
   void OnAnswer(const OpenRequest& open, wire::Outcome outcome);

@@ -42,7 +42,7 @@ class Maintenance {
  private:
   void Run();
   void Scrub();
-  // Runs while the disk is nearly full.
+  // Forces checkpoints while the disk is nearly full, to free space.
   void MakeRoom();
   bool NearlyFull() const;
   void OnScrubDamage(const absl::Status& damage);
@@ -65,7 +65,7 @@ class Maintenance {
   bool writing_ = false;      // the engine is writing files
   bool making_room_ = false;  // MakeRoom runs
   bool no_space_ = false;     // the last work failed for lack of space
-  // MakeRoom asks for a checkpoint, and then for Reclaim.
+  // MakeRoom asks for a checkpoint, and then for StorageEngine::Reclaim.
   bool room_due_ = false;
   Nanos look_at_ = 0;  // when Poke looks at the free space again
   std::uint64_t bytes_at_checkpoint_ = 0;

@@ -1,9 +1,9 @@
 // Holds messages and replies back until their promises are fulfilled.
 //
-// An output waits for the first part of its promise that is not fulfilled yet
-// (written, then log, meta, merge), then for the next part. Outputs that wait
-// for the same part are released in order of the awaited index or version, and
-// in arrival order if those are equal.
+// We call both "outputs". A replication::Promise has four parts, and an output
+// waits for one after the other: `written`, `log`, `meta`, `merge`. Outputs
+// that wait for the same part are released in order of the awaited index or
+// version, and in arrival order if those are equal.
 #ifndef WR_ENGINE_REPLICA_PROMISES_H_
 #define WR_ENGINE_REPLICA_PROMISES_H_
 
@@ -70,7 +70,8 @@ class Promises {
   enum class Wait { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
   Wait WaitOf(const replication::Promise& promise) const;
   // True if the log has the entry at `position`, and `position` is not after
-  // `reached`. Sets `*broken` if the log has another entry there.
+  // `reached`. Also true if a checkpoint has removed the entry. Sets `*broken`
+  // if the log has another entry there, or ends earlier.
   bool LogHolds(LogPosition position, LogPosition reached, bool* broken) const;
   static const replication::Promise& PromiseOf(const Output& output);
   // Moves the outputs that wait for the merge `op` to `*out`.

@@ -1,5 +1,6 @@
 // One node's copy of one group. This class creates the parts and connects them;
-// no part knows all the others. engine/node passes it the frames of its group.
+// no part knows all the others. engine/node passes it the frames (network
+// messages) of its group.
 //
 //   frames in ──> OnFrame ────> Driver ──> Replicator::Step (pure)
 //                                 │ Ready, carried out in order
@@ -48,20 +49,22 @@ class Replica {
 
   // Reads the newest version of a key immediately, with the guarantees of level
   // `strong`. Returns false if that needs other replicas, the disk, or an entry
-  // that is not executed yet; then send a request instead. Does not yield.
+  // that is not executed yet, and always in a cluster with shards; then send a
+  // request instead. A missing key is returned as a tombstone. Does not yield.
   // `found->value` is valid until the next event.
   bool ReadNow(Slice key, StoredValue* found);
 
   // Commands from outside the protocol. None yields.
   // A command returns an empty text if it was accepted. Otherwise it returns
-  // the reason, as the rest of a sentence that starts with the node's name.
+  // the reason, as the rest of a sentence that starts with the node's name. The
+  // next two work only with Raft; with other models their result means nothing.
   Slice ChangeMembers(replication::ChangeMembers change);
   Slice TransferLeadership(NodeId to);
   // Makes `primary` the primary, at the request of an operator
   // (config_member.h). Works only on a member of the config group.
   bool Appoint(NodeId primary, std::vector<NodeId> in_sync);
-  // Primary-backup: an operator makes this replica the primary. The old primary
-  // is not fenced.
+  // Primary-backup: an operator makes this replica the primary, without the
+  // config service. The old primary goes on until it learns of the new epoch.
   Slice Promote();
 
   // Stops the replica, because the node has left the group. Waiting fibers

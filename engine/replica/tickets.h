@@ -1,5 +1,6 @@
 // The client requests that a node has not answered yet, and those among them
-// that wait for a log entry to be executed.
+// that wait for a log entry to be executed. A ticket is the id of such a
+// request.
 #ifndef WR_ENGINE_REPLICA_TICKETS_H_
 #define WR_ENGINE_REPLICA_TICKETS_H_
 
@@ -31,8 +32,8 @@ struct OpenRequest {
   // the read before the reply is sent.
   wire::ReadLevel delivered;
   bool confirm = false;
-  // The reply of a finished read that waits for the model to confirm it, or of
-  // the entry at `executed`, which waits for its copies.
+  // A reply that may not be sent yet. For a read, the model must still confirm
+  // it. For a write, the entry at `executed` must still reach more replicas.
   wire::ClientReply stash;
   LogPosition executed;
 };

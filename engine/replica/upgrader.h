@@ -2,8 +2,9 @@
 // a program version that supports the newer format.
 //
 // Every second the leader asks all members for the newest format they support,
-// and writes the newest common format into the log. An old program ignores the
-// question, so the format does not change while any member runs it.
+// and writes the newest common format into the log. The format does not change
+// until every member has answered. A program that knows only the first format
+// never answers.
 //
 //   message: is_question u8 (0: an answer) · newest format varint
 //

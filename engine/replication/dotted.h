@@ -9,7 +9,7 @@
 // kept only if that copy has never seen it. If it has seen the part, a write
 // has removed it.
 //
-//   register  one part; a write replaces all parts
+//   register  one part for each concurrent write; a later write replaces all
 //   counter   one part for each node: the sum that was added at that node
 //   set       one part for each element
 //
@@ -34,16 +34,16 @@
 
 namespace wringer::replication {
 
-// Returns the value after `next`, which has a new version, is written over
-// `held`. With `typed`, integers are counters, and "{a,b}" is a set if its
-// elements are ascending, different and not empty.
+// Writes `next` over `held` and returns the result. `next` must have a new
+// version. With `typed`, integers of up to 18 characters are counters, and
+// "{a,b}" is a set if its elements are ascending, different and not empty.
 Versioned WriteOver(const std::optional<Versioned>& held, Versioned next,
                     bool typed);
 
 bool IsCounterOrSet(const std::string& value);
 
-// If the encoded batch is a single change of a counter or a set, returns that
-// operation:
+// If the encoded batch is a single, unconditional change of a counter or a set,
+// returns that operation:
 //   kAdd         adds to a counter
 //   kSetFields   adds the names of its fields to a set
 //   kDropFields  removes the names of its fields from a set

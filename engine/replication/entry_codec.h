@@ -20,8 +20,8 @@ std::vector<NodeId> DecodeNodes(Reader& r);
 void EncodeEntries(const std::vector<LogEntry>& entries, Writer& w);
 // Like above, for the entries [from, to] of `log`; no entries if to < from.
 void EncodeEntries(const LogView& log, LogIndex from, LogIndex to, Writer& w);
-// Decodes the entries after `prev`. Fails the reader if a term decreases, a
-// kind is unknown or an index overflows.
+// Decodes the entries after `prev`. Fails the reader if a term decreases or a
+// kind is unknown.
 std::vector<LogEntry> DecodeEntries(Reader& r, LogPosition prev);
 
 }  // namespace wringer::replication

@@ -10,8 +10,8 @@
 
 namespace wringer::replication {
 
-// kInvalidArgument for an unknown model (the message lists the known ones) or
-// for contradictory options.
+// Returns kInvalidArgument if the model is unknown (the message lists the known
+// ones), `self` is not set, or `members` is not ascending.
 absl::StatusOr<std::unique_ptr<Replicator>> NewReplicator(
     const ReplicationOptions& options);
 

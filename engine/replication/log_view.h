@@ -2,8 +2,8 @@
 // and the payloads of the newest ones.
 //
 // Consecutive entries with the same term are stored as one Run (first index,
-// term). Log repair also uses the Runs (Kafka KIP-101's epoch list, Raft's
-// conflict hint). Older payloads are requested with Ready::fetches.
+// term). So LastAtOrBelow can skip whole terms when it looks for the point up
+// to which two logs agree. Older payloads are requested with Ready::fetches.
 #ifndef WR_ENGINE_REPLICATION_LOG_VIEW_H_
 #define WR_ENGINE_REPLICATION_LOG_VIEW_H_
 

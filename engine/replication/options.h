@@ -1,6 +1,6 @@
 // The options of the replication models: plain data, one struct per model.
 //
-// Scenario files use the same names and defaults.
+// Scenario files can set most of them, under the same names.
 #ifndef WR_ENGINE_REPLICATION_OPTIONS_H_
 #define WR_ENGINE_REPLICATION_OPTIONS_H_
 
@@ -18,17 +18,18 @@ namespace wringer::replication {
 enum class AckRule : std::uint8_t {
   kAsync,     // none
   kSemiSync,  // `k` backups
-  kSync,      // every member of the in-sync set
+  kSync,      // all that are in sync; at least one, except with kShrink
 };
-// What a backup must have done before its acknowledgement counts.
+// What a backup must have done before its acknowledgement counts: written the
+// entry to the operating system's cache, made it durable, or also executed it.
 enum class AckedBy : std::uint8_t { kRemoteWrite, kRemoteSync, kRemoteApply };
-// When other clients may read a write at the primary (MySQL AFTER_COMMIT,
-// AFTER_SYNC).
+// When other clients may read a write at the primary: before or after the
+// backups have acknowledged it (MySQL: AFTER_COMMIT, AFTER_SYNC).
 enum class Visibility : std::uint8_t { kBeforeAck, kAfterAck };
 // What the primary does if those backups do not answer.
 enum class DegradeRule : std::uint8_t {
   kBlock,   // wait without a limit
-  kAsync,   // after `degrade_after`, answer at level `local` without them
+  kAsync,   // after `degrade_after`, answer at the level that was reached
   kShrink,  // after `degrade_after`, have the config service remove them
 };
 // How log entries reach the backups that are in sync, and which replica answers
@@ -101,10 +102,12 @@ struct RaftOptions {
   // Followers that the quorum does not need get new entries in batches, once
   // per this interval. 0: all followers get each entry at once.
   Nanos thrifty = 0;
-  // Applied entries between checkpoints; 0: only when the storage engine asks.
+  // A checkpoint is made after this many applied entries at the latest. 0: no
+  // such limit.
   std::uint64_t snapshot_every = 0;
   std::uint64_t snapshot_chunk = 64 * kKiB;
-  // Log entries kept before a snapshot, for slow followers.
+  // How many of the entries that a checkpoint covers stay in the log, for slow
+  // followers.
   std::uint64_t keep_entries = 1'000;
   Nanos lease = 100 * kMillisecond;  // before the drift bound is subtracted
   bool lease_reads = false;          // the leader answers reads by its lease
@@ -119,7 +122,7 @@ struct RaftOptions {
 
 enum class VersionScheme : std::uint8_t {
   kLww,  // hybrid logical clock of the coordinator, last writer wins
-  kAbd,  // ABD: read the greatest version of a quorum, write a greater one
+  kAbd,  // read a quorum's greatest version, then write a greater one
   // The next two detect concurrent writes (dotted.h).
   kKeep,   // concurrent values are kept for the client
   kMerge,  // concurrent changes of counters and sets are merged
@@ -149,7 +152,7 @@ struct QuorumOptions {
   Nanos request_timeout = 300 * kMillisecond;
   Nanos hint_ttl = 30 * kSecond;      // older hints are dropped
   Nanos hint_replay = 1 * kSecond;    // pause between attempts
-  Nanos anti_entropy = 10 * kSecond;  // Merkle comparison interval; 0: never
+  Nanos anti_entropy = 10 * kSecond;  // pause between comparisons; 0: never
   // Age at which tombstones are dropped; 0: never.
   Nanos gc_grace = 60 * kSecond;
   bool operator==(const QuorumOptions&) const = default;

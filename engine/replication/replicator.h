@@ -52,7 +52,7 @@ using StoreOp = StrongInt<struct StoreOpTag>;
 
 // Totally ordered by (time, node, op). The greater version wins.
 struct Version {
-  std::uint64_t time = 0;  // hybrid logical clock, or ABD's logical number
+  std::uint64_t time = 0;  // from a clock or a counter (quorum_replicator.h)
   NodeId node;
   OpId op;
   auto operator<=>(const Version&) const = default;
@@ -101,10 +101,10 @@ inline std::uint64_t FirstId(const Start& start) {
   return first ? 0 : start.entropy << 32;
 }
 
-// True if a leader should abandon the first of these waiting requests. While a
-// replica is down they cannot finish, and each retry of a client adds one more.
-// They would fill the node's limit of open requests, and the node would refuse
-// all other requests.
+// True if a leader should abandon the oldest of the requests that wait for
+// other replicas. While a replica is down, such requests may never finish, and
+// each retry of a client adds one more. They would fill the node's limit of
+// open requests, and the node would refuse all other requests.
 template <typename Queue>
 bool IsAbandoned(const Queue& waiting, Nanos now) {
   return waiting.size() > 100 && now - waiting.front().since > 3 * kSecond;
@@ -135,7 +135,8 @@ struct Durable {
 };
 struct LogFailed {};  // the log store failed: nothing more becomes durable
 
-// Entries requested with Ready::fetches.
+// Entries requested with Ready::fetches. There may be fewer than requested, or
+// none if the log no longer has them or cannot read them.
 struct Fetched {
   NodeId peer;  // as in the request
   std::vector<LogEntry> entries;
@@ -146,7 +147,8 @@ struct Applied {
   LogPosition upto;
 };
 
-// A read with `confirm` was done. The model answers with a ReadVerdict.
+// The driver has done a Read that has `confirm` set. The model answers with a
+// ReadVerdict.
 struct ReadDone {
   Ticket ticket;
 };
@@ -206,7 +208,8 @@ struct SnapshotStored {
   std::uint64_t upto = 0;
 };
 // With `ok`, the snapshot was installed and is now the replica's state. Without
-// `ok`, a part was refused.
+// `ok`, the replica refused a part or the whole snapshot, for example because
+// its own state is newer.
 struct SnapshotInstalled {
   LogPosition at;
   bool ok = false;
@@ -254,8 +257,8 @@ struct Input {
 // must hold.
 struct Promise {
   // The log must be durable up to and including this position (0: no
-  // condition). If a truncation removes that entry first, the output is
-  // dropped.
+  // condition). If a truncation removes that entry first, a message is dropped,
+  // and a client gets kUnknown.
   LogPosition log;
   MetaVersion meta;  // 0: no condition
   StoreOp merge;     // 0: no condition
@@ -323,6 +326,8 @@ struct Fetch {
   std::size_t max_bytes = 0;
 };
 
+// Leaderless models: stores `value`, unless the replica holds a greater
+// version. Values with `dots` are combined instead (dotted.h).
 struct Merge {
   StoreOp op;
   StoreSpace space = StoreSpace::kData;
@@ -356,9 +361,9 @@ struct SnapshotRead {  // asks for one SnapshotPart
   // For a witness: only the position and the membership.
   bool without_data = false;
 };
-// Stores one part of an arriving snapshot; answered by SnapshotStored. The
-// last part installs the snapshot: it replaces the engine's contents and the
-// session table, and drops the whole log.
+// Stores one part of an arriving snapshot; answered by SnapshotStored. The last
+// part is answered by SnapshotInstalled: the snapshot replaces the engine's
+// contents and the session table, and the whole log is dropped.
 struct SnapshotWrite {
   LogPosition at;
   std::uint64_t offset = 0;
@@ -379,9 +384,9 @@ struct ConfigPropose {
 // The outputs of one step. The driver carries out the fields from top to
 // bottom and then clears the Ready. A model only appends.
 struct Ready {
-  // 1. To be written to disk, in this order. The base of the log is the
-  // position before its first entry. Truncating before the base makes the log
-  // empty, with base 0.
+  // 1. To be written to disk, in this order; but if the log is truncated,
+  // `meta` is written first. The base of the log is the position before its
+  // first entry. Truncating before the base makes the log empty, with base 0.
   std::optional<LogIndex> truncate_after;
   std::vector<LogEntry> append;
   std::optional<Meta> meta;
@@ -442,7 +447,7 @@ struct Status {
   // Changes whenever the set of voters changes.
   std::uint64_t voters_version = 0;
   // Raft: other members that receive the log. Learners never vote. Demoted
-  // members lost their disk and vote again once they have caught up.
+  // members lost their disk or are new; they vote once they have caught up.
   std::vector<NodeId> learners;
   std::vector<NodeId> demoted;
   // Raft: the members above are committed, and no change of them is under way.
@@ -462,12 +467,11 @@ struct Status {
   // Models with a config service: the greatest epoch on disk. The replica
   // accepts nothing older, also after a restart.
   Epoch kept_epoch;
-  // The replica has lost data that it promised. Until it has recovered the
-  // data, it may not lead or answer reads. The config service checks this when
-  // it appoints a primary.
+  // The replica may have lost data that it promised, and has not recovered it
+  // yet. The config service checks this when it appoints a primary.
   bool forgot = false;
-  // The replica has given up leadership because its disk does not complete
-  // requests. The config service sees it as a node that is down.
+  // Primary-backup: the replica has given up leadership because its disk does
+  // not complete requests. The config service sees it as a node that is down.
   bool disk_hangs = false;
   // Models whose versions use a clock: the time of the newest version that
   // this replica has issued since its boot.
@@ -477,7 +481,7 @@ struct Status {
 // How a replica would act in an election, for oracles. Only models with votes.
 struct ElectionView {
   const LogView* log = nullptr;  // null: the model does not vote
-  // True if the replica becomes a candidate when its timer fires.
+  // True if the replica may be a candidate, and has not lost its disk.
   bool may_lead = false;
   // The replica votes for logs that reach at least this far; unset: it does not
   // vote.

@@ -1,13 +1,14 @@
 // Decides when to send unacknowledged messages again, counted in heartbeats.
 //
 // The first retransmission comes after one heartbeat without an
-// acknowledgement, the next after two, then four, and so on. Each heartbeat
-// with an acknowledgement reduces the delay by one. If a link is slower than
-// its load, messages wait in a queue, and retransmissions at a fixed rate
-// would keep that queue full (Jacobson, "Congestion Avoidance and Control",
-// SIGCOMM 1988, section 2: exponential backoff). The answer to a message that
-// was sent only once shows the real delay of the link, and ends the backoff
-// (Karn and Partridge, "Improving Round-Trip Time Estimates", SIGCOMM 1987).
+// acknowledgement, the next after two, then four, and so on up to 64. Each
+// heartbeat with an acknowledgement reduces the delay by one. If a link is
+// slower than its load, messages wait in a queue, and retransmissions at a
+// fixed rate would keep that queue full (Jacobson, "Congestion Avoidance and
+// Control", SIGCOMM 1988, section 2: exponential backoff). The answer to a
+// message that was sent only once shows the real delay of the link, and ends
+// the backoff (Karn and Partridge, "Improving Round-Trip Time Estimates",
+// SIGCOMM 1987).
 #ifndef WR_ENGINE_REPLICATION_RETRANSMISSION_H_
 #define WR_ENGINE_REPLICATION_RETRANSMISSION_H_
 

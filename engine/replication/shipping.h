@@ -33,7 +33,8 @@ struct ShipLimits {
 // entries.
 class Broadcast {
  public:
-  // The values that distinguish the Appends of one leader.
+  // Two messages with entries (Appends) of one leader are equal if these values
+  // are equal. The entries are those in (before, upto].
   struct Content {
     LogIndex before;
     LogIndex upto;
@@ -68,8 +69,9 @@ struct Shipping {
             Ready& ready, SendUpto send);
   // Records that [next, upto] was sent. REQUIRES: upto >= next.
   void NoteSent(LogIndex upto);
-  // Call when requested entries were read. False if the log has changed since,
-  // so that they can no longer be sent.
+  // Call when requested entries were read. False if they must not be sent:
+  // there are none, the log has changed since, or the follower now needs other
+  // entries or a snapshot.
   bool OnFetched(const LogView& log, const std::vector<LogEntry>& entries);
   // Called at every heartbeat. If no answer came for long enough, treats all
   // unanswered messages and snapshot parts as lost.
@@ -80,14 +82,14 @@ struct Shipping {
   // up to `durable`. Up to there its log agrees with the leader's.
   void OnAccepted(LogIndex accepted, LogIndex durable);
   // The follower does not hold `rejected`; the logs may agree at `hint`.
-  // Returns false and changes nothing if the answer is outdated by newer
-  // answers.
+  // Returns false and changes nothing if the answer is outdated, or a snapshot
+  // is being sent.
   bool OnRejected(LogIndex rejected, LogPosition hint, const LogView& log);
 
   // REQUIRES: not snapshotting.
   void BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready);
   // Call when the replica has read a snapshot part. False if the snapshot no
-  // longer exists.
+  // longer exists, or the part belongs to another snapshot.
   bool OnPart(const SnapshotPart& part);
   // The follower holds the snapshot up to `offset`: requests the next part.
   // Does nothing for a repeated answer. REQUIRES: snapshotting.
@@ -100,7 +102,7 @@ struct Shipping {
   // Up to here the follower's log is durable and agrees with the leader's.
   // Decreases only if the follower has lost entries.
   LogIndex match;
-  // Next index to send. Entries in (match, next) are in flight.
+  // Next index to send. It does not advance while `probing`.
   // Invariant: match < next.
   LogIndex next{1};
   // True if it is not known where the logs agree, or an answer is overdue. The

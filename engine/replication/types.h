@@ -40,27 +40,27 @@ enum class SlotVerdict : std::uint8_t {
   kOk,
   // An entry was written here and is damaged; it may have been promised.
   kCorrupt,
-  kMissing,  // a whole segment is missing; it may have been promised
+  kMissing,  // not found in any segment; it may have been promised
 };
 
 // The contents of a replica's log after a boot.
 struct RecoveredLog {
-  // Entries [first, last] are present; first == last + 1 if there are none.
-  // `base` is the position just before `first`, which a snapshot or checkpoint
-  // covers.
+  // The position just before the first of `entries`. A snapshot or checkpoint
+  // covers the log up to here.
   LogPosition base;
   std::vector<LogEntry> entries;
-  // Indexes in (base, last] whose entry is damaged, ascending. In `entries`
-  // they have kind kNoop, an empty payload and the term of the entry before.
+  // The indexes of the damaged entries, ascending. In `entries` they have kind
+  // kNoop, an empty payload and the term of the entry before.
   std::vector<LogIndex> damaged;
-  // The end of the log is lost, and its length is unknown. So entries after
-  // `last` may have been promised.
+  // The end of the log is lost, and its length is unknown. So entries after the
+  // last of `entries` may have been promised.
   bool end_lost = false;
   // Bytes of an incomplete last write that were removed. They were never
   // synced, so never promised.
   std::uint64_t torn_bytes = 0;
-  // The log was restarted at `base` to follow another history, and no entry
-  // was appended since. The state may not have been replaced yet.
+  // The log was emptied and begun again at `base`, to follow the history of
+  // another replica, and no entry was appended since. The state may not have
+  // been replaced yet.
   bool restarted = false;
   // The node's earlier promises are unknown. That is the case if the disk is
   // empty although the node ran before, if the disk is an old copy, if the node
@@ -75,20 +75,22 @@ struct RecoveredLog {
 
 // Epoch numbers are divided into ranges of this size, called rounds. The config
 // service counts up from the start of a round. A replica that leads without a
-// grant (unfenced failover, or an operator's command) uses the next round, with
-// its own node number as the offset. So two leaders never share an epoch, even
-// if they do not know of each other.
+// grant (unfenced failover, or an operator's command) uses the next round. Its
+// offset in the round is its node number, plus half a round if the config
+// service grants epochs too. So two leaders never share an epoch, even if they
+// do not know of each other.
 inline constexpr std::uint64_t kEpochsPerRound = 1024;
 
 // The roles of the nodes, as granted by the config service.
 struct ClusterView {
   Epoch epoch;
-  NodeId primary;  // 0: no primary was granted, or the last epoch is sealed
+  NodeId primary;  // 0: none yet, or the old one is fenced but not replaced
   std::vector<NodeId> members;  // ascending
   std::vector<NodeId> in_sync;  // ascending; subset of members
-  // The end of this primary's log when its epoch began. A later primary must
-  // hold at least this much, because no other node is sure to have everything
-  // that was acknowledged by then.
+  // A new primary must hold the log at least up to here. If writes wait for
+  // only some of the in-sync replicas, this is the end of the primary's durable
+  // log when the view changed: no other node is sure to have all writes that
+  // were acknowledged by then.
   LogPosition floor{};
   bool operator==(const ClusterView&) const = default;
 };

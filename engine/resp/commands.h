@@ -1,5 +1,6 @@
-// All commands that wringer supports, in one table (commands.def). COMMAND
-// shows the table to clients, and the gateway validates commands against it.
+// All commands that wringer supports, in one table (commands.def). The Redis
+// command COMMAND shows the table to clients, and the gateway validates
+// commands against it.
 #ifndef WR_ENGINE_RESP_COMMANDS_H_
 #define WR_ENGINE_RESP_COMMANDS_H_
 
@@ -55,7 +56,7 @@ absl::Span<const CommandInfo> AllCommands();
 // Ignores upper and lower case; null if there is no such command.
 const CommandInfo* FindCommand(Slice name);
 // Why a command of Redis is not offered, for example "there are no scripts".
-// Empty for names that Redis does not know either.
+// Empty if no reason is listed for this name.
 Slice WhyNotOffered(Slice name);
 
 }  // namespace wringer::resp

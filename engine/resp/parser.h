@@ -1,13 +1,15 @@
-// Parses the requests of Redis clients: arrays of bulk strings, or inline
-// commands, which a person may type.
+// Parses the requests of Redis clients: arrays of bulk strings (each begins
+// with its length), or inline commands (lines of words, which a person may
+// type).
 //
 //   parser.Feed(bytes);
 //   while (parser.Next() == Parser::Result::kCommand) { ... parser[0] ... }
 //
 // The parser is incremental: the input may be split anywhere, and complete
-// arguments are parsed only once. It does no I/O. A command above a limit is
-// skipped without keeping its bytes, so the connection can continue. Errors use
-// the texts of Redis; after an error, nothing more can be parsed.
+// arguments are parsed only once. It does no I/O. A command with too many or
+// too large arguments is skipped without keeping its bytes, so the connection
+// can continue. Errors use the texts of Redis; after an error, nothing more can
+// be parsed.
 #ifndef WR_ENGINE_RESP_PARSER_H_
 #define WR_ENGINE_RESP_PARSER_H_
 
@@ -25,7 +27,8 @@ struct ParserLimits {
   std::size_t arguments = 256 << 10;
   std::size_t argument_bytes = 1 << 20;
   std::size_t command_bytes = 32 << 20;  // all arguments together
-  // Whether a command above the limits is skipped. If not, it is an error.
+  // Whether a command above one of the last three limits is skipped. If not, it
+  // is an error. These limits do not apply to inline commands.
   bool skips = true;
 };
 

@@ -1,5 +1,5 @@
-// Parses the replies of a server: the client's side of the protocol, in RESP2
-// and RESP3.
+// Parses the replies of a server: the client's side of the Redis protocol
+// (RESP), in versions 2 and 3.
 //
 //   Slice bytes = received;
 //   Reply reply;
@@ -35,7 +35,8 @@ struct Reply {
 
 // Removes the first reply from `*bytes`. Returns false, and leaves `*bytes`
 // unchanged, if the reply is not complete. Returns kInvalidArgument if the
-// bytes are not a reply.
+// bytes are not a reply, nest too deeply, or have a type that Reply::Kind
+// lacks.
 absl::StatusOr<bool> TakeReply(Slice* bytes, Reply* reply);
 
 // Appends a command, as clients send it.

@@ -1,4 +1,4 @@
-// Replies to Redis clients, as bytes of RESP2 or RESP3.
+// Encodes replies to clients in the Redis protocol (RESP), version 2 or 3.
 #ifndef WR_ENGINE_RESP_WRITER_H_
 #define WR_ENGINE_RESP_WRITER_H_
 

@@ -16,8 +16,8 @@ struct Result {
   bool found = false;
   bool cas_applied = false;
   OpId tag;  // version tag that the command read or wrote
-  // The current value if a compare failed. For a batch, a transaction step or a
-  // shard change: its encoded result.
+  // The current value if a compare failed. For a batch, a transaction step, an
+  // index step or a shard change: its encoded result.
   std::string value;
   bool is_record = false;  // `value` is an encoded record of fields
   LogPosition position;

@@ -21,8 +21,9 @@
 //     (by log index) is evicted. The table remembers the ids of the last
 //     max_evicted evicted sessions, so that a late duplicate of a register
 //     command cannot open such a session again without its results.
-//  5. The record of a session is written after each request. From format 3 on,
-//     a large result has its own record, so that it is written only once.
+//  5. The record of a session is written after each request. From format 3 on
+//     (engine/base/format.h), a large result has its own record, so that it is
+//     written only once.
 //
 // To execute a command, call Find. If the command is new, execute it and call
 // Remember. Only Load yields.

@@ -1,11 +1,12 @@
 // Codecs: how one C++ type is read from TOML and written back.
 //
 // A codec is a struct with these static members:
-//   using Type; kType, kTextual;
+//   Type, kType                       the C++ type, and its name for users
+//   kTextual                          true if the value is a TOML string
 //   Read(value, field, Type*, log)    stores the value, or only logs an error
 //   Write(type) -> optional<string>   TOML text; nullopt if unset
 //   Json(field) -> string             JSON Schema of the value
-// Value<Codec, &Struct::member> makes a schema row (a Field) from a codec.
+// Value<Codec, &Struct::member> makes a Field (schema.h) from a codec.
 #ifndef WR_ENGINE_SETTINGS_CODECS_H_
 #define WR_ENGINE_SETTINGS_CODECS_H_
 
@@ -45,7 +46,8 @@ std::optional<std::int64_t> ReadQuantity(const DocValue&, const Field&,
                                          Dimension, DiagnosticLog*);
 std::optional<Range<std::int64_t>> ReadRange(const DocValue&, const Field&,
                                              Dimension, DiagnosticLog*);
-// Returns the index of the value among the given names.
+// Returns the index of the value among the given names. Logs an error and
+// returns nullopt if the value is not the name of an implemented choice.
 std::optional<std::size_t> ReadChoice(const DocValue&, const Field&,
                                       const EnumNames&, DiagnosticLog*);
 // The strings of an array. A single string counts as a list of one.
@@ -285,7 +287,7 @@ struct Maybe {
   static std::string Json(const Field& field) { return C::Json(field); }
 };
 
-// --- Rows ------------------------------------------------------------------
+// --- Fields ----------------------------------------------------------------
 
 template <typename T>
 struct MemberTraits;
@@ -405,14 +407,14 @@ const void* DefaultOf() {
   return &kValue;
 }
 
-// A table for the struct `S` that dumps write under a [header] of its own.
+// A table for the struct `S` that Dump() writes under its own [header].
 template <typename S>
 Table Section(Slice about, std::vector<Field> fields) {
   return {
       .about = about, .fields = std::move(fields), .defaults = DefaultOf<S>};
 }
 
-// A table for the struct `S` that dumps write as { key = value, ... }.
+// A table for the struct `S` that Dump() writes as { key = value, ... }.
 template <typename S>
 Table InlineTable(Slice about, std::vector<Field> fields,
                   decltype(Table::finish) finish = nullptr) {

@@ -20,7 +20,8 @@ namespace wringer::settings {
 
 // Options of the memory engine: an ordered map with a journal and checkpoints.
 struct MemoryStorageSpec {
-  // A checkpoint starts when this much was applied since the last one.
+  // A checkpoint starts when this many bytes were applied since the last one.
+  // The B-tree and SQLite engines use this value too.
   std::uint64_t checkpoint_every = 1 * kMiB;
   bool operator==(const MemoryStorageSpec&) const = default;
 };

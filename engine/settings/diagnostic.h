@@ -1,9 +1,10 @@
-// What is wrong with a scenario, where it is, and how to fix it.
+// What is wrong with a scenario or a node's file, where it is, and how to fix
+// it.
 //
-// Lines and columns start at 1. Columns and lengths count characters (code
-// points), as in editors. All schema errors are reported at once, sorted by
-// line. Syntax errors are reported one at a time, because the text after such
-// an error cannot be parsed reliably.
+// Lines and columns start at 1; line 0 means the whole file. Columns and
+// lengths count characters (code points), as in editors. Schema errors (up to
+// 100) are reported together, sorted by line. Syntax errors are reported one at
+// a time, because the text after such an error cannot be parsed reliably.
 #ifndef WR_ENGINE_SETTINGS_DIAGNOSTIC_H_
 #define WR_ENGINE_SETTINGS_DIAGNOSTIC_H_
 
@@ -41,8 +42,8 @@ struct RenderOptions {
 //      |          ^^^^^
 //      = help: did you mean "lsm"? known: btree, lsm, memory
 //
-// Ends with a newline unless empty. Control characters of the file are shown
-// as '?'.
+// Ends with a newline unless empty. Control characters in the quoted line,
+// except tabs, are shown as '?'.
 std::string Render(const std::vector<Diagnostic>& diagnostics,
                    const RenderOptions& options = {});
 

@@ -22,8 +22,8 @@ class DiagnosticsByPath {
   DiagnosticsByPath(const DocValue* document, DiagnosticLog* log)
       : document_(*document), log_(*log) {}
 
-  // Drops all later reports about `path` and the values below it, because they
-  // have mistakes already.
+  // Drops all later reports about `path` and the values below it. Use it for
+  // values whose mistakes were already reported.
   void Mute(std::string path) { muted_.push_back(std::move(path)); }
   void Unmute() { muted_.clear(); }
 

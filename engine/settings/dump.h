@@ -12,7 +12,8 @@ namespace wringer::settings {
 // object.
 std::string Dump(const Table& top, const void* object);
 
-// Writes only the values that differ from `standard`.
+// Writes the values that differ from `standard`. Required keys, keys named "at"
+// and arrays of tables that are not empty are written even if they are equal.
 std::string DumpDifferences(const Table& top, const void* object,
                             const void* standard);
 

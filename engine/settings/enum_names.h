@@ -15,7 +15,7 @@ constexpr bool OnlyUnbuiltFrom(const EnumName* name, const EnumName* end) {
 }
 
 // Defines the names of one enum, in the order of its enumerators. `last` is the
-// last enumerator.
+// last enumerator, and `what` is a noun for messages ("storage engine").
 #define WR_ENUM_NAMES(Enum, last, what, ...)                               \
   template <>                                                              \
   const EnumNames& NamesOf<Enum>() {                                       \

@@ -20,7 +20,7 @@ namespace wringer::settings {
 
 struct EnumName {
   Slice name;
-  Slice about;  // a few words for the reference page
+  Slice about;  // for the reference page; if not `built`, what to use instead
   bool built = true;
 };
 
@@ -69,7 +69,8 @@ struct FlagNames {
 template <typename T>
 const FlagNames<T>& FlagsOf();
 
-// A node by name ("n3", "m1", "c2"); kNoNode if there is no such name.
+// Parses the name of a replica's node ("n3"), a config service node ("m1") or a
+// client ("c2"). Returns kNoNode for any other text.
 NodeId ParseNodeName(Slice name);
 
 }  // namespace wringer::settings

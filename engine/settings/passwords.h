@@ -9,9 +9,10 @@
 
 namespace wringer::settings {
 
-// Hides each line that may contain a password. If the file is `malformed`, the
-// message and the help may quote the line, so they are replaced too. `place`
-// tells the user where passwords belong, such as "in [deployment]".
+// Hides each line that may contain a password. `malformed` means that the file
+// has syntax or schema errors. Then the message and the help for such a line
+// may quote it, so they are replaced too. `place` tells the user where
+// passwords belong, such as "in [deployment]".
 void HidePasswords(bool malformed, Slice place,
                    std::vector<Diagnostic>* mistakes);
 

@@ -1,9 +1,10 @@
 // The schema of a file: tables with every key, its type, bounds, default,
 // meaning and an example.
 //
-// Parser, error messages, --set, resolved dump, JSON schema and reference page
-// are all derived from the schema. A codec (codecs.h) binds a Field to a struct
-// member; the default is the value in a default-constructed struct.
+// The parser, its error messages, the option --set, the TOML output (dump.h),
+// the JSON schema and the reference page are all derived from the schema. A
+// codec (codecs.h) binds a Field to a struct member; the default is the value
+// in a default-constructed struct.
 #ifndef WR_ENGINE_SETTINGS_SCHEMA_H_
 #define WR_ENGINE_SETTINGS_SCHEMA_H_
 
@@ -21,13 +22,13 @@ namespace wringer::settings {
 struct EnumNames;
 struct Table;
 
-// How the resolved dump writes a table.
+// How Dump() writes a table.
 enum class TableStyle : std::uint8_t {
   kSection,  // under a [header] of its own
   kInline,   // { key = value, ... }
 };
 
-// Inclusive, in the base unit of the type.
+// The allowed values, both ends included, in nanoseconds, bytes and so on.
 struct Bounds {
   std::int64_t low = 0;
   std::int64_t high = std::numeric_limits<std::int64_t>::max();
@@ -45,7 +46,7 @@ struct Field {
   Bounds bounds;
   bool required = false;
   bool textual = false;  // a TOML string: --set need not quote it
-  std::uint32_t kinds = ~std::uint32_t{0};  // row kinds that allow the key
+  std::uint32_t kinds = ~std::uint32_t{0};  // see Table::kinds_of
 
   // For kValue. `read` stores the value in `object` or logs an error; `write`
   // returns the TOML text, or nullopt if the value is unset.

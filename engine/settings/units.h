@@ -1,8 +1,9 @@
 // Quantities as text: "2ms", "4KiB", "0.1%", "-80ppm", "1Gbit/s".
 //
 // Exact decimal arithmetic: a quantity that is not a whole number of its base
-// unit (nanosecond, byte, part per million) is refused, never rounded. Format
-// prints the largest unit that is exact, so that Parse(Format(x)) == x.
+// unit (nanosecond, byte, part per million) is refused, never rounded.
+// FormatQuantity prints the largest unit that gives a whole number (shares:
+// always percent), and ParseQuantity reads that text back to the same value.
 #ifndef WR_ENGINE_SETTINGS_UNITS_H_
 #define WR_ENGINE_SETTINGS_UNITS_H_
 
@@ -27,7 +28,7 @@ enum class Dimension : std::uint8_t {
   kDuration,   // ns us ms s min h
   kSize,       // B KiB MiB GiB
   kShare,      // % and ppm, in parts per million
-  kRateError,  // ppm, signed
+  kRateError,  // ppm, signed: how much a clock runs fast or slow
   kBandwidth,  // bit/s kbit/s Mbit/s Gbit/s B/s KiB/s MiB/s GiB/s, unlimited
 };
 
@@ -48,7 +49,8 @@ Slice ExampleOf(Dimension dimension);
 Slice UnitsOf(Dimension dimension);
 
 // Parses a number without a unit, such as "0.9", into millionths. False if it
-// is malformed, negative or finer than a millionth.
+// is malformed, negative, too large for the result, or has more than six
+// decimals.
 bool ParseMillionths(Slice text, std::uint32_t* millionths);
 std::string FormatMillionths(std::uint32_t millionths);
 

@@ -37,7 +37,8 @@ struct ShardLoad {
 };
 
 // `loads` has one element per shard of `table`, in the same order. `groups` are
-// all groups that may own shards. Returns nullopt if the cluster is balanced.
+// all groups that may own shards. Returns nullopt if the cluster is balanced,
+// or if no shard that would help may be changed now.
 std::optional<Order> NextOrder(const Table& table,
                                const std::vector<ShardLoad>& loads,
                                const std::vector<GroupId>& groups,
@@ -55,12 +56,13 @@ struct NodeState {
   bool dead = false;
 };
 
-// Returns the new members of one group that needs a change; nullopt if no group
-// does. First, dead members are replaced: if possible by a living node in a
-// zone where the group has no other member, and among these by the node with
-// the fewest replicas. Then, if two members are in one zone and a node in
-// another zone is free, that node replaces one of them. A group without a
-// majority of living members cannot change its members, so it is skipped.
+// Returns the row of one group, with its new members in `wanted`; nullopt if no
+// change is needed or possible. First, dead members are replaced: if possible
+// by a living node in a zone where the group has no other member, and among
+// these by the node with the fewest replicas. Then, if two members are in one
+// zone and a node in another zone is free, that node replaces one of them. A
+// group without a majority of living members cannot change its members, so it
+// is skipped.
 std::optional<GroupMembers> NextReplacement(
     const std::vector<GroupMembers>& groups,
     const std::vector<NodeState>& nodes);

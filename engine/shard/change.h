@@ -27,7 +27,8 @@
 
 namespace wringer::shard {
 
-// Limit on the bytes of records in one import, which is one log entry.
+// One import, which is one log entry, ends with the record that reaches this
+// many bytes.
 inline constexpr std::size_t kPartBytes = 256 << 10;
 // How many records one drop removes.
 inline constexpr std::size_t kDropAtOnce = 1000;
@@ -39,7 +40,7 @@ struct Record {
   OpId tag;
   std::string value;
   bool is_record = false;    // `value` is an encoded record of fields
-  std::int64_t expires = 0;  // txn::Version::expires
+  std::int64_t expires = 0;  // expiry time in ms since 1970; 0: never
   bool operator==(const Record&) const = default;
 };
 
@@ -70,8 +71,9 @@ struct Change {
   Kind kind = Kind::kImport;
   KeyRange keys;
   ShardEpoch epoch;  // of the move
-  // For kImport. Parts are numbered from 0. A mover that starts the move again
-  // uses a greater term; later parts from the older mover are refused.
+  // For kImport. Parts are numbered from 0. A mover (mover.h) that starts the
+  // move again uses a greater term; later parts from the older mover are
+  // refused.
   Term term{};
   std::uint64_t part = 0;
   std::vector<Record> records{};
@@ -83,7 +85,7 @@ struct Change {
 struct ChangeResult {
   enum class Status : std::uint8_t {
     kDone = 0,
-    kAlreadyDone = 1,  // was done before: nothing was changed
+    kAlreadyDone = 1,  // done before, or outdated: nothing was changed
     kRefused = 2,      // not possible in this state of the range
     kDiffers = 3,      // kGrant: the group's records do not match `contents`
   };

@@ -110,7 +110,9 @@ class Directory {
  private:
   friend class DirectoryRead;
 
-  // Begins as many tasks as possible, and drops tasks that have no effect.
+  // Begins as many tasks as possible. Removes the tasks that have no effect,
+  // and those that only change the table and so are done at once (such as
+  // splits).
   void BeginTasks();
   // True if `order` conflicts with one of the first `under_way` tasks.
   bool MustWait(const Order& order, std::size_t under_way) const;
@@ -137,8 +139,8 @@ class DirectoryRead {
 
   // The next read to send.
   const txn::MultiRead& request() const { return request_; }
-  // Returns true if there is nothing more to read; kDataLoss if the rows are
-  // damaged.
+  // Returns true if there is nothing more to read; kDataLoss if a row or the
+  // answer is damaged; kInvalidArgument if the shards do not cover all keys.
   absl::StatusOr<bool> OnAnswer(const txn::MultiReadResult& answer);
   // REQUIRES: OnAnswer returned true.
   const Directory& result() const { return directory_; }

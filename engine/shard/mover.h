@@ -54,7 +54,7 @@ struct Step {
     kChange,   // append `change` to the log of `group`
     kPublish,  // enter the new owner in the directory
     kDone,
-    kFailed,  // a group refused a step: a newer mover may be running
+    kFailed,  // a step was refused, or the copy differs from the summary
   };
   Kind kind = Kind::kRead;
   GroupId group{};

@@ -16,7 +16,8 @@ struct BalancerOptions {
   // requests for this long are merged.
   Nanos rest = 10 * kSecond;
   std::uint64_t split_above = 64 << 20;  // bytes; a larger shard is split
-  // The load of two groups may differ by this many requests per second.
+  // Requests per second. The loads of two groups may differ by this much. A
+  // shard with more requests is split if it has most of its group's load.
   std::uint32_t hot = 500;
   // A node that sends no report for this long is replaced in all its groups; 0:
   // never.
@@ -29,7 +30,8 @@ inline bool Replaces(const BalancerOptions& options) {
   return options.replace_after > 0;
 }
 
-// How often a node reports that it is alive. Some reports may be lost.
+// How often a node reports that it is alive: so often that a few lost reports
+// do not cause its replacement.
 inline Nanos ReportEvery(const BalancerOptions& options) {
   return std::max(options.replace_after / 8, kMillisecond);
 }

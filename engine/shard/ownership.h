@@ -6,8 +6,9 @@
 // old group deletes it (drop). Each move has a number, its epoch. A mover
 // (mover.h) that starts a move again uses a higher term.
 //
-// The intervals of a group cover all keys exactly once. Each interval has one
-// state, and changes (change.h) in the group's log move it to the next state:
+// A group divides all keys, also those that it does not own, into intervals.
+// Each interval has one state, and changes (change.h) in the group's log move
+// it to the next state:
 //
 //   state                   change                      new state
 //   none, last epoch f      import(e > f, part 0)       importing(e)
@@ -26,9 +27,10 @@
 // freeze that fails for this reason closes the range: it is still owned, but no
 // new transaction may lock its keys. So the next freeze succeeds soon.
 //
-// A change that was done before has no effect and returns kAlreadyDone, so a
-// mover may repeat any step. Every other change is refused. A change of a part
-// of an interval splits the interval.
+// A change that was done before, or belongs to an older move, has no effect and
+// returns kAlreadyDone, so a mover may repeat any step. Every other change that
+// is not in the table fails (kRefused or kDiffers). A change of a part of an
+// interval splits the interval.
 //
 // A request carries the greatest epoch of the table that its client used
 // (`routed`). The group serves the request if it has owned the key since that
@@ -66,7 +68,7 @@ struct Interval {
   Term term{};
   std::uint64_t next_part = 0;
   Contents contents{};  // summary of the imported records
-  GroupId to{};         // kFrozen
+  GroupId to{};         // kFrozen: the group that gets the range
   bool operator==(const Interval&) const = default;
 };
 

@@ -1,4 +1,5 @@
-// The journal that a storage engine keeps of its batches, on engine/wal.
+// A storage engine's journal: a WAL (engine/wal) with one record per
+// WriteBatch.
 //
 //   Journal journal(keep, options, directory, env);
 //   journal.Open(base, replay, &report);       // boot: batches after `base`
@@ -78,7 +79,8 @@ class Journal final : private wal::WalListener {
   // next Append removes them. Does not yield.
   void DropBefore(Lsn covered);
 
-  // The last batch that survives a power loss through the journal alone.
+  // The last batch that is synced in the journal. It starts at the sequence
+  // number given to Open or StartGeneration; later checkpoints do not raise it.
   SequenceNumber synced() const { return synced_; }
   std::uint64_t generation() const { return generation_; }
   wal::WalId id() const;

@@ -19,16 +19,16 @@ inline constexpr EngineName kEngineNames[] = {
 #undef WR_STORAGE_ENGINE
 };
 
-// False if the engine is configured to never sync. A power loss may then damage
-// its files, as SQLite documents for synchronous = "off".
+// False only for SQLite with synchronous = "off". It never syncs, so a power
+// loss may damage its files.
 inline bool SyncsItsFiles(Slice engine, const sqlite::Options& sqlite) {
   return engine != "sqlite" || sqlite.synchronous != sqlite::Synchronous::kOff;
 }
 
-// False if a power loss may undo writes that the engine has reported as
-// durable. With synchronous = "normal", only the checkpoints of SQLite's
-// write-ahead log are durable. That is enough if a replicated log
-// (`beside_log`) has the later writes.
+// False if SQLite's options let a power loss undo writes that the engine has
+// reported as durable; WalOptions::sync is not considered. With synchronous =
+// "normal", only the checkpoints of SQLite's write-ahead log are durable. That
+// is enough if a replicated log (`beside_log`) has the later writes.
 inline bool KeepsDurableWrites(Slice engine, const sqlite::Options& sqlite,
                                bool beside_log) {
   if (engine != "sqlite") return true;

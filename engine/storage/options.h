@@ -22,7 +22,8 @@ struct EngineOptions {
   // a replicated log, which can replay them.
   bool journal = true;
   wal::WalOptions wal;  // options of the journal
-  // HasWork() asks for a checkpoint after this many applied bytes.
+  // HasWork() asks for a checkpoint after this many applied bytes. The LSM
+  // engine uses lsm.memtable_bytes instead.
   std::uint64_t checkpoint_bytes = 1 << 20;
   lsm::Options lsm;
   btree::Options btree;

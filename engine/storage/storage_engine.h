@@ -3,20 +3,20 @@
 //
 // Engines may hold more data than memory. So every call that may have to read
 // or write a file says "may yield", and must be made on a fiber of the node.
-// The caller (the applier) runs one write at a time; readers may run while a
-// write has yielded.
+// The caller runs one write at a time; readers may run while a write has
+// yielded.
 //
 // Order: the caller gives each batch a strictly increasing sequence number.
 // After recovery the engine reports a number n, and holds exactly the batches
 // up to n, without gaps. With `journal = true` this includes every batch
 // applied with Durability::kDurable. With `journal = false` the engine has no
-// log: n is the number of the last checkpoint, and the caller replays the rest
-// from the replicated log.
+// log: n is at least the number of the last checkpoint, and the caller replays
+// the rest from the replicated log.
 //
 // Errors: kResourceExhausted (no space: nothing was applied), kDataLoss (damage
-// found: damaged data is never served), kUnavailable (I/O error with unknown
-// outcome: the engine "latches", which means it refuses writes until it is
-// reopened), kFailedPrecondition (already latched). Engines know nothing of
+// found: damaged data is never served), kUnavailable (I/O error; if it leaves
+// the durable state unknown, the engine "latches": it refuses writes until it
+// is reopened), kFailedPrecondition (already latched). Engines know nothing of
 // terms, replicas or sessions.
 #ifndef WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
 #define WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
@@ -36,7 +36,9 @@
 
 namespace wringer::storage {
 
-// The guarantee that a batch has when Apply returns.
+// The guarantee that a batch has when Apply returns. With `journal = false`,
+// all values act like kMemory. Options that sync less (WalOptions::sync,
+// sqlite::Options::synchronous) weaken kDurable.
 enum class Durability : std::uint8_t {
   kMemory,    // visible to reads
   kBuffered,  // also handed to the page cache: survives a process crash
@@ -80,7 +82,7 @@ class Iterator {
 
 // Fields that an engine does not count stay 0.
 struct EngineStats {
-  std::uint64_t keys = 0;           // live keys; on disk, an estimate
+  std::uint64_t keys = 0;           // live keys; may be an estimate
   std::uint64_t live_bytes = 0;     // live keys and values; an estimate
   std::uint64_t disk_bytes = 0;     // files in use, without the journal
   std::uint64_t bytes_written = 0;  // to files, journal included
@@ -120,10 +122,10 @@ class Replacement {
   virtual absl::Status Commit(SequenceNumber seq) = 0;
 };
 
-// Enforces the write-ahead rule if the batches come from a replicated log. The
-// engine calls this before it makes its state up to a batch durable. The call
-// returns once the log is durable up to that batch. May yield. Null without
-// such a log.
+// If the batches come from a replicated log, the engine's durable state must
+// not be ahead of that log. So the engine calls this before it makes its state
+// up to a batch durable. The call returns once the log is durable up to that
+// batch. May yield. Null without such a log.
 using LogBarrier = std::function<void(SequenceNumber)>;
 
 class StorageEngine {
@@ -178,12 +180,14 @@ class StorageEngine {
   // destroyed first. Does not yield.
   virtual std::unique_ptr<Replacement> Replace() = 0;
 
-  // HasWork returns true if background work (flush, compaction, vacuum) is
-  // pending. Work does one bounded step of it and may yield.
+  // HasWork returns true if background work (such as a checkpoint or a
+  // compaction) is pending. Work does one step of it and may yield. The step is
+  // short, except that SQLite makes a whole checkpoint.
   virtual bool HasWork() const = 0;
   virtual absl::Status Work() = 0;
   // Call when the disk is nearly full. Work then frees the space of overwritten
-  // values, in steps that need little extra space. Does not yield.
+  // values, in steps that need little extra space. Only the LSM engine
+  // implements this. Does not yield.
   virtual void Reclaim() {}
 
   // Finds damage in data that is rarely read. Reads about `budget` more bytes

@@ -94,12 +94,15 @@ struct Op {
   // The expiry time of a value. An expired value behaves like any other value
   // until a log entry deletes it (engine/replica/expirer.h).
   struct End {
-    std::int64_t time = 0;  // ms since 1970 or since Batch::now; 0: never
+    // In ms since 1970, where 0 sets no time; with `from_now`, in ms since
+    // Batch::now. A time that is not after Batch::now deletes the value at
+    // once.
+    std::int64_t time = 0;
     bool from_now = false;
     // kExpire does nothing unless all of these hold.
     bool if_none = false;     // the value has no expiry time
     bool if_some = false;     // the value has an expiry time
-    bool if_later = false;    // `time` is after the current expiry time
+    bool if_later = false;    // there is an expiry, and `time` is later
     bool if_earlier = false;  // `time` is earlier, or there is no expiry
     bool operator==(const End&) const = default;
   };
@@ -116,8 +119,8 @@ struct Op {
   // the answer, the batch is not executed, because that value would be lost.
   // Before format 4, only this operation is not executed.
   bool returns = false;
-  // Only for a kPut without conditions. The result does not describe the old
-  // value, so a replica need not read it.
+  // Only for a kPut without `when` and `returns`. The result does not describe
+  // the old value, so a replica need not read it.
   bool blind = false;
   bool is_record = false;       // kPut: `value` is an encoded record
   std::vector<Field> fields{};  // k...Fields; kAddField: one
@@ -164,7 +167,7 @@ struct OpResult {
 
 struct BatchResult {
   std::optional<std::size_t> failed;  // the first expectation that did not hold
-  std::vector<OpResult> results;      // one per operation; none if `failed`
+  std::vector<OpResult> results;      // one per operation, if executed
   // Not encoded. True if nothing was executed, because of kMostWrittenBytes or
   // kMostReturnedBytes.
   bool too_large = false;
@@ -191,7 +194,7 @@ absl::StatusOr<BatchResult> Execute(
 
 // batch:   count · expects · count · ops
 // expect:  kind u8 · key bytes · tag varint (kTag only)
-// op:      (kind + 16 when (3: blind) + 64 returns + 128 is_record) u8 ·
+// op:      (kind + 16 * when (3: blind) + 64 * returns + 128 * is_record) u8 ·
 //          op varint · key bytes, then depending on the kind:
 //          - kPut, kPutUntil, kAppend, kPutPart, kAddDecimal: value bytes
 //          - kAdd, kAddField, kPutPart: number zig-zag varint

@@ -40,8 +40,10 @@ class Coordinator {
     kNo,       // an expectation failed, or another coordinator aborted it
     kLocked,
   };
-  // The result of sending a question.
+  // What became of a Question. kRefused: the group did not execute the step.
+  // kUnknown: the group may have executed it.
   enum class Fate : std::uint8_t { kAnswered, kRefused, kUnknown };
+  // A step to send to one group.
   struct Question {
     GroupId group;
     Step step;
@@ -62,7 +64,8 @@ class Coordinator {
   // The results from the groups that have executed their part, and from the
   // group whose expectation failed.
   const std::map<GroupId, BatchResult>& results() const { return results_; }
-  // True if no group needs to be told the outcome any more.
+  // True if nothing is left to send: every group that needs the outcome has
+  // received it, or the outcome is kUnknown.
   bool done() const;
 
   // Returns the questions to send now. An unanswered kVote or kDecide step is

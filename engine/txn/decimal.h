@@ -1,5 +1,5 @@
-// Exact sums of decimal numbers in text, for INCRBYFLOAT. Every replica must
-// get the same text, so this uses no floating point.
+// Exact sums of decimal numbers in text, for the Redis command INCRBYFLOAT.
+// Every replica must get the same text, so this uses no floating point.
 #ifndef WR_ENGINE_TXN_DECIMAL_H_
 #define WR_ENGINE_TXN_DECIMAL_H_
 

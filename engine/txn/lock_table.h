@@ -1,6 +1,6 @@
-// The locks of transactions that have voted yes and wait for their decision. A
-// key has one writer or any number of readers. An operation that conflicts with
-// a lock is refused and does not wait.
+// The locks of the transactions that a group has prepared (step.h), and that
+// wait for their decision. A key has one writer or any number of readers. An
+// operation that conflicts with a lock is refused and does not wait.
 #ifndef WR_ENGINE_TXN_LOCK_TABLE_H_
 #define WR_ENGINE_TXN_LOCK_TABLE_H_
 
@@ -34,7 +34,7 @@ class LockTable {
   void LockToWrite(Slice key) { locks_[std::string(key)].written = true; }
   void LockToRead(Slice key) { ++locks_[std::string(key)].readers; }
   void LockAllToRead() { ++readers_of_all_; }
-  void UnlockAll() { --readers_of_all_; }
+  void UnlockAll() { --readers_of_all_; }  // undoes one LockAllToRead
   void Unlock(Slice key) {
     const auto lock = locks_.find(key);
     if (lock == locks_.end()) return;

@@ -1,5 +1,5 @@
 // One group's state in transactions over several groups. The state depends only
-// on the group's log.
+// on the group's log. Each step (step.h) changes the state of one transaction:
 //
 //   old state                step              new state         answer
 //   unknown                  prepare, locked   unknown           kLocked
@@ -14,8 +14,11 @@
 //   aborted                  vote, prepare     aborted           no
 //                            decide            aborted           no
 //
-// "locked": the part conflicts with a lock. "refused": an expectation does not
-// hold. All other steps change nothing.
+// The "part" is this group's share of the transaction. "locked": the part
+// conflicts with a lock, or the prepared writes would exceed kMostWrittenBytes.
+// "refused": an expectation does not hold, or the part is too large. The step
+// "forget" turns committed and aborted into unknown. All other steps change
+// nothing.
 //
 // The answer to a decision only says whether the decision has ended a prepared
 // part. A pin (pin.h) that conflicts with locks is prepared anyway, to keep new

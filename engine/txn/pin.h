@@ -11,12 +11,12 @@
 // that changes nothing. So if one group is down, the pin locks no other group.
 //
 // Under load a group always has running transactions. So the group refuses new
-// writers as soon as the pin arrives, and the pin retries until the running
-// transactions have ended.
+// writers as soon as the pin arrives, and the pin asks again, a limited number
+// of times, until the running transactions have ended.
 //
 // If the caller dies, the leaders of the groups end the pin after a second,
-// like any transaction. If the pin ended before Release, the group reports
-// that. A write may then have happened between the reads (kBroken).
+// like any transaction. If a group has ended the pin before Release, or does
+// not answer Release, a write may have happened between the reads (kBroken).
 //
 // This class does no I/O: the caller sends the steps.
 #ifndef WR_ENGINE_TXN_PIN_H_
@@ -41,7 +41,7 @@ class Pin {
     kHolds,      // read now, then call Release
     kRefused,    // a group has locked keys or is down: try again
     kReleasing,  // the groups have not answered yet
-    kReleased,   // all reads belong to one moment
+    kReleased,   // the reads made during kHolds belong to one moment
     kBroken,     // the reads may belong to different moments
   };
 

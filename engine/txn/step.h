@@ -38,8 +38,8 @@ struct Step {
     kIndex = 4,
   };
   Kind kind = Kind::kPrepare;
-  // Exactly one transaction number; for kForget, one or more. Each attempt to
-  // execute a transaction has its own number.
+  // Exactly one transaction number; for kForget, one or more; for kIndex, none.
+  // Each attempt to execute a transaction has its own number.
   std::vector<OpId> txns{};
   std::vector<GroupId> groups{};  // kPrepare: all participants, ascending
   Batch part{};                   // kPrepare
@@ -52,10 +52,15 @@ struct Step {
 
 struct StepResult {
   enum class Vote : std::uint8_t {
-    // Also the answer to kForget, and to the kDecide that ends a prepared part.
+    // The group has prepared its part. Also the answer to kForget, and to the
+    // kDecide that ends a prepared part.
     kYes = 0,
-    kNo = 1,      // an expectation failed, or the group had voted no before
-    kLocked = 2,  // no, because another transaction has locked a key
+    // An expectation failed, or the group has aborted the transaction. Also the
+    // answer to every other kDecide.
+    kNo = 1,
+    // No, but a new attempt may succeed: for example, a key is locked, or too
+    // many writes are prepared.
+    kLocked = 2,
   };
   Vote vote = Vote::kYes;
   // kPrepare: the results of the part, or the expectation that failed.

@@ -4,8 +4,9 @@
 // A record gets its segment, offset and LSN (its byte position in the whole
 // WAL) when it is submitted. Its bytes are appended to the open group. Here, a
 // "group" is a buffer of records that the writer passes to one WriteAt. The
-// last group stays open until the writer takes it, so groups grow when the
-// writer is busy. Nothing here yields or touches a file.
+// last group stays open until the writer takes it or it is full, so groups grow
+// when the writer is busy. With SyncPolicy::kEvery, each record has its own
+// group. Nothing here yields or touches a file.
 //
 // Invariant: the queued items cover all LSNs from the end of the last popped
 // item to submitted(), without gaps.
@@ -41,7 +42,7 @@ struct WorkItem {
   std::string bytes;
   std::uint32_t records = 0;  // number of records that must be synced
   bool has_data = false;      // holds a record of type kData
-  Lsn stamp;  // highest durable LSN stored in one of its records
+  Lsn stamp;                  // highest Spec::stamp of its records
   absl::AnyInvocable<absl::Status()> action;
 };
 
@@ -59,7 +60,8 @@ class GroupQueue {
   struct Spec {
     RecordType type = RecordType::kData;
     bool durable = true;
-    // The durable LSN to store in the record. REQUIRES: <= submitted().
+    // How far the WAL is synced now. The record stores this for recovery
+    // (recovery.h). REQUIRES: <= submitted().
     Lsn stamp;
   };
   RecordPlace PushRecord(const Spec& spec, Slice head, Slice body);

@@ -3,7 +3,11 @@
 //
 // The checksum of a record includes its position (WAL id, segment, file
 // offset). So intact bytes at the wrong position are not accepted as a record.
-// Such bytes can come from an older file or from a misdirected write.
+// Such bytes can come from an older file or from a write that the disk put in
+// the wrong place.
+//
+// Headers and records store the "durable LSN": how far the WAL was synced when
+// they were encoded. recovery.h explains its use.
 //
 // These are pure functions; none yields. The parsers accept any bytes and
 // return nullopt for invalid input.
@@ -34,7 +38,7 @@ inline constexpr std::uint32_t kFormatVersion = 1;
 inline constexpr std::uint64_t kHeaderCopyBytes = 4096;
 inline constexpr std::uint64_t kSegmentHeaderBytes = 2 * kHeaderCopyBytes;
 inline constexpr std::uint64_t kRecordHeaderBytes = 16;
-// A seal's payload is the number of the next segment.
+// A seal is the record that ends a segment. It holds the next segment's number.
 inline constexpr std::uint64_t kSealBytes = kRecordHeaderBytes + 8;
 inline constexpr std::uint64_t kPayloadBytesMax = 1 << 30;
 
@@ -81,7 +85,7 @@ struct RecordView {
   Slice payload;
   std::uint64_t size() const { return kRecordHeaderBytes + payload.size(); }
 };
-// Value of `unsynced` if the difference does not fit.
+// Value of `unsynced` in padding, and if the difference does not fit.
 inline constexpr std::uint32_t kUnsyncedUnknown = 0xffffffff;
 
 struct RecordSpec {

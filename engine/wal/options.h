@@ -12,7 +12,7 @@ namespace wringer::wal {
 enum class SyncPolicy : std::uint8_t {
   kEvery,     // one sync per record, before it is reported durable
   kGroup,     // records wait up to `delay` and share one sync
-  kInterval,  // syncs every `delay`; records are reported before the sync
+  kInterval,  // syncs every `delay`; reports records durable before that
   kNone,  // never sync; records are reported once they are in the page cache
 };
 
@@ -35,7 +35,7 @@ struct WalOptions {
   std::uint64_t max_group_bytes = 1 * kMiB;
   // After this idle time the WAL writes a marker record, which stores the
   // durable LSN. Until then recovery cannot distinguish damage to the last
-  // group from a torn tail. 0: no markers; the next group stores the durable
+  // group from a torn write. 0: no markers; the next group stores the durable
   // LSN. Not used with kNone.
   Nanos marker_delay = 10 * kMillisecond;
   bool operator==(const WalOptions&) const = default;

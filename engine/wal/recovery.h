@@ -3,9 +3,9 @@
 //
 // Headers and records store how far the WAL was durable when they were written.
 // W is the highest such LSN found. With W, recovery distinguishes three cases:
-//   * torn tail: the first unreadable position is at or after W. It was never
-//     synced, so no record there was acknowledged. Recovery truncates the WAL
-//     there.
+//   * torn tail: the first unreadable position is at or after W. Nothing
+//     shows that it was synced, so recovery assumes a torn write, and truncates
+//     the WAL there.
 //   * damage: an unreadable position before W. It had been synced, so its
 //     records may have been acknowledged. Recovery reports the range of LSNs
 //     and continues with the records after it. A position after W is also
@@ -13,9 +13,9 @@
 //     write never causes such an error, and the sector may have stored a higher
 //     W.
 //   * missing segment: there is a hole in the LSNs between two segments, or a
-//     sealed segment has no successor, or the first readable segment comes
-//     after a file that has records but an unreadable header. Recovery reports
-//     this like damage.
+//     segment ends with a seal (log_format.h) but has no successor, or the
+//     first readable segment comes after a file that has records but an
+//     unreadable header. Recovery reports this like damage.
 // If the node crashes before anything is written after the last group, damage
 // in that group looks like a torn tail. WalOptions::marker_delay limits the
 // time in which this can happen.
@@ -38,7 +38,8 @@ namespace wringer::wal {
 enum class DamageKind : std::uint8_t { kCorrupt, kMissing };
 
 // The LSNs [begin, end) cannot be read although they had been synced. An empty
-// range stands for an unknown number of lost records at that position.
+// range stands for an unknown number of lost records at that position. If the
+// last segments are missing, `end` is only an estimate.
 struct Damage {
   Lsn begin;
   Lsn end;
@@ -75,13 +76,13 @@ struct SegmentBytes {
 };
 
 struct Recovered {
-  // Empty if no intact segment was found.
+  // `expected` if it was given; else the id in the first intact header, if any.
   std::optional<WalId> wal;
   // The WAL holds LSNs [begin, end). Records before `begin` were either removed
   // as obsolete or lost; only the caller can know which.
   Lsn begin;
   Lsn end;
-  // Highest LSN known to have been synced before this start of the node.
+  // W (see above): the highest LSN known to have been synced before this boot.
   Lsn watermark;
   std::vector<Damage> damage;
   std::uint64_t torn_bytes = 0;
@@ -114,11 +115,11 @@ absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
 
 // Performs the truncation that `recovered` describes, and writes
 // `recovered.tail` again. A sync alone does not make the tail durable: after a
-// failed sync the page cache holds pages that are clean but were never written
-// (Rebello et al., ATC 2020). The cache can drop these pages at any time, so
-// the tail is taken from `recovered` and not read again. If the node crashes
-// during this call, the next recovery finds the same records, except that part
-// of the tail may be missing. May yield.
+// failed sync the page cache holds pages that it marks as written, although
+// they never reached the disk (Rebello et al., ATC 2020). The cache can drop
+// these pages at any time, so the tail is taken from `recovered` and not read
+// again. If the node crashes during this call, the next recovery finds the same
+// records, except that part of the tail may be missing. May yield.
 absl::Status RepairWal(env::FileSystem* files, Slice directory,
                        const Recovered& recovered);
 

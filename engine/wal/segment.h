@@ -54,11 +54,11 @@ absl::StatusOr<std::string> ReadSalvaging(
     std::vector<FileRange>* unreadable = nullptr);
 
 // Rewrites `bytes`, which were read from `file` at `offset`, so that the next
-// sync makes them durable. After a failed sync they may be clean in the page
-// cache, but not on the device. On some devices a power loss can destroy a
-// sector that is being overwritten. There, the leading sectors that are already
-// on the device are skipped, because they may hold acknowledged data. May
-// yield.
+// sync makes them durable. After a failed sync, the page cache may mark them as
+// written although the device lacks them. On some devices a power loss can
+// destroy a sector that is being overwritten. There, the leading sectors that
+// are already on the device are skipped, because they may hold acknowledged
+// data. May yield.
 absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
                         const env::DeviceInfo& device);
 

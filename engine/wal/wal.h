@@ -7,9 +7,10 @@
 //   ... listener.OnDurable(lsn)        // from the writer fiber, in order
 //
 // One fiber writes. The records that are submitted while it is busy form the
-// next "group". A group takes one WriteAt, and under kEvery and kGroup one
-// DataSync. A sync makes durable only the data written before it began, so a
-// record that arrives during a sync waits for the next sync.
+// next "group". A group takes one WriteAt. Under SyncPolicy::kEvery and kGroup,
+// it also takes one DataSync if it has a Promise::kDurable record. A sync makes
+// durable only the data written before it began, so a record that arrives
+// during a sync waits for the next sync.
 //
 // After a failed write or sync the WAL accepts nothing more, because the
 // contents of its tail are unknown: a second sync on the file may succeed
@@ -84,11 +85,11 @@ class Wal {
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
 
-  // Recovers the records (see RecoverWal), makes them durable, and starts a new
-  // segment. Call once, on a fiber. May yield. Damaged records are reported to
-  // `sink`, not as an error: the caller decides whether the loss is acceptable.
-  // Returns kDataLoss if nothing is left of the `expected` WAL; later starts
-  // then fail in the same way.
+  // Recovers the records (see RecoverWal), makes them durable (except with
+  // SyncPolicy::kNone), and starts a new segment. Call once, on a fiber. May
+  // yield. Damaged records are reported to `sink`, not as an error: the caller
+  // decides whether the loss is acceptable. Returns kDataLoss if nothing is
+  // left of the `expected` WAL; later starts then fail in the same way.
   absl::StatusOr<Recovered> Open(RecordSink* sink,
                                  std::optional<WalId> expected = std::nullopt);
 
@@ -98,14 +99,17 @@ class Wal {
   // Calls `action` on the writer fiber; `action` may yield. At that time, all
   // earlier records are as durable as the policy makes them (kInterval:
   // synced), and no later record has been written. If `action` returns an
-  // error, the WAL stops accepting records.
+  // error, the WAL stops accepting records. If the WAL stops before it reaches
+  // `action`, `action` is never called.
   void SubmitAction(absl::AnyInvocable<absl::Status()> action);
-  // Removes segments that hold nothing at or beyond `lsn`.
+  // Submits an action that removes the segments that end at or before `lsn`.
+  // The current segment always stays.
   void SubmitDropBefore(Lsn lsn);
 
   // OK, or the reason why the WAL accepts nothing.
   absl::Status status() const;
-  // Accepts work again after kResourceExhausted; does nothing otherwise.
+  // Accepts work again after a write found the disk full. Does nothing after
+  // other errors, and after any error of an action.
   void Resume();
 
   WalId id() const;

@@ -15,12 +15,14 @@ namespace wringer::wire {
 // Which nodes must hold a write before it is acknowledged.
 enum class WriteLevelKind : std::uint8_t {
   kMem = 0,     // in the memory of one node
-  kOs = 1,      // in the page cache of one node
+  kOs = 1,      // in the page cache of one node; of W owners if leaderless
   kLocal = 2,   // synced on one node
   kCopies = 3,  // synced on `copies` nodes; "k(n)" in scenarios
   kQuorum = 4,  // synced on a majority, or on W of N owners if leaderless
-  kAll = 5,     // synced on every member of the configuration
-  kAny = 6,     // on any node, even one that only keeps a hint
+  // Synced on all voters that store data (Raft), on all in-sync replicas
+  // (primary-backup), or on all owners (leaderless).
+  kAll = 5,
+  kAny = 6,  // on any node, even one that only keeps a hint
 };
 
 // How a read makes sure that its result is recent enough.

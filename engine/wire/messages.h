@@ -35,7 +35,7 @@ enum class FrameKind : std::uint8_t {
   kDirectoryReply = 8,    // rows of the directory
   kMembersRequest = 9,    // asks a group whether the sender is a member
   kMembersReply = 10,
-  kFormat = 11,  // formats a replica supports (engine/replica/upgrader.h)
+  kFormat = 11,  // a replica's log formats (engine/replica/upgrader.h)
 };
 
 struct FrameHeader {
@@ -65,7 +65,7 @@ enum class OpKind : std::uint8_t {
   kTxn = 7,
   kShard = 8,
   // Switches the log to a new format (engine/base/format.h). Only the leader
-  // proposes this, so it needs no session.
+  // proposes this (adds it to the log), so it needs no session.
   kFormat = 9,
   kQuery = 10,    // a page of a query (engine/query), from one point in time
   kMeasure = 11,  // how much of some key ranges a group holds and serves
@@ -79,8 +79,8 @@ inline bool IsRead(OpKind kind) {
          kind == OpKind::kQuery || kind == OpKind::kMeasure;
 }
 
-// The newest state that a session has seen. A read with this token returns
-// nothing older.
+// The newest state that a session has seen. A read of level kSession with this
+// token returns nothing older.
 struct SessionToken {
   LogIndex index;             // for models with a log
   std::uint64_t version = 0;  // for leaderless models: the highest version seen
@@ -147,25 +147,24 @@ struct ClientRequest {
   SessionToken token;
   std::uint32_t attempt = 1;  // counts how often this request was sent
   // For writes to leaderless models: the request is executed only if this is
-  // the receiver's current boot number. The client takes the number from the
-  // last kOtherBoot reply. 0: unknown.
+  // the random number that the receiver drew for its current boot. The client
+  // takes the number from the last kOtherBoot reply. 0: unknown.
   std::uint32_t boot = 0;
   bool operator==(const ClientRequest&) const = default;
 };
 
-// What the answering node knows about the execution of a request.
+// What the answering node knows about this attempt of a request. An earlier
+// attempt may have been executed even if this one is refused.
 enum class Outcome : std::uint8_t {
   kOk = 0,           // executed, even if the condition of a cas failed
   kNotLeader = 1,    // not executed, and never will be by this node; see `hint`
   kUnavailable = 2,  // not executed, and never will be; try again later
   kUnknown = 3,      // may or may not have been executed
-  kUnsupported = 4,  // not executed: the replication model cannot do this
+  kUnsupported = 4,  // not executed: not offered, malformed or too large
   kSessionUnknown = 5,  // the session has expired or was never registered
   kNoSpace = 6,         // not executed: a disk is full
-  // Not executed: the group does not own the key (any more), or a transaction
-  // has locked it.
-  kWrongShard = 7,
-  kLocked = 8,
+  kWrongShard = 7,      // not executed: the group does not own the key
+  kLocked = 8,          // not executed: a transaction has locked the key
   // Not executed: this write was sent to a different boot of the node; the
   // current one is ClientReply::boot. The write may be a delayed duplicate of
   // one that was executed before the restart, and the node cannot detect that.

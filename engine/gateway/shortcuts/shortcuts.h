@@ -59,8 +59,8 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   // alone. Sets `*puts` to the number of puts in `operation`.
   std::unique_ptr<Joint>* JointFor(const client::Operation& operation,
                                    std::size_t* puts);
-  // Arms the timer that sends the batches: at the end of this turn if `soon`,
-  // else after kWaitMost.
+  // Arms the timer that sends the batches: without a delay if `soon`, else
+  // after kWaitMost.
   void Arm(bool soon);
   void OnTimer(std::uint64_t cookie) override;
   void Send(std::unique_ptr<Joint> joint);
@@ -71,8 +71,8 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   const bool joins_;
   Read read_;
   env::TimerId timer_;
-  bool soon_ = false;         // the timer fires at the end of this turn
-  std::uint64_t spread_ = 0;  // counter that rotates the sessions
+  bool soon_ = false;         // the timer was armed without a delay
+  std::uint64_t spread_ = 0;  // grows with each batch, to use all lanes
   std::size_t writing_ = 0;   // batches of puts in flight
   // The batches that were not sent yet; null if there is none.
   std::unique_ptr<Joint> puts_;

@@ -1,5 +1,6 @@
 // Checks that each index of a replica has exactly one entry per matching
-// record.
+// record. An incomplete index may lack the records that its build has not
+// reached.
 //
 // This reads all data, like AuditState (engine/replica/audit/state_audit.h).
 #ifndef WR_ENGINE_REPLICA_AUDIT_INDEX_AUDIT_H_

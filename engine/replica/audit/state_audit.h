@@ -15,8 +15,9 @@
 namespace wringer::replica {
 
 // Calls `visit` for every user key with its stored bytes, in key order, as of
-// one point in time. kInternal if digest or indexes differ, kDataLoss if data
-// cannot be read. May yield.
+// one point in time. Returns kInternal if the digest or an index does not match
+// the data, and kDataLoss if data cannot be read. `has_log` is false for
+// leaderless models. May yield.
 absl::Status AuditState(storage::StorageEngine* engine, bool has_log,
                         absl::FunctionRef<void(Slice key, Slice stored)> visit);
 

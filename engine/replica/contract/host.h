@@ -1,5 +1,5 @@
-// The interface through which the parts of a replica report to the driver. No
-// call yields.
+// The interface through which the parts of a replica report to the Driver
+// (engine/replica/driver.h), which runs the replication model. No call yields.
 #ifndef WR_ENGINE_REPLICA_CONTRACT_HOST_H_
 #define WR_ENGINE_REPLICA_CONTRACT_HOST_H_
 
@@ -13,7 +13,8 @@
 
 namespace wringer::replica {
 
-// The result of a read of one key.
+// The result of a read. Unless it is a read of one key, `found` is true and
+// `value` is the encoded result.
 struct ReadAnswer {
   bool found = false;
   OpId tag;  // tag of the value or tombstone
@@ -32,7 +33,7 @@ class Host {
   // True if a client of this node waits for the entry at `position`.
   virtual bool Awaited(LogPosition position) const = 0;
   // `entry` was executed. If `result.outcome` is not kOk, it was refused and
-  // had no effect.
+  // changed no user data.
   virtual void OnExecuted(const replication::LogEntry& entry,
                           const session::Result& result) = 0;
   // Everything up to `applied` was executed.
@@ -51,7 +52,8 @@ class Host {
   // The result of the read that `ticket` asked for.
   virtual void OnRead(replication::Ticket ticket,
                       absl::StatusOr<ReadAnswer> answer) = 0;
-  // A merge is durable, so the outputs that waited for it may be sent.
+  // A merge (a write to a leaderless store) is durable, so the messages and
+  // replies that waited for it may be sent.
   virtual void OnMerged(replication::StoreOp op,
                         const replication::Version& winner) = 0;
   // See ReplicaObserver::watches_store.
@@ -62,7 +64,8 @@ class Host {
                               const replication::Versioned* held) = 0;
   // `key` was read, and the answer is about to be sent.
   virtual void OnStoreRead(Slice key, const replication::Versioned* held) = 0;
-  // A merge had no effect, so the outputs that waited for it are dropped.
+  // A merge failed because the disk is full. The messages and replies that
+  // waited for it are dropped.
   virtual void OnMergeFailed(replication::StoreOp op) = 0;
 
   // The disk failed or data is damaged. The replica stops serving until a

@@ -43,7 +43,8 @@ struct ReplicaView {
   // booting.
   const std::vector<LogIndex>* log_damaged = nullptr;
   LogPosition applied;
-  // Digest of the user data, at `applied` (log models) or now (leaderless).
+  // Digest of the user data, at `applied` (log models) or now (leaderless). 0
+  // if the replica keeps no digest.
   std::uint64_t state_digest = 0;
   std::uint64_t snapshot_progress = 0;  // see SnapshotReceiver::progress
   std::size_t open_requests = 0;
@@ -186,7 +187,9 @@ class ReplicaObserver {
   virtual void OnStoreChanged(const StoreChanged&) {}
   virtual void OnStoreRead(const StoreRead&) {}
   // The replica found this damage and is about to set its data aside. After the
-  // next start it has no data, and gets it from the other replicas.
+  // next start it has no data, and gets it from the other replicas. kAborted
+  // means that the replica has executed entries that the others have lost; then
+  // the log is set aside too.
   virtual void OnStateLost(NodeId, const absl::Status& /*damage*/) {}
   // The replica refused a replica snapshot, because the received data is
   // damaged.

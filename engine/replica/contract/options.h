@@ -1,4 +1,4 @@
-// All options of a replica, with every limit in one place.
+// The options of a replica, and the limits that can be configured.
 #ifndef WR_ENGINE_REPLICA_CONTRACT_OPTIONS_H_
 #define WR_ENGINE_REPLICA_CONTRACT_OPTIONS_H_
 
@@ -84,8 +84,8 @@ struct ReplicaOptions {
   // executes config commands, serves other replicas and refuses clients.
   std::optional<config_service::ConfigServiceOptions> config_group;
   failure_detector::DetectorOptions detector;
-  // Keeps a digest of the user data, to compare replicas and to check replica
-  // snapshots and audits. Each write must then read the version that it
+  // Keeps a digest (a hash) of the user data, to compare replicas and to check
+  // replica snapshots and audits. Each write must then read the version that it
   // replaces. State that was once written without a digest never gets one.
   bool keeps_digest = true;
   // A checkpoint is made after this many applied bytes, or earlier if the
@@ -98,9 +98,10 @@ struct ReplicaOptions {
   // When a checkpoint truncates the log, this many bytes of log are kept. A
   // replica that was down can then catch up from the log instead of a snapshot.
   // All replicas keep these bytes, because each may become leader. The bytes
-  // are freed if the disk is full.
+  // are freed if the disk is nearly full.
   std::uint64_t keep_log = 0;
-  // Pause after a checkpoint that failed because the disk was full.
+  // Pause after a checkpoint or replica snapshot that failed because the disk
+  // was full.
   Nanos checkpoint_retry = 1 * kSecond;
   // Bytes per second that the scrub reads to find damage in rarely read parts
   // of the storage engine's files. 0: no scrub.

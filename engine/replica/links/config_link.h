@@ -1,11 +1,13 @@
 // Connects the node to the config service: sends a heartbeat with what the
-// service needs for its decisions, and receives leases and views.
+// service needs for its decisions, and receives leases and views. While the
+// disk hangs or is full, it sends nothing, so that the service treats the node
+// as down.
 //
 // The node talks to one member of the service at a time: the one that it
 // believes is the leader. It follows a redirect at once, but only once per
 // heartbeat, so that two members that redirect to each other cause no message
 // storm. If a member does not answer for a few heartbeats, the next member is
-// tried. Losing a message is harmless: a proposal that was not granted is
+// tried. Losing a message is harmless: the model's proposal for a new view is
 // repeated with every heartbeat until a view of a later epoch arrives.
 #ifndef WR_ENGINE_REPLICA_LINKS_CONFIG_LINK_H_
 #define WR_ENGINE_REPLICA_LINKS_CONFIG_LINK_H_
@@ -36,7 +38,7 @@ class ConfigLink : private env::TimerTarget {
   // Replaces any earlier proposal that is still unanswered. No method of this
   // class yields.
   void Propose(replication::ConfigPropose propose);
-  // False if the body is malformed.
+  // False if the body is malformed, or `from` is no member of the service.
   bool OnReply(NodeId from, Slice body);
 
  private:

@@ -1,4 +1,4 @@
-// One member of the config group: the service that replicas talk to.
+// One member of the config group: group 1, which runs the config service.
 //
 // The leader of the group makes the decisions (config_service/config_judge.h):
 // it receives the replicas' heartbeats, and proposes commands to the group's
@@ -6,12 +6,13 @@
 // leader sends the new view to the replicas. Other members answer with the id
 // of the leader.
 //
-// Two rules make a deposed leader harmless. First, a command names the epoch
-// that it replaces, and commands are executed in log order. Second, after a
-// lease request the leader does a strong read in the group (a "read round") to
-// confirm that it still leads, and only then grants the lease. So any later
-// leader was elected after the request, and waits for the length of a lease
-// before it appoints another primary.
+// A leader may have been replaced without knowing it. Two rules make such a
+// leader harmless. First, a command names the epoch that it replaces, and
+// commands are executed in log order. Second, after a lease request the leader
+// does a strong read in the group (a "read round") to confirm that it still
+// leads, and only then grants the lease. So any later leader was elected after
+// the request, and waits for the length of a lease before it appoints another
+// primary.
 //
 // A leader decides only after it has executed the first entry of its own term,
 // because then it has executed all commands of earlier leaders. Nothing here
@@ -60,7 +61,8 @@ class ConfigMember : private env::TimerTarget {
   void OnAnswer(const wire::ClientReply& reply);
   // Makes `primary` the primary at an operator's request, as soon as no lease
   // forbids it. If `in_sync` is empty, ConfigJudge decides which replicas are
-  // in sync. False if ConfigJudge refuses, or if another member leads.
+  // in sync. False if ConfigJudge refuses, or if this member may not decide now
+  // (see above).
   bool Appoint(NodeId primary, std::vector<NodeId> in_sync);
 
   const replication::ClusterView& view() const { return machine_->view(); }

@@ -1,4 +1,5 @@
-// Sends frames: every byte that a replica sends leaves through here.
+// Sends frames (messages with a wire::FrameHeader). Every byte that a replica
+// sends leaves through here.
 #ifndef WR_ENGINE_REPLICA_LINKS_OUTBOX_H_
 #define WR_ENGINE_REPLICA_LINKS_OUTBOX_H_
 

@@ -1,15 +1,16 @@
 // Executes the committed log, in order, on a fiber of its own.
 //
-// Each entry is written as one engine batch. The batch has the entry's effects,
-// the session record that prevents a second execution, and the cursor: the last
-// applied position, plus the digest of the data if the replica keeps one. So
-// state, sessions and cursor always agree after a recovery, and a boot reads
-// the cursor instead of all data.
+// Each entry is written as one storage::WriteBatch. The batch has the entry's
+// effects, the session record that prevents a second execution, and the cursor:
+// the last applied position, plus the digest of the data if the replica keeps
+// one. So state, sessions and cursor always agree after a recovery, and a boot
+// reads the cursor instead of all data.
 //
-// The sequence number of a batch is computed from its log index, so the
-// engine's durable sequence number tells which entries a checkpoint covers. The
-// offset between the two numberings changes only when a replica snapshot
-// replaces the contents; Load then computes it again.
+// The engine orders batches by sequence numbers. The number of a batch is
+// computed from its log index, so the engine's durable sequence number tells
+// which entries a checkpoint covers. The offset between the two numberings
+// changes only when a replica snapshot replaces the contents; Load then
+// computes it again.
 #ifndef WR_ENGINE_REPLICA_STATE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_APPLIER_H_
 
@@ -71,7 +72,8 @@ class Applier {
   LogPosition applied() const { return applied_; }
   // 0 if the replica keeps no digest.
   std::uint64_t state_digest() const { return digest_.value(); }
-  // Payload of the last kConfig entry executed.
+  // Payload of the last executed kConfig entry, which lists the group's
+  // members.
   const std::string& config() const { return config_; }
   const session::SessionTable& sessions() const { return sessions_; }
   // The key ranges that the group owns at applied().
@@ -85,8 +87,7 @@ class Applier {
   // The format of the group at applied().
   Format format() const { return format_; }
   const IndexState::Indexes& indexes() const { return indexes_.indexes(); }
-  // The ownership change made by the last executed entry; null if there was
-  // none.
+  // The shard::Change made by the last executed entry; null if there was none.
   const shard::Change* owned_changed() const {
     return owned_changed_ ? &shards_.changed() : nullptr;
   }

@@ -105,7 +105,7 @@ class BatchState {
   storage::WriteBatch* const effects_;
   StateDigest* const delta_;
   std::string found_;
-  StringMap<std::string> before_;  // as stored
+  StringMap<std::string> before_;  // stored bytes as read, for the digest
   StringMap<std::int64_t> ends_;   // expiry times as read
 };
 
@@ -117,7 +117,7 @@ bool TakeTime(const wire::CommandView& command, txn::Batch* batch);
 // which is null if the replica keeps no digest. `result->value` becomes the
 // encoded txn::BatchResult, and `result->cas_applied` is true if all
 // expectations held. Every replica refuses the command with:
-// - kUnsupported if it is not a valid batch in `format`
+// - kUnsupported if it is not valid in `format`, or writes or returns too much
 // - kWrongShard if the group does not own one of its keys
 // - kLocked if a transaction has locked one of its keys
 // REQUIRES: result->position is the entry's position. May yield.

@@ -3,7 +3,7 @@
 //
 // Entries hold a config_service::ConfigCommand. The state is one view, stored
 // in the engine under the data key "view", in the same form as user values. So
-// cursor, checkpoint, replica snapshot and digest treat it like all data.
+// checkpoints, replica snapshots and the digest treat it like all data.
 #ifndef WR_ENGINE_REPLICA_STATE_CONFIG_MACHINE_H_
 #define WR_ENGINE_REPLICA_STATE_CONFIG_MACHINE_H_
 
@@ -37,8 +37,9 @@ class ConfigMachine {
   // yield. kDataLoss if the view cannot be read.
   absl::Status Load(storage::StorageEngine* engine);
   // Executes one entry: its effect goes into `*batch`, the change of the state
-  // digest into `*delta`. kDataLoss if the payload is not a command. A command
-  // for an old epoch has no effect, and Result::cas_applied is false.
+  // digest into `*delta`. kDataLoss if the payload is not a command. A refused
+  // command, for example for an old epoch, has no effect, and
+  // Result::cas_applied is false.
   absl::StatusOr<session::Result> Execute(Slice payload, LogPosition at,
                                           storage::WriteBatch* batch,
                                           StateDigest* delta);

@@ -54,8 +54,8 @@ class IndexState {
 
 // Uses an index to find the routing keys that may match `page`, ascending.
 // Returns nullopt if no index helps, or if it finds too many keys. `at` is the
-// log index of the state that is read. Sets `*name` to the index's name. May
-// yield.
+// log index of the state that is read. If it returns keys, it sets `*name` to
+// the index's name. May yield.
 absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
     const IndexState::Indexes& indexes, const query::Page& page, LogIndex at,
     storage::StorageEngine* engine, const storage::ReadView* view,

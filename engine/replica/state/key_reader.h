@@ -50,8 +50,9 @@ class KeyReader {
   // If more than `most` reads wait for the log, removes the one that needs the
   // highest index and returns its ticket.
   std::optional<replication::Ticket> DropFurthest(std::size_t most);
-  // Reads the newest version without yielding. False if it is not in memory.
-  // `found->value` is valid until the next read or write.
+  // Reads the newest version without yielding. False if it is not in memory or
+  // is damaged. A missing key is returned as a tombstone. `found->value` is
+  // valid until the next read or write.
   bool ReadNow(Slice key, StoredValue* found);
   void Stop() {
     stopped_ = true;

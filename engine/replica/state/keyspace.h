@@ -1,5 +1,5 @@
 // How the engine of one replica is divided: system records first, then user
-// data.
+// data. Below, "(8, BE)" means a big-endian number of 8 bytes.
 //
 //   \0 c                    the applied cursor, or the summary of a leaderless
 //                           store (stored_value.h)
@@ -15,7 +15,8 @@
 //   \0 t txn(8, BE)         a transaction over several groups
 //                           (engine/txn/participant.h)
 //   \0 u time(8, BE) key    an expiry time of the key, in ms since 1970. If the
-//                           value is replaced, this record may stay until then
+//                           value is replaced, this record may stay until that
+//                           time
 //   \0 x length(1) name place    an entry of index `name`; `place` is the
 //                                key of a record in that index
 //   \1 key                  user data
@@ -125,7 +126,7 @@ inline bool IsPlaceKey(Slice stored_key) {
   return stored_key.substr(0, kPlacePrefix.size()) == kPlacePrefix;
 }
 
-// `time` is not negative.
+// Builds the key of an expiry record ("end"). REQUIRES: `time` is not negative.
 inline void MakeEndKey(std::int64_t time, Slice key, std::string* out) {
   out->assign(kEndPrefix.data(), kEndPrefix.size());
   for (int shift = 56; shift >= 0; shift -= 8) {

@@ -6,8 +6,9 @@
 // One fiber writes: it takes all waiting merges (a "group"), makes one batch of
 // them and applies it durably, so that they share one sync. Another fiber
 // reads. If a merge of a key is being written, a read of the key waits for it.
-// So a read never shows a value that a power loss could still remove. A third
-// fiber scans, so that the reads of clients do not wait behind anti-entropy.
+// So if the sync policy syncs writes, a read never shows a value that a power
+// loss could still remove. A third fiber scans, so that the reads of clients do
+// not wait behind anti-entropy.
 //
 // A read that has waited beyond its deadline is dropped. Otherwise a slow disk
 // would collect reads whose coordinators have given up, and new reads would
@@ -35,8 +36,8 @@ class MergeApplier {
   MergeApplier(const ReplicaOptions& options, env::Env* env,
                storage::StorageEngine* engine, Host* host);
 
-  // Reads the summary of the opened engine, and reports every item to the host
-  // if the host watches the store. May yield.
+  // Reads the StoreSummary from the opened engine, and reports every item to
+  // the host if the host watches the store. May yield.
   absl::Status Load();
   void Start();
 

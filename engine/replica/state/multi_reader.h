@@ -9,8 +9,10 @@
 
 namespace wringer::replica {
 
-// May yield. kDataLoss if a stored value cannot be read. For a range that moves
-// to another group, `clock` limits the time spent on reading one part.
+// Stops early and sets `more` in the result if it reaches a limit of keys or
+// bytes. May yield. kDataLoss if a stored value cannot be read. For a range
+// that moves to another group, `clock` limits the time spent on reading one
+// part.
 absl::StatusOr<txn::MultiReadResult> ReadMany(const env::Clock& clock,
                                               storage::StorageEngine* engine,
                                               const storage::ReadView& view,

@@ -50,8 +50,9 @@ class QueryReader final : private env::TimerTarget {
               Host* host);
 
   // Does not yield. The answer comes through Host::OnRead, never during this
-  // call. It is kOutOfRange if the group does not own the keys, and kAborted if
-  // a transaction has locked one of them.
+  // call. For the first page of a query, it is kOutOfRange if the group does
+  // not own the keys, and kAborted if `refuses_locked` is set and a transaction
+  // has locked one of them. Later pages are not checked.
   void Submit(QueryJob job);
   // Drops all views.
   void Stop();
@@ -67,7 +68,7 @@ class QueryReader final : private env::TimerTarget {
   void Run();
   absl::StatusOr<ReadAnswer> Answer(const QueryJob& job);
   // The view of the state that the page asks for; sets `at` to its position in
-  // the log. Null if the view was dropped.
+  // the log. Null if that state is neither kept nor the newest.
   View Open(const query::Page& page, LogPosition* at) const;
   struct Progress {
     query::PageScan* scan = nullptr;

@@ -1,6 +1,6 @@
-// The key ranges that a group owns, as one replica has executed them.
-// engine/shard defines what a change means; this class reads and writes the
-// records of moved ranges.
+// The key ranges that a group owns, according to the log entries that this
+// replica has executed. engine/shard defines what a change means; this class
+// reads and writes the records of moved ranges.
 //
 // The ranges are stored beside the data, with one item for each interval
 // (keyspace.h). Before the first change nothing is stored, and the group owns
@@ -40,14 +40,16 @@ class ShardState {
   // Executes a shard change from the log: adds the effects to `*effects` and
   // the change of the digest to `*delta`. `result->value` becomes the encoded
   // shard::ChangeResult. Every replica refuses an invalid change with
-  // kUnsupported, and does not freeze a range with keys in `locks`. REQUIRES:
+  // kUnsupported. It refuses to freeze (stop serving) a range with locked keys:
+  // the outcome is kLocked, and the range takes no new transactions. REQUIRES:
   // result->position is the entry's position. May yield.
   absl::Status Execute(const wire::CommandView& command,
                        const txn::LockTable& locks,
                        storage::StorageEngine* engine, session::Result* result,
                        storage::WriteBatch* effects, StateDigest* delta);
   // Call when the effects of the last entry are in the engine; owned() then
-  // includes its change. Returns false if the entry did not change ownership.
+  // includes its change. Returns true if the entry executed a shard::Change,
+  // even one that only imports or drops records.
   bool Commit();
   // The last change, without its records.
   const shard::Change& changed() const { return changed_; }

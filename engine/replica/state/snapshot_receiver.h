@@ -33,8 +33,8 @@ class SnapshotReceiver {
   void Start();
   // Does not yield. A part at offset 0 begins a new snapshot. The answer is
   // Step(SnapshotStored), or after the last part Host::OnSnapshotInstalled. A
-  // part that is damaged, or does not follow the one before it, is refused:
-  // Step(SnapshotInstalled) with ok = false.
+  // part is refused if it is damaged, does not follow the part before it, or
+  // does not fit on the disk: Step(SnapshotInstalled) with ok = false.
   void Submit(replication::SnapshotWrite part);
   void Stop() { stopped_ = true; }
 

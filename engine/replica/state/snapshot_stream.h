@@ -29,12 +29,13 @@ namespace wringer::replica {
 // Produces the stream from an iterator over a read view.
 class SnapshotWriter {
  public:
-  // `without_data`: leaves out sessions and user data, for a witness.
+  // `without_data`: leaves out all keys after kConfigKey (keyspace.h), such as
+  // sessions and user data. This is for a witness.
   explicit SnapshotWriter(bool without_data = false)
       : without_data_(without_data) {}
 
-  // Appends records to `*out` until it has `wanted` bytes, or the end of the
-  // stream. May yield.
+  // Appends records to `*out` until `*out` has at least `wanted` bytes or the
+  // stream has ended. May yield.
   absl::Status Append(storage::Iterator* records, std::size_t wanted,
                       std::string* out);
   bool ended() const { return ended_; }

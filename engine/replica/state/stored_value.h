@@ -3,12 +3,13 @@
 // Log models: flags u8 · tag varint · term varint · index varint · value (all
 // remaining bytes). A deletion stores a tombstone with its tag, so that a read
 // that finds nothing can still name the operation that removed the value.
-// Tombstones of log models are never removed: each costs its key and about ten
-// bytes.
+// Tombstones of log models stay as long as the group owns the key: each costs
+// its key and about ten bytes.
 //
 // Leaderless models: flags u8 · time varint · node varint · op varint · dots
-// bytes (flag 2) · expiry time varint (flag 8) · value. The model decides when
-// their tombstones are collected.
+// bytes (engine/replication/dotted.h) · expiry time varint · value. Their flags
+// are bits: 1 tombstone, 2 the dots are present, 8 the expiry time is present.
+// The model decides when tombstones are removed.
 //
 // Flags of log models are bits: 1 tombstone, 2 an expiry time follows the index
 // (varint, ms since 1970), 4 the value is a record of fields

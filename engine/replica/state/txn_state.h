@@ -1,5 +1,6 @@
 // A replica's state for transactions over several groups. engine/txn defines
-// what a step means; this class reads and writes their values and records.
+// what a step means; this class reads and writes the user data, and one record
+// for each transaction.
 //
 // The records are stored with the data (keyspace.h), so they and their locks
 // survive a crash and are part of a replica snapshot.
@@ -34,9 +35,10 @@ class TxnState {
   // Executes a transaction step from the log: adds the effects to `*effects`
   // and the change of the digest to `*delta`, unless that is null.
   // `result->value` becomes the encoded txn::StepResult. Every replica refuses
-  // a step that is not valid in `format` with kUnsupported, and a part with a
-  // key that the group does not own with kWrongShard. REQUIRES:
-  // result->position is the entry's position. May yield.
+  // a step with kUnsupported if it is not valid in `format` or is too large
+  // (BatchResult::too_large), and with kWrongShard if it prepares a key that
+  // the group does not own. REQUIRES: result->position is the entry's position.
+  // May yield.
   absl::Status Execute(const wire::CommandView& command, Format format,
                        const shard::Ownership& owned,
                        storage::StorageEngine* engine, session::Result* result,

@@ -33,21 +33,23 @@ struct Ack {
   std::uint64_t round = 0;  // copied from the Append
 };
 
-// Backup to primary: `Append.prev` does not match.
+// Backup to primary: the backup's log lacks `Append.prev`, or the backup needs
+// a snapshot.
 struct Reject {
   LogIndex rejected;  // Append.prev.index
   LogPosition hint;   // the logs may agree up to here
-  // The hint is the base of the backup's log. If the logs do not agree there,
-  // the backup needs a snapshot.
+  // The hint is the base of the backup's log (the position before its first
+  // entry). If the logs do not agree there, the backup needs a snapshot.
   bool at_base = false;
-  // The backup has executed entries that the primary's log does not contain,
-  // so it needs a snapshot.
+  // The backup has executed entries that the primary's log does not contain, or
+  // it has refused the last snapshot.
   bool needs_snapshot = false;
-  // The sender has lost its disk, so its earlier acknowledgements are void.
+  // The sender has lost all or some of its data, so its earlier
+  // acknowledgements are void.
   bool forgot = false;
 };
 
-// The answer to a message from an older epoch.
+// The answer to an Append or SnapshotChunk from an older epoch.
 struct Stale {};
 
 struct SnapshotChunk {
@@ -65,8 +67,9 @@ struct SnapshotAck {
   bool installed = false;
 };
 
-// Backup to primary, for bounded reads: asks up to which index the backup must
-// have executed to be as fresh as the primary is now.
+// A backup asks up to which index it must execute to be as fresh as the
+// receiver is now. It asks the primary for reads with a maximum age
+// (bounded.cc), or the last backup of a chain (chain.cc).
 struct FreshAsk {
   std::uint64_t id = 0;  // unique across restarts: see FirstId
 };
@@ -84,8 +87,9 @@ struct Relay {
   // Chain replication: the backups before the receiver, which hold the entries
   // durably.
   std::vector<NodeId> holders{};
-  // The entries are committed when this many backups hold them. 0: some backup
-  // in sync is not in this chain.
+  // The entries are committed when this many backups hold them. 0: only the
+  // primary may commit them, for example because some backup in sync is not in
+  // this chain.
   std::uint64_t needed = 0;
 };
 

@@ -23,6 +23,7 @@
 //     has brought it up to date.
 //  7. A primary whose disk hangs steps down, because its heartbeats would
 //     prevent a failover forever. It may not lead again until the disk works.
+//     This rule applies only with kFenced and kUnfenced.
 //  8. A lease read relies on the config service, which appoints no other
 //     primary before the lease has expired. The lease is checked again after
 //     reading.
@@ -33,9 +34,10 @@
 //
 // Failover: kNone (only by an operator), kUnfenced (a backup that gets no
 // messages promotes itself; this can cause two primaries at once), kFenced (the
-// config service grants epochs; see engine/config_service/config_service.h). In
-// all modes an operator may promote a replica by hand, which does not stop the
-// old primary.
+// config service grants epochs; see engine/config_service/config_service.h),
+// kScripted (like kFenced, but only when the scenario says so). In all modes an
+// operator may promote a replica by hand; the old primary then goes on until it
+// learns of the new epoch.
 #ifndef WR_ENGINE_REPLICATION_PRIMARY_BACKUP_PRIMARY_BACKUP_H_
 #define WR_ENGINE_REPLICATION_PRIMARY_BACKUP_PRIMARY_BACKUP_H_
 
@@ -120,7 +122,8 @@ class PrimaryBackup : public Replicator {
   void OnMessage(NodeId from, const Message& message, Ready& ready);
   void OnTimer(const Timer& timer, Ready& ready);
   void OnConfig(const ConfigChanged& change, Ready& ready);
-  // An operator makes this replica the primary. Other replicas are not told.
+  // An operator makes this replica the primary. The config service is not
+  // asked.
   void OnPromotion(Ready& ready);
   void OnView(const ClusterView& view, Ready& ready);
   void OnPeerChanged(const PeerChanged& change, Ready& ready);
@@ -225,7 +228,7 @@ class PrimaryBackup : public Replicator {
   // The newest entry that may be committed. If `command` is given, only entries
   // that change the data it reads count. REQUIRES: leads().
   LogIndex CommittedMost(const wire::Command* command) const;
-  // While this is true, no other primary can have been appointed.
+  // While this is true, the config service has appointed no other primary.
   bool LeaseHolds() const;
   void OnReadDone(const ReadDone& done, Ready& ready);
 
@@ -309,12 +312,12 @@ class PrimaryBackup : public Replicator {
   std::deque<PendingWrite> writes_;  // by index
   std::deque<PendingRead> reads_;
   Term primary_since_;     // the epoch in which this node became primary
-  LogIndex epoch_start_;   // the no-op that opened this epoch
+  LogIndex epoch_start_;   // the first entry of this epoch, which is empty
   Nanos epoch_began_ = 0;  // monotonic time when this epoch began
   std::uint64_t round_ = 0;
 
-  // The primary answers without waiting for backups; every reply shows the
-  // lower level.
+  // The primary answers without waiting for backups; each reply names the write
+  // level that was really reached.
   bool degraded_ = false;
   wire::WriteLevel missed_;  // the level of the write that timed out
   Now now_;                  // time of the current input

@@ -1,6 +1,7 @@
-// A flat Merkle tree: one digest for each of a fixed number of ranges of key
-// hashes. A digest depends on every key, version and tombstone mark in its
-// range, but not on the order in which they are added.
+// A Merkle tree with only one level, with which two nodes find out where their
+// data differ. Keys are divided into 256 sets by their hash, and the tree has
+// one checksum (a "leaf") for each set. A leaf depends on every key, version
+// and tombstone mark in its set, but not on the order in which they are added.
 #ifndef WR_ENGINE_REPLICATION_QUORUM_MERKLE_H_
 #define WR_ENGINE_REPLICATION_QUORUM_MERKLE_H_
 
@@ -30,7 +31,7 @@ class MerkleTree {
     h = Mix64(h ^ value.version.node.value());
     h = Mix64(h ^ value.version.op.value());
     h = Mix64(h ^ (value.tombstone ? 1u : 0u));
-    // Copies with the same newest version may have different other values.
+    // Copies with equal versions may differ in their concurrent values.
     if (!value.dots.empty()) h = Mix64(h ^ Hash64(value.dots));
     leaves_[MerkleLeaf(key)] += h;  // the sum does not depend on the order
   }

@@ -18,9 +18,9 @@ namespace wringer::replication::quorum {
 
 using Item = std::pair<std::string, Versioned>;
 
-// Coordinator to owner: stores this version, unless the owner holds a greater
-// one. The owner answers with a WriteAck once it is durable. `id` 0: no answer
-// is needed.
+// Asks an owner to store this version, unless it holds a greater one. Also used
+// for hints and anti-entropy. The owner answers with a WriteAck once the
+// version is durable. `id` 0: no answer is needed.
 struct WriteRequest {
   std::uint64_t id = 0;
   std::string key;
@@ -39,8 +39,8 @@ struct ReadReply {
   std::optional<Versioned> held;
 };
 
-// Anti-entropy: the Merkle leaves of the sender, over the keys that both nodes
-// own.
+// Anti-entropy: the sender's checksums (merkle.h), over the keys that both
+// nodes own.
 struct TreeOffer {
   std::uint64_t id = 0;
   std::vector<std::uint64_t> leaves;

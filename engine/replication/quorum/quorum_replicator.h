@@ -9,24 +9,24 @@
 //  3. Last-writer-wins versions come from a hybrid logical clock (Kulkarni et
 //     al. 2014). An upper bound of the clock is durable before a version below
 //     it is issued, so the clock does not go back after a restart.
-//  4. ABD: a write first reads the greatest time from R owners; a read first
-//     writes the value that it will return to W owners. With R + W > N each key
-//     is linearizable, even with wrong clocks. Compare-and-set is not possible,
-//     because it needs consensus per key.
+//  4. With versions = abd, a write first reads the greatest time from R owners;
+//     a read at level `strong` first writes the value that it will return to W
+//     owners. With R + W > N each key is linearizable, even with wrong clocks.
+//     Compare-and-set is not possible, because it needs consensus per key.
 //  5. With repair = blocking a read answers only after its value is on W
 //     owners, so later quorum reads never return an older value.
 //  6. A hint keeps a version for an owner that did not answer. It counts toward
 //     W only with the option `sloppy`, or if the write level is `any`.
-//  7. A node that has lost its disk, or runs on an old copy of its disk,
-//     answers no reads until it has read everything back from enough other
-//     nodes (a rebuild). If one of those nodes also has an old copy, the data
-//     of all other nodes is needed.
+//  7. A node that has lost its disk, or runs on an old copy of its disk (such
+//     as a backup), answers no reads as an owner until it has read everything
+//     back from enough other nodes (a rebuild). If one of those nodes also has
+//     an old copy, the data of all other nodes is needed.
 //  8. With scope = region, W and R count only owners in the coordinator's
-//     region, and the other regions get a write afterwards. Regions may write a
-//     key at the same time. With versions = keep or merge, a write replaces
-//     only the values that its region had seen (dotted.h). So a coordinator
-//     that owns the key reads its own store before it writes, and acknowledges
-//     only after its own store has the write.
+//     region (except at write level `all`), and the other regions get a write
+//     afterwards. Regions may write a key at the same time. With versions =
+//     keep or merge, a write replaces only the values that its region had seen
+//     (dotted.h). So a coordinator that owns the key reads its own store before
+//     it writes, and acknowledges only after its own store has the write.
 //  9. A write without enough answers may still take effect later, so the
 //     coordinator reports kUnknown, never a failure.
 #ifndef WR_ENGINE_REPLICATION_QUORUM_QUORUM_REPLICATOR_H_
@@ -95,7 +95,7 @@ class QuorumReplicator : public Replicator {
     wire::Command command;
     std::vector<NodeId> owners;
     std::map<NodeId, std::optional<Versioned>> replies;  // answers in kCollect
-    std::optional<Versioned> held;  // with dots: the value before a write
+    std::optional<Versioned> held;  // dotted.h: the value before a write
     bool reads_own = false;         // this node reads its own store too
     std::optional<txn::Op> change;  // change to a counter or a set
     txn::OpResult result;           // result of `change`
@@ -103,7 +103,7 @@ class QuorumReplicator : public Replicator {
     bool found = false;
     std::set<NodeId> stored;   // owners that hold `value` durably
     std::set<NodeId> hinted;   // owners for whom a durable hint is kept
-    std::set<NodeId> hinting;  // hints that are being written
+    std::set<NodeId> hinting;  // owners whose hint is being written
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
   };
@@ -237,11 +237,12 @@ class QuorumReplicator : public Replicator {
   void TreeDone(Exchange& exchange, Ready& ready);
   Exchange* FindExchange(NodeId peer, std::uint64_t id);
   void EndExchange(NodeId peer, std::uint64_t id);
-  // True for a tombstone that is older than the grace period.
+  // True for a tombstone that is older than `gc_grace` and has no concurrent
+  // values. Always false with ABD, or if `gc_grace` is 0.
   bool MayCollect(const Item& item) const;
   // Removes the item if it may be collected; true if it was removed.
   bool CollectTombstone(const Item& item, Ready& ready);
-  // Deletes the value if its time to live has passed; true if it has.
+  // Replaces an expired value by a tombstone. False if it has not expired.
   bool EndValue(const Item& item, Ready& ready);
   bool HasEnded(const Versioned& value) const {
     return value.expires != 0 && value.expires <= now_.wall / kMillisecond;

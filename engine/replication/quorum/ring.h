@@ -17,7 +17,7 @@ class Ring {
   // REQUIRES: 0 < owners <= members.size().
   Ring(const std::vector<NodeId>& members, std::size_t owners);
 
-  // The owners of `key`, in ring order.
+  // The owners of `key`, in ring order; or `members` if all own every key.
   const std::vector<NodeId>& Owners(Slice key) const;
   bool Owns(NodeId node, Slice key) const;
 

@@ -17,8 +17,9 @@ namespace wringer::replication::raft {
 struct Membership {
   VoterSets voters;
   std::vector<NodeId> learners;  // ascending; they store data, but do not vote
-  // Learners that were demoted because they had lost their disk, with the
-  // number that identifies this loss (rule 7 in raft.h).
+  // Learners that become voters once they have caught up: voters that lost
+  // their disk, and new members (rules 7 and 8 in raft.h). The number
+  // identifies the loss of the disk; 0: nothing was lost.
   std::map<NodeId, std::uint64_t> demoted;
   // Voters that leave the group once demoted members have replaced them (rule 8
   // in raft.h).
@@ -30,13 +31,13 @@ struct Membership {
 };
 
 void EncodeMembership(const Membership& membership, std::string* out);
-// kInvalidArgument unless the sets are ascending and there is at least one
-// voter.
+// kInvalidArgument if the bytes are malformed, a set is not ascending, there is
+// no voter, or a node in `leaving` is not a voter.
 absl::Status DecodeMembership(Slice bytes, Membership* membership);
 
 // The memberships in a log: one for each entry that changes it. A change is in
-// force as soon as it is appended (dissertation, section 4.1). If its entry is
-// truncated, the previous membership is in force again.
+// force as soon as it is appended (Ongaro's dissertation, section 4.1). If its
+// entry is truncated, the previous membership is in force again.
 class MembershipLog {
  public:
   MembershipLog() = default;

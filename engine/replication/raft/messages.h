@@ -30,8 +30,9 @@ struct VoteReply {
   std::uint64_t forgot = 0;
 };
 
-// Ships log entries. Also serves as a heartbeat and as the request of a read
-// round.
+// Carries log entries; `prev` is the entry before them. Also serves as a
+// heartbeat, with which the leader checks that it still leads (a "round": rule
+// 3 in raft.h).
 struct Append {
   LogPosition prev;
   LogIndex commit;
@@ -45,8 +46,8 @@ struct AppendReply {
   LogIndex rejected;  // if not ok: `Append.prev.index`
   LogPosition hint;   // if not ok: the logs may agree up to here
   std::uint64_t round = 0;
-  // Not 0: the sender has lost its disk, including acknowledged data, and asks
-  // to be demoted. The number identifies this loss.
+  // Not 0: the sender may have lost acknowledged data, and asks to be demoted.
+  // The number identifies this loss (rules 7 and 9 in raft.h).
   std::uint64_t forgot = 0;
 };
 
@@ -83,7 +84,9 @@ struct ReadIndexReply {
 };
 
 struct Message {
-  Term term;  // the sender's; in a pre-vote, the term of the planned election
+  // The sender's term. A message that asks for or grants a pre-vote has the
+  // term of the planned election instead.
+  Term term;
   std::variant<VoteRequest, VoteReply, Append, AppendReply, SnapshotChunk,
                SnapshotReply, TimeoutNow, ReadIndexRequest, ReadIndexReply,
                Pardon>

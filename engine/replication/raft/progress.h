@@ -9,7 +9,7 @@
 namespace wringer::replication::raft {
 
 struct Progress : Shipping {
-  std::uint64_t round = 0;  // newest round answered
+  std::uint64_t round = 0;  // newest round answered (raft.h, rule 3)
   bool heard = false;       // answered since the last quorum check
   bool answered = false;    // has answered at least once
   bool forgot = false;      // lost its disk; its answers do not count

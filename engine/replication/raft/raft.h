@@ -3,21 +3,23 @@
 //
 // Rules that go beyond Figure 2 of the paper, or make it more precise:
 //  1. Votes, terms and acknowledgements of entries are promises: they are sent
-//     only after they are durable. This includes the candidate's vote for
-//     itself and the leader's own entries.
+//     only after they are durable. Only a vote request does not wait. The
+//     candidate's vote for itself and the leader's own entries count only when
+//     they are durable.
 //  2. Only entries of the current term commit by counting copies (section
 //     5.4.2).
-//  3. A read is answered only after an entry of the current term has committed.
-//     It also needs a "round": heartbeats that were sent after the read arrived
-//     and that a quorum has answered (section 8). Or it needs a lease, which
-//     counts from the start of an answered round.
+//  3. A linearizable read is answered only after an entry of the current term
+//     has committed. It also needs a "round": heartbeats that were sent after
+//     the read arrived and that a quorum has answered (section 8). Or it needs
+//     a lease, which counts from the start of an answered round.
 //  4. PreVote and CheckQuorum (dissertation, 9.6 and 6.2): a node that was cut
 //     off does not disturb the group when it returns, and a leader that is cut
 //     off stops leading.
 //     A leader also steps down if its disk hangs: it cannot execute entries.
 //  5. A membership change is in force when appended. No change begins before
-//     an entry of the leader's own term has committed. Joint consensus is used
-//     when more than one voter changes (dissertation, 4.1 to 4.3).
+//     an entry of the leader's own term has committed. A change of more than
+//     one voter uses a joint configuration, or is refused without the option
+//     `joint_membership` (dissertation, 4.1 to 4.3).
 //  6. A damaged entry may have been acknowledged. The node stores how far it
 //     had acknowledged (`promised_`), and votes only for logs that reach at
 //     least as far (FAST'18 protocol-aware recovery). Until its log is
@@ -28,9 +30,10 @@
 //     is committed, it follows the log like any learner, and becomes a voter
 //     again when it has caught up.
 //  8. A change that replaces voters never reduces fault tolerance. Old voters
-//     leave one by one. Each leaves in the same change that gives a vote to a
-//     new member that has caught up. Until then even an unreachable voter
-//     stays: it may return with data that another voter has lost meanwhile.
+//     leave one by one. Each leaves when a new member has caught up and gets a
+//     vote: in the same change with `joint_membership`, else in the next. Until
+//     then even an unreachable voter stays: it may return with data that
+//     another voter has lost meanwhile.
 //  9. Rule 7 also holds for a node whose disk is an old copy. But if most of
 //     the voters have old copies, no majority can demote them. So such a voter
 //     still votes, but marks its vote. Marked votes count only if all voters
@@ -126,8 +129,8 @@ class Raft : public Replicator {
   void OnTimer(const Timer& timer, Ready& ready);
   void OnDurable(const Durable& durable, Ready& ready);
   void OnCheckpointed(const Checkpointed& checkpointed, Ready& ready);
-  // Compares the message's term with ours and adopts a newer one. False if the
-  // message must be ignored.
+  // Compares the message's term with ours and adopts a newer one, unless that
+  // term is only planned (pre-vote). False if the message must be ignored.
   bool SettleTerm(NodeId from, const Message& message, Ready& ready);
   void AnswerStale(NodeId from, const Message& message, Ready& ready);
   void BecomeFollower(Term term, NodeId leader, Ready& ready);
@@ -193,7 +196,8 @@ class Raft : public Replicator {
   // witness.cc: rule 10.
   // Entries up to here may go to the witness.
   LogIndex WitnessEnd() const;
-  // True if the voters that are in step form no quorum without the witness.
+  // True if the voters that are in step form no quorum without the witness, or
+  // if the witness is not a voter and must catch up.
   bool NeedsWitness() const;
   void TellWitness(Ready& ready);
   void StartBeats();
@@ -298,7 +302,7 @@ class Raft : public Replicator {
   // restart they see all entries that the node knows to be committed.
   LogIndex committed_at_start_;
   bool latched_ = false;  // the log store failed
-  bool halted_ = false;   // damage was found, and the options say to halt
+  bool halted_ = false;   // the log is damaged, or contradicts the leader's
   // Index after which the damaged log is truncated once `promised_` is durable.
   std::optional<LogIndex> cut_after_;
   MetaVersion cut_version_;
@@ -350,8 +354,8 @@ class Raft : public Replicator {
   std::uint64_t round_seen_ = 0;
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;
-  // The state up to `fresh_index_` was the leader's at time `fresh_at_` or
-  // later.
+  // For reads at level `bounded`: the log up to `fresh_index_` has all entries
+  // that were committed before the time `fresh_at_` (-1: unknown).
   Nanos fresh_at_ = -1;
   LogIndex fresh_index_;
   SnapshotIntake intake_;

@@ -1,12 +1,14 @@
 // The B-tree engine: recent writes in memory, everything else in a tree of
-// pages that are never overwritten. README.md follows a key through the engine.
+// pages that never change while they are in use. README.md follows a key
+// through the engine.
 //
 // A batch goes to the journal and then into a list in memory. When the list is
 // full, a new list begins, and the old one is merged into the tree in steps:
 // each step writes new pages and makes a new version of the tree in memory. So
 // memory is freed without a checkpoint. A checkpoint merges everything, syncs,
 // and records the newest version in the header of the file (Head), where a boot
-// finds it.
+// finds it. A "vacuum" moves pages to the front of the file, so that the file
+// can shrink.
 //
 // Invariants:
 //   1. A page that a boot or a read view may need is not written again.

@@ -145,7 +145,8 @@ class Changes {
   std::size_t free_bytes_ = 0;
 };
 
-// Visits the keys that changed up to a stamp, with the newest change of each.
+// Visits the keys that were put or deleted one by one (not only by a range
+// delete) up to a stamp, with the newest change of each.
 class Changes::Cursor {
  public:
   Cursor(const Changes* changes, Stamp at) : changes_(changes), at_(at) {}

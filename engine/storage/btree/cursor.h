@@ -14,7 +14,7 @@
 
 namespace wringer::storage::btree {
 
-// The version must be pinned as long as the cursor lives.
+// The tree's version must be pinned (PageStore::Pin) while the cursor lives.
 class TreeCursor {
  public:
   TreeCursor(PageStore* store, const Pointer& root)

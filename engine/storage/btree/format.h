@@ -10,11 +10,11 @@
 //     u32 crc      CRC-32C of all its bytes, padding included
 //     u64          keys in subtree << 24 | level << 19 | pages << 1 | values
 //
-//   head: two slots, at 0 and 4096, each one record
+//   head: stored twice, in "slots" at the offsets 0 and 4096
 //     u64 magic   u32 version   u32 page bytes
 //     u64 transaction   u64 generation   u64 sequence   u64 id of the journal
 //     pointer to the root (zeros: no keys)   u64 live bytes
-//     u32 chunks of the page map   u32 page and u32 CRC of the map's directory
+//     u32 chunks of the page map   u32 page and u32 CRC of the list of chunks
 //     u32 CRC-32C of all before
 #ifndef WR_ENGINE_STORAGE_BTREE_FORMAT_H_
 #define WR_ENGINE_STORAGE_BTREE_FORMAT_H_
@@ -70,8 +70,8 @@ struct Head {
   std::uint64_t journal = 0;      // id of the journal; 0: none
   Pointer root{};
   std::uint64_t live_bytes = 0;
-  std::uint32_t chunks = 0;  // chunks of the page map
-  std::uint32_t directory = 0;
+  std::uint32_t chunks = 0;     // chunks of the page map (page_map.h)
+  std::uint32_t directory = 0;  // first page of the list of these chunks
   std::uint32_t directory_crc = 0;
   friend bool operator==(const Head&, const Head&) = default;
 };

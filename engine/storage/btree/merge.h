@@ -1,9 +1,10 @@
 // Merges changes into a version of the tree, which makes the next version.
 //
 // The tree is walked in key order. A subtree without changes becomes part of
-// the new tree as it is. A subtree that lies in a deleted range is dropped
-// without being read. All other nodes are read, and their entries are written
-// to new nodes together with the changes.
+// the new tree as it is, unless it must fill up a nearly empty node before it.
+// A subtree that lies in a deleted range is dropped without being read. All
+// other nodes are read, and their entries are written to new nodes together
+// with the changes.
 #ifndef WR_ENGINE_STORAGE_BTREE_MERGE_H_
 #define WR_ENGINE_STORAGE_BTREE_MERGE_H_
 

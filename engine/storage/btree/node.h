@@ -18,10 +18,10 @@
 //
 // `apart` is 1 if the value is large and is stored in separate pages.
 //
-// A child holds the keys from the key of its entry up to the key of the next
-// entry, excluded. The first entry has an empty key, so the first child holds
-// every key below the second entry's. Most nodes fill at most one page; a node
-// with a huge key takes several.
+// In an inner node, a child holds the keys from the key of its entry up to the
+// key of the next entry, excluded. The first entry has an empty key, so the
+// first child holds every key below the second entry's. Most nodes fill at most
+// one page; a node with a huge key takes several.
 #ifndef WR_ENGINE_STORAGE_BTREE_NODE_H_
 #define WR_ENGINE_STORAGE_BTREE_NODE_H_
 

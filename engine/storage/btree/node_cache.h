@@ -2,9 +2,11 @@
 //
 // Nodes never change, so the cache never writes them back. It first evicts
 // nodes that were not used recently (the CLOCK algorithm). A full cache keeps a
-// leaf only when it is read from disk a second time, so that one long scan does
-// not evict the other nodes. A NodeRef pins its node; without one, a node is
-// valid until the next call that may yield.
+// leaf that was read on demand only at its second read from disk, so that
+// leaves that are needed once do not evict other nodes. Leaves that were
+// written or read ahead are always inserted. A NodeRef keeps its node in memory
+// ("pins" it); without a NodeRef, a node is valid until the next call that may
+// yield.
 #ifndef WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 #define WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 
@@ -23,7 +25,7 @@ namespace wringer::storage::btree {
 
 class NodeCache;
 
-// All fields that a lookup reads are in one cache line.
+// A node in memory. All fields that a lookup reads are in one cache line.
 struct alignas(64) Frame {
   Node node;  // a view of `image`
   std::uint32_t page = 0;

@@ -37,8 +37,8 @@ class PageMap {
   // The pages before `first` belong to the file's head.
   PageMap(std::uint32_t first, std::size_t chunk_bytes);
 
-  // Takes the lowest consecutive free pages below page `limit`. Returns an
-  // extent without pages if there are none.
+  // Takes the lowest consecutive free pages below page `limit`. Pages after
+  // end() count as free. Returns an extent without pages if there are none.
   Extent Take(std::uint32_t pages, std::uint32_t limit = kNoLimit);
   // Takes these pages. False if they are not all free.
   bool TakeThese(const Extent& extent);
@@ -101,7 +101,8 @@ class PageMap {
   };
   struct Pinned {
     std::uint32_t pins = 0;
-    std::vector<Left> left;  // no older pinned version has these pages
+    // Pages for which this is the oldest pinned version that has them.
+    std::vector<Left> left;
   };
   void FreeUnlessPinned(const Left& left);
 

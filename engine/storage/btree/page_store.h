@@ -160,9 +160,9 @@ class Edit {
 
   // May yield.
   absl::StatusOr<Pointer> WriteNode(int level, absl::Span<const Entry> entries);
-  // Writes the image of a node below page `limit`. `like` supplies the fields
-  // of the new pointer that do not depend on the location. Returns a none()
-  // pointer if no pages are free below `limit`.
+  // Writes the bytes of a node to pages with numbers below `limit`. `like`
+  // supplies the fields of the new pointer that do not depend on the location.
+  // Returns a none() pointer if no pages are free below `limit`.
   absl::StatusOr<Pointer> WriteImage(Pointer like, std::string image,
                                      std::uint32_t limit = PageMap::kNoLimit);
   // Writes a value to its own pages and describes it in `*value`. False if too
@@ -173,7 +173,7 @@ class Edit {
   absl::Status Flush();
 
   void Remove(const Extent& extent) { removed_.push_back(extent); }
-  // Removes all nodes and values below `pointer`, later and in steps.
+  // Removes a whole subtree. The engine frees its pages later, in steps.
   void RemoveSubtree(const Pointer& pointer) {
     removed_subtrees_.push_back(pointer);
   }

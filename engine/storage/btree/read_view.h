@@ -65,7 +65,7 @@ class BtreeIterator : public Iterator {
   absl::Status status() const override { return status_; }
 
  private:
-  // Which of the three sources have the current key.
+  // Which of the three sources (see Contents) have the current key.
   struct Places {
     bool recent = false;
     bool merging = false;
@@ -84,7 +84,8 @@ class BtreeIterator : public Iterator {
   bool Take(const Places& places);
   void TakeFromTree();
   // How many keys follow in this leaf before the next key of `recent_` or
-  // `merging_`.
+  // `merging_`. Next() takes these from the tree alone. 0 if that is not safe,
+  // for example with range deletes.
   std::size_t KeysUndisturbed() const;
 
   PageStore* const store_;

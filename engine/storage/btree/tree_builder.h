@@ -7,10 +7,10 @@
 // the buffered entries are written first. If they exceed one page, they are
 // split evenly.
 //
-// Invariant: a node is at least a quarter full, unless it is the last of its
-// level. If too few entries are buffered for that, CanAdd() is false: the
-// caller must add the subtree's entries one by one, so that they share a node
-// with the buffered ones.
+// The builder tries to fill each node to at least a quarter. If the buffered
+// entries of a level fill less, CanAdd() is false: the caller must add the
+// subtree's entries one by one, so that they share a node with the buffered
+// ones.
 #ifndef WR_ENGINE_STORAGE_BTREE_TREE_BUILDER_H_
 #define WR_ENGINE_STORAGE_BTREE_TREE_BUILDER_H_
 

@@ -1,4 +1,5 @@
-// One step of vacuum: moves pages from the end of the file to its front.
+// One step of vacuum: moves pages from the end of the file to free pages nearer
+// to its start, so that the file can shrink.
 //
 // A page does not record which node points to it, so the step walks the tree in
 // key order. Inner nodes hold the page numbers of their children, so a leaf is
@@ -20,7 +21,8 @@ namespace wringer::storage::btree {
 
 class VacuumStep {
  public:
-  // Moves about `pages` pages of nodes and values that end after page `limit`.
+  // Moves nodes and values that use a page number >= `limit`. The step ends
+  // after about `pages` moved pages, or after kNodesAStep inner nodes.
   VacuumStep(PageStore* store, Edit* edit, std::uint32_t limit,
              std::uint32_t pages)
       : store_(store), edit_(edit), limit_(limit), pages_(pages) {}

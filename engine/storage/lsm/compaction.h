@@ -1,8 +1,9 @@
 // Chooses the tables to merge next, and merges them in steps of limited size.
 //
+// There are two strategies (Options::compaction).
 // Leveled: if a level exceeds its size, one of its tables is merged into the
-// next level. The table that overlaps the fewest bytes there is chosen. All
-// sorted runs of level 0 are merged at once.
+// next level: the table that overlaps the fewest bytes there, relative to its
+// own size. All sorted runs of level 0 are merged at once.
 // Tiered: if a level has too many sorted runs, they are merged into one sorted
 // run of the next level.
 // If no level exceeds its size, tables with many tombstones are merged with the
@@ -52,17 +53,19 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);
 
 // Plans to rewrite table `number` without its overwritten entries. Returns
-// nullopt if the table is gone, or if no newer table overlaps it. Pure.
+// nullopt if the table is gone, or if no newer table overlaps it. Has no side
+// effects.
 std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
                                           std::uint64_t number);
 
 // Merges sources into tables. Used for flushes too, which merge one memtable.
 class MergeJob {
  public:
-  // `older` are the sorted runs that are older than all sources. A tombstone is
-  // kept only if these sorted runs may contain its key. Entries are left out if
-  // `newer` has their keys, or if they are in `hidden`. A job that `measures`
-  // writes nothing.
+  // `older` are the sorted runs that are older than all sources. A tombstone,
+  // or a range in `deleted` (the range deletions of the sources), is kept only
+  // if `older` may contain its keys. An entry is left out if its key is in
+  // `newer`, or in `hidden` (the range deletions of `newer`). A job that
+  // `measures` writes nothing.
   MergeJob(const std::shared_ptr<TableSpace>& space,
            std::vector<std::unique_ptr<Source>> sources,
            const KeyRanges& deleted, std::vector<RunRef> older,

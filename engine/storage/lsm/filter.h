@@ -1,4 +1,6 @@
-// Bloom filters in which a lookup reads only one cache line.
+// A Bloom filter is a small bit array that can tell that a key is not in a
+// table. Each key sets a few bits, its "probes". Here, all probes of a key lie
+// in one line of 64 bytes, so a lookup reads little memory.
 //
 //   u8 probes, then lines of 64 bytes
 // The high half of a key's hash chooses the line. Each probe multiplies the low
@@ -20,7 +22,7 @@ std::string BuildFilter(const std::vector<std::uint64_t>& hashes,
                         std::uint32_t bits_per_key);
 
 // Returns false only if the key was not added to the filter. Always returns
-// true for a malformed or empty filter.
+// true if `filter` is empty or too short to hold one line.
 bool MayContain(Slice filter, std::uint64_t hash);
 
 }  // namespace wringer::storage::lsm

@@ -1,5 +1,6 @@
-// The LSM engine. Writes are buffered in memory and flushed to sorted tables,
-// which are merged in the background. README.md describes the path of a key.
+// The LSM (log-structured merge tree) engine. Writes are buffered in memory and
+// flushed to sorted tables, which are merged in the background. README.md
+// describes the path of a key.
 //
 // Readers hold a State: the memtables and the tables of one moment. A flush or
 // compaction makes a new State, and readers keep the old one. So a merge can
@@ -140,18 +141,18 @@ class LsmEngine : public StorageEngine {
   std::unique_ptr<MergeJob> compaction_;
   CompactionPlan plan_;  // plan of the running compaction_
   bool compaction_due_ = false;
-  std::vector<std::uint64_t> to_reclaim_;  // numbers of tables
+  std::vector<std::uint64_t> to_reclaim_;  // table numbers for PlanReclaim
   bool reclaimed_last_ = false;  // the last plan came from `to_reclaim_`
-  // Set if the last regular compaction failed on a full disk. It is retried
-  // only when more than this many bytes are free. 0: the tables have changed
-  // since then, so it is retried at once.
+  // Set if the last plan from PickCompaction failed on a full disk. It is
+  // retried only when more than this many bytes are free. 0: the tables have
+  // changed since then, so it is retried at once.
   std::optional<std::uint64_t> needs_more_than_;
   // New tables of manifest edits that failed. Such an edit may still take
   // effect after a crash, so its tables stay until the manifest is rewritten.
   // If the manifest has a torn end, the tables that it does not list stay too.
   std::vector<std::uint64_t> doubtful_;
-  // Set when a flush fails on a full disk. A write retries the flush only when
-  // this many memtables are waiting.
+  // Set when a write does background work (MakeRoom) and finds the disk full.
+  // Writes try that work again only when this many memtables wait for a flush.
   std::size_t patience_ = 0;
   bool opened_ = false;
 

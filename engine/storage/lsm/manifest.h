@@ -16,7 +16,8 @@
 // record is a torn write only if no seal follows it; otherwise it is damage.
 // The file is replaced (write, sync, rename, sync of the directory) at the
 // first edit of a boot, when the log has grown long, and after an error.
-// Without DeviceInfo::power_safe_overwrite it is replaced at every edit and
+// If a torn write can damage neighbouring bytes (no
+// DeviceInfo::power_safe_overwrite), the file is replaced at every edit and
 // every boot, and there are no seals.
 #ifndef WR_ENGINE_STORAGE_LSM_MANIFEST_H_
 #define WR_ENGINE_STORAGE_LSM_MANIFEST_H_

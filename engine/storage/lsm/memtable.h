@@ -10,8 +10,9 @@
 // time.
 //
 // A write updates only the hash table, which serves reads of the newest value.
-// Nodes are added to the skip list in one batch when a reader needs key order,
-// because sorting them is much faster than one search per node.
+// Nodes are added to the skip list in one batch when a reader needs key order
+// or many nodes are waiting, because sorting them is much faster than one
+// search per node.
 #ifndef WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 #define WR_ENGINE_STORAGE_LSM_MEMTABLE_H_
 

@@ -23,8 +23,10 @@ struct Options {
   std::uint32_t bloom_bits = 10;  // Bloom filter bits per key; 0: no filter
   Compression compression = Compression::kNone;
   Compaction compaction = Compaction::kLeveled;
-  std::uint64_t level_bytes = 10 << 20;  // size limit of level 1
-  std::uint32_t level_ratio = 10;  // size of level n + 1 / size of level n
+  std::uint64_t level_bytes = 10 << 20;  // kLeveled: size limit of level 1
+  // kLeveled: each further level may be this many times larger. kTiered: a
+  // level other than 0 is merged when it has this many sorted runs.
+  std::uint32_t level_ratio = 10;
   // Numbers of sorted runs in level 0 at which a compaction starts, writes slow
   // down, and writes stop.
   std::uint32_t level0_compact = 4;

@@ -1,9 +1,10 @@
 // Table files: written once, then read a block at a time.
 //
-// A table takes no memory until it is read. Then its filter, deleted ranges and
-// index stay in memory (about 1 % of the file size). Data blocks go through the
-// block cache. A table is "retired" when the durable manifest no longer lists
-// it. LsmEngine::Work removes its file after the last reader has released it.
+// The first read opens a table: its filter, deleted ranges and index (about 1 %
+// of the file size) stay in memory until OpenTables closes it. Data blocks go
+// through the block cache. A table is "retired" when the durable manifest no
+// longer lists it. LsmEngine::Work removes its file after the last reader has
+// released it.
 #ifndef WR_ENGINE_STORAGE_LSM_TABLE_H_
 #define WR_ENGINE_STORAGE_LSM_TABLE_H_
 

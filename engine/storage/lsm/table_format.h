@@ -4,7 +4,8 @@
 //   section  every part of the file except the footer: contents, u8 compression
 //            (0: none, 1: zstd), u32 CRC-32C of (u64 table number, u64 file
 //            offset, contents, compression)
-//   filter   filter.h            ranges   KeyRanges::Encode
+//   filter   a Bloom filter of the keys (filter.h)
+//   ranges   the deleted key ranges (KeyRanges::Encode)
 //   index    varint count, then for each data block: bytes separator, varint
 //            section size. Sections follow each other from offset 0. A
 //            separator is > all keys of earlier blocks, and <= all keys of its

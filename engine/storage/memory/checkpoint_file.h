@@ -87,8 +87,9 @@ class CheckpointScrub {
   CheckpointScrub(std::unique_ptr<DeviceFile> file, std::uint64_t number)
       : file_(std::move(file)), number_(number) {}
   std::uint64_t number() const { return number_; }
-  // Reads about `budget` more bytes, and adds their number to `*read`. Returns
-  // true at the end of the file, and kDataLoss for damage. May yield.
+  // Checks further blocks until `*read`, to which it adds the bytes read,
+  // reaches `budget`. Returns true at the end of the file, and kDataLoss for
+  // damage. May yield.
   absl::StatusOr<bool> Step(std::uint64_t budget, std::uint64_t* read);
 
  private:

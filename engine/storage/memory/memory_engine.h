@@ -13,8 +13,8 @@
 //      that name is durable.
 //   2. If there is a journal, a batch is appended to it before it enters the
 //      map.
-//   3. Damage is never ignored: if a checkpoint or a journal record that had
-//      been durable cannot be read, Open fails with kDataLoss.
+//   3. Open fails with kDataLoss if it cannot read the newest checkpoint, or a
+//      later journal record that is known to have been synced (wal/recovery.h).
 #ifndef WR_ENGINE_STORAGE_MEMORY_MEMORY_ENGINE_H_
 #define WR_ENGINE_STORAGE_MEMORY_MEMORY_ENGINE_H_
 

@@ -3,8 +3,9 @@
 //
 // The newest value of a key is stored in its Node, so reading it takes one
 // lookup in a hash index. Only iterators use the ordered map. A reader "pins"
-// the sequence number at which it reads. Older versions are kept, newest first,
-// only while a pinned reader can see them. No function does I/O or yields.
+// the sequence number at which it reads. An overwritten version is kept if a
+// pinned reader can see it. Versions are freed when the oldest pin is removed.
+// No function does I/O or yields.
 #ifndef WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 #define WR_ENGINE_STORAGE_MEMORY_TABLE_H_
 
@@ -79,8 +80,8 @@ class Table {
   // The number of older versions that are kept for pinned readers; for tests.
   std::uint64_t old_versions() const { return old_versions_; }
 
-  // Visits the keys visible at one point in time, even if the table changes
-  // meanwhile. REQUIRES: `at` is pinned, or nothing newer has been applied.
+  // Visits the keys as they were at `at`. REQUIRES: `at` is pinned, or nothing
+  // newer is applied before or while the cursor is used.
   class Cursor {
    public:
     Cursor(const Table* table, SequenceNumber at) : table_(table), at_(at) {}
@@ -139,7 +140,7 @@ class Table {
   }
 
   Map map_;
-  absl::flat_hash_map<Slice, Node*> by_key_;  // look-up only
+  absl::flat_hash_map<Slice, Node*> by_key_;  // never iterated
   std::map<SequenceNumber, std::uint64_t> pins_;
   // Keys with older versions or tombstones, to be trimmed when pins are
   // removed.

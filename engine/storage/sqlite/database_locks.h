@@ -1,9 +1,10 @@
 // State that the connections of one process share for a database: its locks,
 // and the memory for the index of the write-ahead log.
 //
-// The rules are the same as in SQLite's VFS for Unix, within one process. A
-// file lock goes up through the levels shared, reserved, pending and exclusive.
-// The index has eight locks, each shared or exclusive. No call waits.
+// The rules are the same as in SQLite's own file layer for Unix, within one
+// process. A file lock goes up through the levels shared, reserved, pending and
+// exclusive. The index has eight locks, each shared or exclusive. No call
+// waits.
 #ifndef WR_ENGINE_STORAGE_SQLITE_DATABASE_LOCKS_H_
 #define WR_ENGINE_STORAGE_SQLITE_DATABASE_LOCKS_H_
 

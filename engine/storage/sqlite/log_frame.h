@@ -1,4 +1,6 @@
-// The format of SQLite's write-ahead log, and checked reads of its pages.
+// The format of SQLite's write-ahead log, and checked reads of its pages. The
+// log is a header followed by "frames". A frame holds one changed page. The
+// "salt" is a random value in the header, which every valid frame repeats.
 //
 //   header  32 bytes: magic, version, page size, ..., salt, checksum
 //   frame   24 bytes (page number, commit, salt, checksum), then one page
@@ -61,9 +63,8 @@ class LogChecksum {
 
 // True if a read of `n` bytes at `offset` is exactly the page of one frame.
 bool IsPageOfLog(std::uint64_t offset, std::size_t n);
-// Reads the page of a frame, and checks the frame. `salt` is the random value
-// in the log's header, which every valid frame repeats. May yield. Returns
-// kDataLoss if the frame is damaged.
+// Reads the page of a frame, and checks the frame. `salt` comes from the log's
+// header. May yield. Returns kDataLoss if the frame is damaged.
 absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
                            std::size_t n, std::string* out);
 

@@ -1,10 +1,10 @@
 // Records how much of SQLite's write-ahead log is known to be durable.
 //
-// SQLite ends its log at the first frame whose checksum is wrong. A power loss
-// can leave such a frame after the last sync, but damage can make one anywhere:
-// then synced commits would be missing without an error. So the Vfs writes a
-// seal after every sync of the log: "frames up to this length were durable". At
-// boot, a log that is damaged before that length is an error.
+// SQLite ends its log at the first frame (log_frame.h) with a wrong checksum. A
+// power loss can leave such a frame after the last sync, but damage can make
+// one anywhere: then synced commits would be missing without an error. So the
+// Vfs writes a seal after every sync of the log: "frames up to this length were
+// durable". At boot, a log that is damaged before that length is an error.
 //
 // The file `<log>-seal`:
 //   salt (8 bytes, as in the header of the log), length (u64), CRC-32C (u32)

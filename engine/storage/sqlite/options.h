@@ -7,6 +7,7 @@
 namespace wringer::storage::sqlite {
 
 enum class JournalMode : std::uint8_t { kWal, kDelete, kTruncate, kPersist };
+// The engine treats kFull as kExtra; connection.cc gives the reason.
 enum class Synchronous : std::uint8_t { kOff, kNormal, kFull, kExtra };
 
 struct Options {

@@ -5,8 +5,8 @@
 //   u32 page number, counted from 0
 // They are written with the page and checked whenever it is read. So a page
 // that the disk returns from the wrong location is detected as damage, even if
-// it is the same page of another replica on the node. Checksums of earlier
-// versions lack the path, and are still accepted.
+// it is the same page of another replica on the node. Checksums that earlier
+// versions of this program wrote lack the path, and are still accepted.
 #ifndef WR_ENGINE_STORAGE_SQLITE_PAGE_CHECKSUM_H_
 #define WR_ENGINE_STORAGE_SQLITE_PAGE_CHECKSUM_H_
 
@@ -38,11 +38,11 @@ void SealPage(FileSeed file, std::uint64_t offset, std::string* page);
 // kDataLoss if `bytes` are a page whose checksum or number is wrong.
 absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes);
 
-// A record in a rollback journal holds a page number (4 bytes), the page, and a
-// checksum of every 200th byte of the page (4 bytes). That checksum misses most
-// damage. SQLite would copy a damaged page into the database, where the page
-// would get a valid checksum. So pages in a journal end with their own
-// checksum:
+// A rollback journal saves the old pages, so that a transaction can be undone.
+// Each of its records holds a page number (4 bytes), the page, and a checksum
+// of every 200th byte of the page (4 bytes). That checksum misses most damage.
+// SQLite would copy a damaged page into the database, where the page would get
+// a valid checksum. So pages in a journal end with their own checksum:
 //   u32 CRC-32C of (the record's page number, the rest of the page)
 //   the four bytes "jrnl"
 // Damage to the header of a journal, or to SQLite's checksum in a record, is

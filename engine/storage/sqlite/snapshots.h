@@ -4,12 +4,14 @@
 // Making a snapshot touches no file: at first it is only a sequence number.
 // When the database has committed that number, the engine "pins" the snapshot.
 // In journal mode WAL, this begins a read transaction on a separate connection.
-// In other modes a reader would block commits, so it copies the database. A
-// snapshot may be destroyed where yielding is not allowed. So its destructor
-// only marks the connection as free, and the next Recycle ends the transaction.
+// In other modes a reader would block commits, so the engine copies the
+// database. A snapshot may be destroyed where yielding is not allowed. So its
+// destructor only marks the connection as free, and the next Recycle ends the
+// transaction.
 //
 // A file system may keep the space of a removed file until its directory is
-// synced. So Recycle syncs the directory after every kRemovalsPerSync copies.
+// synced. So Recycle syncs the directory after every kRemovalsPerSync removed
+// copies.
 #ifndef WR_ENGINE_STORAGE_SQLITE_SNAPSHOTS_H_
 #define WR_ENGINE_STORAGE_SQLITE_SNAPSHOTS_H_
 

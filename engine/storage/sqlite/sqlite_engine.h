@@ -2,8 +2,8 @@
 //
 // It is a baseline for comparison. It has one B-tree and one writer, and its
 // journal holds whole pages. SQLite's own commits make batches durable, so
-// there is no second journal. A transaction of SQLite can wait for the disk,
-// but Apply with kMemory must not. So a batch is kept in memory until its
+// there is no second journal. A transaction of SQLite may wait for the disk,
+// but Apply with kMemory should be fast. So a batch is kept in memory until its
 // transaction is committed:
 //
 //   Apply -> pending_ --(first read, or commit)--> open transaction
@@ -18,16 +18,16 @@
 // batch that the view must see. The next read or write that executes the
 // pending batches stops after that batch, commits, and begins the read
 // transaction. With a rollback journal a reader would block every commit, so in
-// those modes a view reads a copy of the database. The first write after the
-// view makes the copy. Until then the view reads through the writer's
-// connection.
+// those modes a view reads a copy of the database. The copy is made just before
+// the first later batch is executed. Until then the view reads through the
+// writer's connection.
 //
 // SQLite has no page checksums, and it treats a damaged write-ahead log as a
-// shorter one. The Vfs adds these checks (vfs.h), so damage gives kDataLoss.
-// There is one exception: if the disk loses the write of a page, the old page
-// is still there, with a correct checksum. SQLite does not notice this, and
-// serves the old data. The other engines store a page's checksum outside the
-// page.
+// shorter one. The Vfs adds these checks (vfs.h), so damage gives kDataLoss,
+// with the limits that log_seal.h and page_checksum.h describe. Also, if the
+// disk loses the write of a page, the old page is still there, with a correct
+// checksum. SQLite does not notice this, and serves the old data (see
+// NoticesLostWrites).
 //
 // Invariants:
 //   1. pending_[0, executed_) is in the writer's open transaction. The rest of

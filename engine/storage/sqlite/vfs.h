@@ -19,9 +19,10 @@
 // which are also checked when a page is read from the log (log_frame.h). A seal
 // distinguishes damage in the log from its torn end (log_seal.h).
 //
-// Random numbers: SQLite has one generator for the whole process. It is seeded
-// anew, from the node's entropy and a counter, whenever control returns to
-// SQLite. So the numbers that a node gets do not depend on other nodes.
+// Random numbers: SQLite has one generator for the whole process, which all
+// simulated nodes share. It is seeded anew, from the node's entropy and a
+// counter, whenever control returns to SQLite. So the numbers that a node gets
+// do not depend on other nodes.
 #ifndef WR_ENGINE_STORAGE_SQLITE_VFS_H_
 #define WR_ENGINE_STORAGE_SQLITE_VFS_H_
 
@@ -56,8 +57,8 @@ class Vfs {
   Vfs& operator=(const Vfs&) = delete;
 
   // Call this if SQLite appends every rollback journal to an empty file, which
-  // it does in all modes except PERSIST. On a file system with safe_append,
-  // this saves one sync per commit.
+  // it does in all modes except PERSIST. With DeviceInfo::safe_append, this
+  // saves one sync per commit.
   void set_appends_journals() { appends_journals_ = true; }
 
   // For sqlite3_open_v2.
