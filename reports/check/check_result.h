@@ -38,6 +38,9 @@ struct Finding {
   OpIndex witness_op = kNoOp;
   // The write that was lost or not seen; kNoOp if none.
   OpIndex victim_op = kNoOp;
+  // The op_ids of the scans or transactions that prove the violation. Sentence
+  // i of `explanation` describes `calls[i]`.
+  std::vector<Tag> calls{};
   // The faults that were active while the operations ran, as indexes into
   // History::faults.
   std::vector<std::uint32_t> faults{};

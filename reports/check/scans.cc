@@ -425,6 +425,7 @@ class ScanChecker {
     if (pair) AddOps(scan, pair->first->key, &finding);
     Complete(history_, &finding);
     finding.at_ns = scan.return_ns;
+    finding.calls = {scan.op_id};
     finding.Say(CallerOf(scan), " returned ", scan.rows.size(), " keys at ",
                 MomentText(scan.return_ns), "; ", history_.name(part.node),
                 " says that it read entry ", part.at, " of its log.");
@@ -454,6 +455,7 @@ class ScanChecker {
   // Adds a finding about the answer as a whole.
   void AddAbout(const Scan& scan, Finding finding, Slice what, Slice rule) {
     finding.at_ns = scan.return_ns;
+    finding.calls = {scan.op_id};
     finding.Say(CallerOf(scan), " ", what, ".");
     finding.Say(rule);
     result_.AddOfMany(std::move(finding));
@@ -468,7 +470,7 @@ class ScanChecker {
   }
 
   void AddPhantom(const Scan& scan, const ScanRow& row) {
-    Finding finding{.kind = "phantom", .key = row.key};
+    Finding finding{.kind = "phantom", .key = row.key, .calls = {scan.op_id}};
     Complete(history_, &finding);
     finding.at_ns = scan.return_ns;
     finding.explanation = {

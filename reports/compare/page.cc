@@ -13,10 +13,13 @@ namespace wringer::reports {
 namespace {
 
 std::string PageHeader(const Comparison& c) {
+  const std::size_t seeds = c.cells[0].runs.size();
   std::string out = absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", c.title), " ",
-      InTag("span", absl::StrCat(c.cells.size(), " designs \u00d7 ",
-                                 c.cells[0].runs.size(), " seeds")),
+      InTag("span",
+            absl::StrCat(c.cells.size(),
+                         c.cells.size() == 1 ? " design" : " designs",
+                         " \u00d7 ", seeds, seeds == 1 ? " seed" : " seeds")),
       " ", InTag("span", c.version), "</p>\n<div id=\"answer\">",
       InTag("h1", Headline(c)), "\n<ul>\n");
   for (const Answer& answer : AnswersOf(c)) {

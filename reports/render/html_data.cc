@@ -34,6 +34,7 @@ class Columns {
     Add((static_cast<std::uint64_t>(value) << 1) ^
         static_cast<std::uint64_t>(value >> 63));
   }
+  void AddText(Slice text) { absl::StrAppend(&bytes_, text); }
   void EndColumn() {
     lengths_.push_back(bytes_.size() - begin_);
     begin_ = bytes_.size();
@@ -113,7 +114,8 @@ void AddAll(const std::vector<Row>& rows, Get get, Columns* out) {
   out->EndColumn();
 }
 
-Columns OperationColumns(const std::vector<ReportOperation>& ops) {
+Columns OperationColumns(const RunReport& r) {
+  const std::vector<ReportOperation>& ops = r.operations;
   using O = const ReportOperation&;
   Columns out;
   AddTimes(ops, &ReportOperation::call_ns, &out);
@@ -122,10 +124,10 @@ Columns OperationColumns(const std::vector<ReportOperation>& ops) {
   AddAll(ops, [](O op) { return op.client; }, &out);
   const auto flags = [](O op) {
     return op.kind + 4u * op.outcome + (op.retried ? 16u : 0u) +
-           (op.refused ? 32u : 0u);
+           (op.refused ? 32u : 0u) + (op.many_keys ? 64u : 0u);
   };
   AddAll(ops, flags, &out);
-  AddAll(ops, [](O op) { return op.key; }, &out);
+  AddAll(ops, [](O op) { return op.many_keys ? 0 : op.key; }, &out);
   AddAll(ops, [](O op) { return op.node; }, &out);
   std::uint64_t id = 0;
   for (const ReportOperation& op : ops) {
@@ -134,6 +136,12 @@ Columns OperationColumns(const std::vector<ReportOperation>& ops) {
   }
   out.EndColumn();
   AddAll(ops, [](O op) { return op.seen; }, &out);
+  for (const ReportOperation& op : ops) {
+    if (!op.many_keys) continue;
+    const ReportCallText& text = r.call_texts[op.key];
+    out.AddText(absl::StrCat(text.label, "\t", text.detail, "\n"));
+  }
+  out.EndColumn();
   return out;
 }
 
@@ -366,8 +374,8 @@ std::string PageData(const RunReport& report) {
   WriteStories(report, &json);
   WriteTables(report, &json);
   WriteBuckets(report, &json);
-  WriteTable("ops", report.operations.size(),
-             OperationColumns(report.operations), &json, &tables);
+  WriteTable("ops", report.operations.size(), OperationColumns(report), &json,
+             &tables);
   const Scene& scene = report.scene;
   WriteTable("msgs", scene.messages.size(), MessageColumns(report), &json,
              &tables);

@@ -34,8 +34,10 @@
 // from the previous row.
 //
 //   ops   call time (delta) | duration | client
-//         | kind + 4 * outcome + 16 * retried + 32 * refused | key
-//         | node + 1, 0: none | id (zigzag delta) | version seen
+//         | kind + 4 * outcome + 16 * retried + 32 * refused + 64 * many_keys
+//         | key | node + 1, 0: none | id (zigzag delta) | version seen | texts
+//         `texts` is UTF-8: a line "label<tab>detail" for each scan or
+//         transaction (many_keys). Their `key` is 0.
 //   msgs  sent (delta) | latency + 1, 0: lost | from | to | kind
 //         | first (zigzag delta from the last row of the same kind) | count
 //         See SceneMessage. Here `from` and `to` are the index of a node + 1,

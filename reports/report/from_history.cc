@@ -9,15 +9,21 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
+#include "reports/history/utf8.h"
 #include "reports/stats/histogram.h"
 
 namespace wringer::reports {
 namespace {
 
 constexpr std::size_t kBuckets = 240;
+constexpr std::size_t kKeysInLabel = 2;
+constexpr std::size_t kKeysInDetail = 8;
 
 // Sorts "n2" before "n10", and replicas before the members of a config service.
 void FillNodes(const History& history, RunReport* report) {
@@ -66,24 +72,116 @@ std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
                                     : call.return_ns;
 }
 
-ReportOperation Converted(const Operation& op, std::int32_t node,
-                          std::int64_t end_ns) {
+// Fills the fields that operations, scans and transactions have in common.
+template <typename Call>
+ReportOperation RowOf(const Call& op, std::int32_t node, std::int64_t end_ns) {
   ReportOperation out;
   // The initial data is written (preloaded) before the report's time 0.
   out.call_ns = std::max<std::int64_t>(0, op.call_ns);
   out.end_ns = std::max<std::int64_t>(0, EndOf(op, end_ns));
   out.id = op.op_id;
-  if (op.Observes()) out.seen = op.found ? op.observed_tag : kInitialTag;
   out.client = op.client;
-  out.key = op.key;
   out.node = static_cast<std::int16_t>(node + 1);
-  out.kind = static_cast<ReportOperation::Kind>(op.kind);
   out.outcome = op.outcome == Outcome::kOk     ? ReportOperation::kOk
                 : op.outcome == Outcome::kFail ? ReportOperation::kFailed
                                                : ReportOperation::kUnknown;
+  return out;
+}
+
+ReportOperation Converted(const Operation& op, std::int32_t node,
+                          std::int64_t end_ns) {
+  ReportOperation out = RowOf(op, node, end_ns);
+  if (op.Observes()) out.seen = op.found ? op.observed_tag : kInitialTag;
+  out.key = op.key;
+  out.kind = static_cast<ReportOperation::Kind>(op.kind);
   out.retried = op.attempts > 1;
   out.refused = op.kind == OpKind::kCas && op.WasRefused();
   return out;
+}
+
+// Joins the first items: "k1, k2 and 5 more".
+std::string FirstOf(const std::vector<std::string>& items, std::size_t most) {
+  if (items.size() <= most) return absl::StrJoin(items, ", ");
+  return absl::StrCat(absl::StrJoin(items.data(), items.data() + most, ", "),
+                      " and ", items.size() - most, " more");
+}
+
+// "k1..k9" includes k9, "k1..<k9" excludes it, and "k1.." has no upper bound.
+std::string RangeText(const ScanRequest& request) {
+  Slice end = request.end;
+  const bool included = absl::ConsumeSuffix(&end, Slice("\0", 1));
+  return PrintableText(absl::Utf8SafeCHexEscape(absl::StrCat(
+      request.begin, included || end.empty() ? ".." : "..<", end)));
+}
+
+ReportCallText TextOf(const Scan& scan, const History& history,
+                      const std::vector<std::string>& keys) {
+  std::string label = "scan";
+  if (scan.request) {
+    absl::StrAppend(&label, " ", RangeText(*scan.request),
+                    scan.request->descending ? " backwards" : "");
+  }
+  if (scan.color != 0) absl::StrAppend(&label, ", ", history.name(scan.color));
+  if (scan.count) {
+    absl::StrAppend(&label, ": counted ", *scan.count);
+  } else if (scan.outcome == Outcome::kOk) {
+    const std::uint64_t rows = scan.rows.size() + scan.other_rows;
+    absl::StrAppend(&label, ": ", rows, rows == 1 ? " row" : " rows");
+  }
+  std::vector<std::string> rows;
+  for (const ScanRow& row : scan.rows) {
+    rows.push_back(absl::StrCat(keys[row.key], " = ", VersionText(row.tag)));
+  }
+  return {std::move(label), FirstOf(rows, kKeysInDetail)};
+}
+
+ReportCallText TextOf(const Transaction& txn,
+                      const std::vector<std::string>& keys) {
+  std::vector<std::string> named;  // the written keys, or else the read keys
+  std::vector<std::string> seen;
+  const bool reads_only = txn.ReadsOnly();
+  for (const TxnAccess& access : txn.accesses) {
+    if (access.writes || reads_only) named.push_back(keys[access.key]);
+    if (!access.reads) continue;
+    seen.push_back(absl::StrCat(keys[access.key], " = ",
+                                VersionText(access.seen),
+                                access.expired ? " (expired)" : ""));
+  }
+  ReportCallText text{"transaction", ""};
+  if (!named.empty()) {
+    absl::StrAppend(
+        &text.label,
+        reads_only ? " reads" : absl::StrCat(" writes v", txn.op_id, " to"),
+        " ", FirstOf(named, kKeysInLabel));
+  }
+  if (!seen.empty()) text.detail = "read " + FirstOf(seen, kKeysInDetail);
+  return text;
+}
+
+// Adds the scans and the transactions to the operations, as reads or writes.
+void AddCallsOfManyKeys(const History& history, RunReport* report) {
+  const auto add = [&](const auto& call, NameId node, ReportCallText text) {
+    ReportOperation& row = report->operations.emplace_back(
+        RowOf(call, PlaceOfNode(*report, history.name(node)), report->end_ns));
+    row.many_keys = true;
+    row.key = static_cast<std::uint32_t>(report->call_texts.size());
+    report->call_texts.push_back(std::move(text));
+    return &row;
+  };
+  for (const Scan& scan : history.scans()) {
+    // If several groups answered, the row names no node.
+    add(scan, scan.parts.size() == 1 ? scan.parts[0].node : NameId{0},
+        TextOf(scan, history, report->keys));
+  }
+  for (const Transaction& txn : history.transactions()) {
+    ReportOperation* const row = add(txn, txn.node, TextOf(txn, report->keys));
+    if (!txn.ReadsOnly()) row->kind = ReportOperation::kPut;
+    row->retried = txn.attempts > 1;
+  }
+  if (report->call_texts.empty()) return;
+  absl::c_stable_sort(report->operations, [](const auto& a, const auto& b) {
+    return a.call_ns < b.call_ns;
+  });
 }
 
 bool IsRole(NodeEventKind kind) { return kind >= NodeEventKind::kLeader; }
@@ -275,6 +373,13 @@ std::int32_t PlaceOfNode(const RunReport& report, Slice name) {
   return kNoPlace;
 }
 
+std::int32_t PlaceOfOperation(const RunReport& report, Tag op_id) {
+  for (std::size_t i = 0; i < report.operations.size(); ++i) {
+    if (report.operations[i].id == op_id) return static_cast<std::int32_t>(i);
+  }
+  return kNoPlace;
+}
+
 Buckets BucketsOf(const History& history, std::int64_t end_ns,
                   std::size_t count, std::uint32_t last_client) {
   Buckets result;
@@ -338,6 +443,7 @@ void FillFromHistory(const History& history, RunReport* report) {
     report->operations.push_back(
         Converted(op, places[op.node], report->end_ns));
   }
+  AddCallsOfManyKeys(history, report);
   FillRoles(history, places, report);
   Buckets buckets =
       BucketsOf(history, report->end_ns, kBuckets, report->clients);

@@ -13,8 +13,8 @@
 
 namespace wringer::reports {
 
-// Fills nodes, keys, operations, roles and buckets. REQUIRES: `end_ns` and
-// `clients` are set; the history is sealed.
+// Fills nodes, keys, operations, call_texts, roles and buckets. REQUIRES:
+// `end_ns` and `clients` are set; the history is sealed.
 void FillFromHistory(const History& history, RunReport* report);
 
 struct Buckets {
@@ -42,6 +42,10 @@ std::vector<ReportLeader> LeadersOf(const History& history,
 
 // The index of a node in `report.nodes`; kNoPlace if it is not there.
 std::int32_t PlaceOfNode(const RunReport& report, Slice name);
+
+// The index of an operation, scan or transaction in `report.operations`;
+// kNoPlace if it is not there.
+std::int32_t PlaceOfOperation(const RunReport& report, Tag op_id);
 
 }  // namespace wringer::reports
 

@@ -62,6 +62,15 @@ struct ReportOperation {
   Outcome outcome = kOk;
   bool retried = false;
   bool refused = false;  // a cas that found `seen` and wrote nothing
+  // True for a scan or a transaction. Then `kind` is kGet or kPut, and `key` is
+  // a place in RunReport::call_texts.
+  bool many_keys = false;
+};
+
+// Describes a scan or a transaction.
+struct ReportCallText {
+  std::string label;   // "scan k1..k9: 2 rows"
+  std::string detail;  // "k1 = v7, k4 = v12"; may be empty
 };
 
 // The role of a node during a time interval.
@@ -329,6 +338,7 @@ struct RunReport {
   std::uint32_t clients = 0;  // workload clients are 1 to `clients`
   std::vector<std::string> keys;
   std::vector<ReportOperation> operations;  // sorted by call time
+  std::vector<ReportCallText> call_texts;
   std::string left_out;  // says what the charts do not show; may be empty
   // Set only if operations were removed to keep the file small: the intervals
   // from which no operation was removed.

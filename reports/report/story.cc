@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/report/from_history.h"
 
 namespace wringer::reports {
 namespace {
@@ -105,6 +106,7 @@ class Describer {
       }
     }
     Operations();
+    Calls();
     if (finding_.witness_op == kNoOp) TheEnd();
     if (finding_.ops.empty()) {
       for (const std::uint32_t i : finding_.faults) {
@@ -129,7 +131,7 @@ class Describer {
       step.at_ns = EndNs(op);
       step.text = Sentence(history_, op, report_.clients);
       step.detail = Answer(history_, op);
-      step.operation = static_cast<std::int32_t>(i);
+      step.operation = PlaceOfOperation(report_, op.op_id);
       if (i == finding_.victim_op) step.weight = ReportStep::kSubject;
       if (i == finding_.witness_op) {
         step.weight = ReportStep::kWrong;
@@ -145,8 +147,28 @@ class Describer {
       story_.steps.push_back(std::move(step));
     }
     if (finding_.victim_op != kNoOp) {
-      story_.subject = static_cast<std::int32_t>(finding_.victim_op);
-      subject_ns_ = EndNs(history_.op(finding_.victim_op));
+      const Operation& victim = history_.op(finding_.victim_op);
+      story_.subject = PlaceOfOperation(report_, victim.op_id);
+      subject_ns_ = EndNs(victim);
+    }
+  }
+
+  // Adds a step for each scan or transaction of the finding. No step is earlier
+  // than the one before it, so that T1 stays in front of T2.
+  void Calls() {
+    std::int64_t at_ns = 0;
+    for (std::size_t i = 0; i < finding_.calls.size(); ++i) {
+      const std::int32_t place = PlaceOfOperation(report_, finding_.calls[i]);
+      const ReportOperation& call =
+          report_.operations[static_cast<std::size_t>(place)];
+      at_ns = std::max(at_ns, std::min(call.end_ns, finding_.at_ns));
+      story_.steps.push_back({.at_ns = at_ns,
+                              .text = finding_.explanation[i],
+                              .operation = place,
+                              .weight = ReportStep::kWrong});
+      story_.wrong_word = finding_.kind;
+      from_ = std::min(from_, call.call_ns);
+      to_ = std::max(to_, at_ns);
     }
   }
 
@@ -157,9 +179,11 @@ class Describer {
     step.at_ns = std::max(finding_.at_ns, to_);
     step.weight = ReportStep::kWrong;
     const std::vector<std::string>& said = finding_.explanation;
+    const std::size_t told = finding_.calls.size();
+    if (told > 0 && told + 1 == said.size()) return;  // only the rule is left
     // A finding about transactions or replicas has no operations to show. So
     // its sentences are the steps.
-    for (std::size_t i = 0; finding_.ops.empty() && i + 2 < said.size(); ++i) {
+    for (auto i = told; finding_.ops.empty() && i + 2 < said.size(); ++i) {
       story_.steps.push_back({.at_ns = step.at_ns, .text = said[i]});
     }
     step.text = said.size() >= 2 ? said[said.size() - 2]

@@ -38,7 +38,8 @@ CheckResult CheckFencing(const History& history) {
     if (before == tokens.end() || own == tokens.end()) return;
     ++result.coverage;
     if (own->second >= before->second) return;
-    Finding finding{.kind = "stale-holder", .key = access.key};
+    Finding finding{
+        .kind = "stale-holder", .key = access.key, .calls = {txn.op_id}};
     Complete(history, &finding);
     finding.at_ns = txn.return_ns;
     finding.explanation = {

@@ -241,7 +241,8 @@ class TransactionChecker {
     found_.push_back(Anomaly::kG1a);
     if (!Forbids(level_, Anomaly::kG1a)) return;
     Finding finding{.kind = std::string(AnomalyName(Anomaly::kG1a)),
-                    .key = key};
+                    .key = key,
+                    .calls = {txn.op_id}};
     Complete(history_, &finding);
     finding.at_ns = txn.return_ns;
     finding.explanation = {
@@ -266,12 +267,14 @@ class TransactionChecker {
         finding.at_ns = std::max(finding.at_ns, txn.return_ns);
       }
     }
+    // ExplainCycle calls this once for each of its first sentences.
+    const auto describe = [&](std::uint32_t number) {
+      const Transaction& txn = txns_[numbers_[number]];
+      finding.calls.push_back(txn.op_id);
+      return TransactionText(history_, txn, keys);
+    };
     finding.explanation = ExplainCycle(
-        cycle, {.transaction =
-                    [&](std::uint32_t txn) {
-                      return TransactionText(history_, txns_[numbers_[txn]],
-                                             keys);
-                    },
+        cycle, {.transaction = describe,
                 .key = [this](KeyId key) { return KeyText(history_, key); }});
     finding.Say("Rule broken: transactions are ", TxnLevelName(level_), ".");
     result_.AddOfMany(std::move(finding));
@@ -324,7 +327,7 @@ CheckResult CheckSums(const History& history) {
     std::int64_t sum = 0;
     for (const TxnAccess& access : txn.accesses) sum += access.number;
     if (sum == *txn.expected_sum) continue;
-    Finding finding{.kind = "changed-sum"};
+    Finding finding{.kind = "changed-sum", .calls = {txn.op_id}};
     if (!txn.accesses.empty()) {
       finding.key = txn.accesses[0].key;
       Complete(history, &finding);

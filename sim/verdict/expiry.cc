@@ -125,6 +125,7 @@ class ExpiryChecker {
            std::string seen, Slice rule) {
     Complete(history_, &finding);
     finding.at_ns = at;
+    finding.calls = {writer.op_id};
     finding.Say("client ", writer.client, " began to write ",
                 reports::VersionText(writer.op_id), " to ", finding.key_text,
                 " at ", MomentText(writer.call_ns),

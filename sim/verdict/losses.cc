@@ -160,7 +160,8 @@ TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
 
 reports::Finding LostFinding(const History& history, const Transaction& txn,
                              reports::KeyId key) {
-  reports::Finding finding{.kind = "lost-ack", .key = key};
+  reports::Finding finding{
+      .kind = "lost-ack", .key = key, .calls = {txn.op_id}};
   reports::Complete(history, &finding);
   finding.at_ns = txn.return_ns;
   finding.explanation = {

@@ -190,10 +190,15 @@ TEST(PerfettoTrace, BeginsAtZeroAndNamesRefusalsAndGaps) {
   report.roles[0].from_ns = -1000;
   report.operations[0].refused = true;
   report.left_out = "No scans.";
+  report.operations[1].many_keys = true;
+  report.operations[1].key = 0;
+  report.call_texts = {{"transaction reads k1", "read k1 = v7"}};
   const std::string trace = PerfettoTrace(report);
   ReadTrace(trace);
   EXPECT_TRUE(absl::StrContains(trace, ": refused"));
   EXPECT_TRUE(absl::StrContains(trace, "No scans."));
+  EXPECT_TRUE(absl::StrContains(trace, "transaction reads k1"));
+  EXPECT_TRUE(absl::StrContains(trace, "read k1 = v7"));
 }
 
 }  // namespace

@@ -112,6 +112,18 @@ TEST(Page, LargeRunIsCutToTheLimitAndSaysSo) {
   EXPECT_TRUE(absl::StrContains(cut, "To keep this file small"));
 }
 
+TEST(Page, TextsOfScansAreCutWithTheirRows) {
+  RunReport report = SampleReport(30'000);
+  const std::size_t limit = RunPage(report).size();
+  for (ReportOperation& op : report.operations) {
+    op.many_keys = true;
+    op.key = static_cast<std::uint32_t>(report.call_texts.size());
+    report.call_texts.push_back({"scan", std::to_string(op.id * op.id)});
+  }
+  EXPECT_GT(RunPage(report).size(), limit);
+  EXPECT_LE(RunPage(report, limit).size(), limit);
+}
+
 TEST(Shorten, KeepsWhatTheStoryRefersTo) {
   const RunReport report = SampleReport(3'000);
   const RunReport shorter = Shorten(report, 100, 0);

@@ -97,6 +97,7 @@ function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparis
   return (
     <section class="runs" aria-label="Runs">
       <h2>{design.name}: {rule ? `${rule.title}: ${resultText(design, rule.id)} runs`
+        : doc.seeds.length === 1 ? `${measure.title} in one run`
         : `${measure.title} in ${doc.seeds.length} runs, the worst first`}</h2>
       <p class="note">{measure.about}</p>
       <div class="seeds">{rows.map(({ value, i }) => (
@@ -150,8 +151,9 @@ function App({ doc }: { doc: Comparison }) {
         <Choice name="Measure to choose by" measures={doc.measures} chosen={by} choose={setBy} />
       </form>
       {doc.loads.length === 0 && <Advice doc={doc} best={good[0]} next={good[1]} by={by} />}
-      <p class="note">Numbers are medians of {doc.seeds.length} runs; of losses and outages the worst run. The bar below reaches from the 5th to the 95th
-        percentile, on one scale for each column. Select a number to see its runs. </p>
+      <p class="note">{doc.seeds.length === 1 ? 'Numbers are from one run.'
+        : `Numbers are medians of ${doc.seeds.length} runs; of losses and outages the worst run. `
+          + 'The bar below reaches from the 5th to the 95th percentile, on one scale for each column.'} Select a number to see its runs. </p>
       <div class="scroll" tabIndex={0} role="region" aria-label="Designs">
         <table class="designs">
           <thead><tr><th scope="col">Design</th>

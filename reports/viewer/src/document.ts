@@ -73,6 +73,8 @@ export interface Operations {
   refused: Uint8Array;  // 1: a cas that wrote nothing
   node: Uint16Array;  // index of the node + 1; 0: no node answered
   id: Float64Array; seen: Float64Array;
+  // The rows that are scans or transactions. Their kind is Get or Put, and they have no key.
+  texts: Map<number, [label: string, detail: string]>;
 }
 export interface Messages {
   count: number;
@@ -121,12 +123,10 @@ async function inflate(base64: string): Promise<Uint8Array> {
 }
 
 // Reads columns of unsigned varints that follow each other.
-async function unpack(id: string, table: Table, page: Page): Promise<Float64Array[]> {
-  if (table.n === 0) return table.len.map(() => new Float64Array(0));
-  const bytes = await inflate(textOf(id, page));
+function unpack(bytes: Uint8Array, rows: number, lengths: number[]): Float64Array[] {
   let at = 0;
-  return table.len.map((length) => {
-    const column = new Float64Array(table.n);
+  return lengths.map((length) => {
+    const column = new Float64Array(rows);
     const end = at + length;
     for (let row = 0; at < end; row++) {
       let byte = bytes[at++];
@@ -145,7 +145,10 @@ async function unpack(id: string, table: Table, page: Page): Promise<Float64Arra
 const unzigzag = (value: number) => value % 2 ? -(value + 1) / 2 : value / 2;
 
 export async function readOperations(table: Table, page: Page = document): Promise<Operations> {
-  const [call, length, client, kind, key, node, id, seen] = await unpack('ops', table, page);
+  const bytes = await inflate(textOf('ops', page));
+  const [call, length, client, kind, key, node, id, seen] = unpack(bytes, table.n, table.len.slice(0, -1));
+  const lines = new TextDecoder().decode(bytes.subarray(bytes.length - table.len.at(-1)!)).split('\n');
+  const texts: Operations['texts'] = new Map();
   const end = length;
   for (let i = 0; i < table.n; i++) {
     if (i > 0) {
@@ -155,9 +158,10 @@ export async function readOperations(table: Table, page: Page = document): Promi
       id[i] = unzigzag(id[i]);
     }
     end[i] += call[i];
+    if (kind[i] & 64) texts.set(i, lines[texts.size].split('\t') as [string, string]);
   }
   return {
-    count: table.n, call, end, id, seen,
+    count: table.n, call, end, id, seen, texts,
     client: Uint32Array.from(client), key: Uint32Array.from(key),
     kind: Uint8Array.from(kind, (k) => k & 3),
     outcome: Uint8Array.from(kind, (k) => (k >> 2) & 3),
@@ -174,7 +178,7 @@ function addNear(values: Float64Array, kind: Float64Array) {
 }
 
 export async function readMessages(table: Table, page: Page = document): Promise<Messages> {
-  const [sent, latency, from, to, kind, first, entries] = await unpack('msgs', table, page);
+  const [sent, latency, from, to, kind, first, entries] = unpack(await inflate(textOf('msgs', page)), table.n, table.len);
   for (let i = 1; i < table.n; i++) sent[i] += sent[i - 1];
   addNear(first, kind);
   return { count: table.n, sent, latency, from, to, kind, first, entries };
@@ -182,7 +186,7 @@ export async function readMessages(table: Table, page: Page = document): Promise
 
 // Returns the log events, as in SceneEvent: time, node + 1, kind, a, b.
 export async function readLogs(table: Table, page: Page = document): Promise<[number, number, number, number, number][]> {
-  const [at, node, kind, a, b] = await unpack('logs', table, page);
+  const [at, node, kind, a, b] = unpack(await inflate(textOf('logs', page)), table.n, table.len);
   for (let i = 1; i < table.n; i++) at[i] += at[i - 1];
   addNear(a, kind);
   addNear(b, kind);

@@ -2,7 +2,7 @@
 // which each node had a copy of the write that the explanation is about.
 import { Outcome, type Step } from './document';
 import { badge, cross, haloed, type Pen } from './paint';
-import { target, xOf, type Scene } from './scene';
+import { isClose, target, xOf, type Scene } from './scene';
 import { font } from './theme';
 import { action, copyPlace, version } from './words';
 
@@ -101,6 +101,8 @@ function drawOperationStep(g: Pen, s: Scene, step: Step, at: number, taken: Labe
   const clash = taken.some((l) => l.lane === lane.y && left - 4 < l.to && left + width + 4 > l.from);
   if (clash || left < s.layout.gutter) { text = ''; width = 0; left = spot; }
   taken.push({ lane: lane.y, from: Math.min(left, spot - 9), to: Math.max(left + width, spot + 9) });
+  g.fillStyle = c.bg;  // covers the labels of other operations
+  if (text && isClose(s)) g.fillRect(left - 4, lane.y + 1, width + 8, 15);
   if (text) haloed(g, text, left, lane.y + 8.5, ink, c.bg);
   badge(g, spot, lane.y + 8, at + 1, { fill: ink, ink: c.bg, ring: isOn(s, at) ? c.mark : null });
   s.hits.push({

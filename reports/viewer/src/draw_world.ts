@@ -4,7 +4,7 @@ import { faultyTimes, Kind, Outcome, WorkKind } from './document';
 import { firstAtLeast } from './lanes';
 import { axisHeight, faultHeight, workHeight, type ClientLane } from './layout';
 import { cross, fitted, hatch, haloed, type Pen } from './paint';
-import { xOf, type Scene } from './scene';
+import { isClose, xOf, type Scene } from './scene';
 import { font } from './theme';
 import { action, client, roleNames, seconds, workNames } from './words';
 
@@ -143,11 +143,10 @@ function drawActions(g: Pen, s: Scene, lane: ClientLane, told: Set<number>) {
 
 export function drawClients(g: Pen, s: Scene) {
   const told = new Set((s.story?.steps ?? []).flatMap((step) => step.op ?? []));
-  const close = (s.to - s.from) / (s.width - s.layout.gutter) < 60;
   for (const lane of s.layout.clients) {
     drawOperations(g, s, lane, s.matches ? s.colours.line : s.colours.op, null);
     if (s.matches) drawOperations(g, s, lane, s.colours.mark, s.matches);
-    if (close && lane.tall) drawActions(g, s, lane, told);
+    if (isClose(s) && lane.tall) drawActions(g, s, lane, told);
   }
   drawOddOnes(g, s);
 }

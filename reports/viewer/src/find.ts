@@ -7,19 +7,22 @@ const slow = 50_000;
 
 function testOf(word: string, doc: Document, ops: Operations): Test {
   const number = Number(word.slice(1));
+  // A scan or a transaction matches the words of its label and its details.
+  const orInText = (test: Test): Test => (i) =>
+    ops.texts.get(i)?.join(' ').toLowerCase().split(/[ ,:]+|\.\.<?/).includes(word) ?? test(i);
   if (/^v\d+$/.test(word)) {
-    return (i) => (ops.kind[i] > 0 && !ops.refused[i] && ops.id[i] === number) || ops.seen[i] === number;
+    return orInText((i) => (ops.kind[i] > 0 && !ops.refused[i] && ops.id[i] === number) || ops.seen[i] === number);
   }
   if (/^c\d+$/.test(word)) return (i) => ops.client[i] === number;
   const node = doc.nodes.indexOf(word);
   if (node >= 0) return (i) => ops.node[i] === node + 1;
   const kind = kinds.indexOf(word);
-  if (kind >= 0) return (i) => ops.kind[i] === kind;
+  if (kind >= 0) return orInText((i) => ops.kind[i] === kind);
   if (word === 'failed') return (i) => ops.outcome[i] === Outcome.Failed;
   if (word === 'unknown') return (i) => ops.outcome[i] === Outcome.Unknown;
   if (word === 'slow') return (i) => ops.end[i] - ops.call[i] > slow;
   const key = doc.keys.findIndex((name) => name.toLowerCase() === word);
-  return (i) => ops.key[i] === key;
+  return orInText((i) => ops.key[i] === key);
 }
 
 export interface Found { mask: Uint8Array; rows: number[] }

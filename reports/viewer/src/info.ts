@@ -3,7 +3,7 @@
 import { Outcome } from './document';
 import { messagesDrawnMost, messagesInView } from './draw_messages';
 import { target, type Scene } from './scene';
-import { action, client, count, duration, roleName, seconds, workNames } from './words';
+import { action, client, count, duration, roleName, seconds, version, workNames } from './words';
 
 export interface Info { strong: string; rest: string }
 
@@ -13,9 +13,10 @@ function ofOperation(s: Scene, row: number): Info {
   const node = ops.node[row] ? ` by ${doc.nodes[ops.node[row] - 1]}` : '';
   const answer = ops.outcome[row] === Outcome.Unknown ? 'no answer'
     : `${ops.outcome[row] === Outcome.Failed ? 'failed' : 'answered'}${node} after ${after}`;
+  const detail = ops.texts.get(row)?.[1].replace(/(?<== )v(\d+)/g, (_, id) => version(Number(id)));
   return {
     strong: action(doc, ops, row),
-    rest: `${ops.end[row] === 0 ? 'preload' : client(doc, ops.client[row])} · called at ${seconds(ops.call[row], 4)} · ${answer}`,
+    rest: `${ops.end[row] === 0 ? 'preload' : client(doc, ops.client[row])} · called at ${seconds(ops.call[row], 4)} · ${answer}${detail ? ` · ${detail}` : ''}`,
   };
 }
 

@@ -29,6 +29,8 @@ export const xOf = (s: Scene, t: number) =>
   s.layout.gutter + (t - s.from) / (s.to - s.from) * (s.width - s.layout.gutter);
 export const timeAt = (s: Scene, x: number) =>
   s.from + (x - s.layout.gutter) / (s.width - s.layout.gutter) * (s.to - s.from);
+// True if the view is so short that operations get labels.
+export const isClose = (s: Scene) => (s.to - s.from) / (s.width - s.layout.gutter) < 60;
 
 // For a step, returns the operation, fault or role that it refers to. Returns
 // any other thing unchanged.

@@ -94,6 +94,7 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   };
   for (let i = 0; i < ops.count; i++) {
     if (ops.end[i] < from || ops.call[i] > to) continue;
+    if (ops.texts.has(i)) continue;  // the film can only show operations on one key
     data.ops.push([ops.id[i], ops.client[i], ops.kind[i], ops.key[i], ops.call[i], ops.end[i] - ops.call[i],
       ops.refused[i] ? Outcome.Failed : ops.outcome[i],
       ops.node[i] ? doc.nodes[ops.node[i] - 1] : '', id(ops.seen[i])]);

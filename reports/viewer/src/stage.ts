@@ -10,6 +10,7 @@ import { same, target, type Scene, type Thing } from './scene';
 import { readColours } from './theme';
 
 const shortestView = 200;  // µs
+const shortestHome = 20_000;  // µs; shows the operations around a short failure
 const changeTakes = 180;   // ms
 
 export class Stage {
@@ -106,8 +107,10 @@ export class Stage {
   home(now = false) {
     const { story } = this.scene;
     if (!story) return this.go(0, Math.min(this.doc.end, this.doc.load * 1.04), now);
-    const span = Math.max(story.to - story.from, 1000);
-    this.go(story.from - span * 0.05, story.to + span * 0.12, now);
+    const from = Math.max(0, story.from);  // the preload is drawn at time 0
+    const span = story.to - from;
+    const around = Math.max(0, shortestHome - span) / 2;
+    this.go(from - around - span * 0.05, story.to + around + span * 0.12, now);
   }
 
   // ---- selection ----

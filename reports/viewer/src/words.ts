@@ -16,6 +16,8 @@ export const version = (id: number) =>
   id === 0 ? 'nothing' : id >= scripted ? 'the first value' : `v${id}`;
 
 export function action(doc: Document, ops: Operations, i: number): string {
+  const text = ops.texts.get(i);
+  if (text) return text[0];
   const key = doc.keys[ops.key[i]];
   const answered = ops.outcome[i] === Outcome.Ok;
   switch (ops.kind[i]) {

@@ -245,33 +245,23 @@ std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
 }
 
 // Says what the time line and the trace do not show.
-std::string LeftOut(const reports::History& history, const RunReport& report) {
-  std::vector<std::string> notes;
-  const std::size_t large =
-      history.transactions().size() + history.scans().size();
-  if (large > 0) {
-    notes.push_back(absl::StrCat("Transactions and scans (", CountText(large),
-                                 ") are counted, but not drawn one by one."));
-  }
-  if (report.works.size() == SecondLook::kWorksMost) {
-    notes.push_back(absl::StrCat("Background work is recorded only until ",
-                                 DurationText(report.works.back().to_ns), "."));
-  }
-  return absl::StrJoin(notes, " ");
+std::string LeftOut(const RunReport& report) {
+  if (report.works.size() != SecondLook::kWorksMost) return "";
+  return absl::StrCat("Background work is recorded only until ",
+                      DurationText(report.works.back().to_ns), ".");
 }
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<SecondLook::Entry> EntriesOf(const sim::RunResult& result,
-                                         const RunReport& report) {
-  if (report.stories.empty()) return {};
+std::vector<SecondLook::Entry> EntriesOf(const PrintedRun& run) {
+  const auto findings = FindingsToTell(run);  // one for each story
+  if (findings.empty()) return {};
+  const sim::RunResult& result = run.result;
   const sim::Streams streams(result);
   std::vector<SecondLook::Entry> entries;
-  for (std::size_t i = 0; i < report.stories.size(); ++i) {
-    const std::int32_t subject = report.stories[i].subject;
-    if (subject == reports::kNoPlace) continue;
-    const reports::Operation& op =
-        result.history.op(static_cast<reports::OpIndex>(subject));
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    if (findings[i]->victim_op == reports::kNoOp) continue;
+    const reports::Operation& op = result.history.op(findings[i]->victim_op);
     if (!op.witness.present() || !op.WriteAcknowledged()) continue;
     // If the key moved during the write, the group of the entry is unknown.
     const std::uint32_t group = streams.GroupOf(op.key, op.return_ns);
@@ -375,7 +365,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   for (const std::string& name : report_.nodes) {
     nodes.push_back(sim::ParseNodeName(name));
   }
-  look_.emplace(EntriesOf(run_.result, report_), std::move(nodes));
+  look_.emplace(EntriesOf(run_), std::move(nodes));
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
@@ -413,7 +403,7 @@ RunReport Reporter::Finish(bool repeated) {
   report_.settings = SettingsOf(run_.scenario);
   report_.head = Headline(run_);
   if (report_.what.empty()) report_.what = WhatWasDone(run_, report_);
-  report_.left_out = LeftOut(run_.result.history, report_);
+  report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
   // Suggest remedies only for violations that the design allows. A broken
   // promise is a bug, and another design would only hide it.

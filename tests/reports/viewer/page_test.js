@@ -4,6 +4,7 @@
 //   sample.html  a run that failed, with a story of three steps
 //   good.html    a run that passed
 //   alone.html   a run of one node
+//   scan.html    a run in which a scan is wrong
 //   compare.html three designs, of which one loses writes
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -118,6 +119,24 @@ test('search counts what fits every word', async () => {
   await page.close();
 });
 
+test('a wrong scan is marked, has details, and scans can be found', async () => {
+  const page = await browser.show(file('scan'));
+  await page.keyboard.press('0');
+  await page.keyboard.press('j');
+  assert.match(await page.locator('.info').innerText(),
+    /^scan \S+.*: \d+ rows\s*client \d · called at .* answered by n\d .* · .*k\d+ = v\d+, /);
+  await page.waitForURL(/op=/);
+  const [, from, to] = new URL(page.url()).hash.match(/t=([\d.]+?)\.\.([\d.]+)/);
+  assert.ok(to - from > 0.015 && to - from < 0.1, `${from}..${to}`);
+  await page.keyboard.press('/');
+  await page.keyboard.type('scan');
+  assert.match(await page.locator('.found').innerText(), /^\d{3} found$/);
+  await page.keyboard.type(' get');
+  assert.doesNotMatch(await page.locator('.found').innerText(), /[1-9]/);
+  assert.deepEqual(browser.faults, []);
+  await page.close();
+});
+
 test('the curves of the nodes name each node, and leave out what was always 0', async () => {
   const page = await browser.show(file('sample'));
   for (const title of ['Replication lag, in entries', 'Requests in the queue of the disk']) {
@@ -153,6 +172,7 @@ test('a comparison: a design that misses a limit is not recommended', async () =
   const page = await browser.show(file('limit'));
   assert.match(await page.locator('.advice').textContent(), /^No design meets/);
   assert.equal(await page.locator('tr.first').count(), 0);
+  assert.doesNotMatch(await page.locator('body').innerText(), /\b1 seeds|medians of 1 /);
   await page.close();
 });
 

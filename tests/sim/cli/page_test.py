@@ -194,12 +194,23 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertNotIn("undecided", [c["result"] for c in data["checks"]])
         page = page_of_text(
             RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
-        made, checked, large = (
+        made, checked = (
             int(re.search(words, page).group(1).replace(",", "")) for words in (
-                r"made (\S+) operations in 4 s", r"All (\S+) operations were checked",
-                r"Transactions and scans \((\S+)\) are counted, but not drawn"))
-        self.assertEqual(made + 1, large)  # the check after the run makes one
-        self.assertGreaterEqual(checked, large)
+                r"made (\S+) operations in 4 s", r"All (\S+) operations were checked"))
+        self.assertGreater(checked, made)  # the check after the run makes some
+        self.assertEqual(data_of(page)["ops"]["n"], checked)
+
+    def test_the_scans_and_transactions_of_a_finding_are_marked(self):
+        for mutant, count in (("query_rows_unsorted", 1), ("query_page_reads_now", 1),
+                              ("txn_reads_through_locks", 2), ("expiry_lost_at_boot", 1)):
+            with self.subTest(mutant):
+                data = data_of(page_of(f"scenarios/mutants/{mutant}.toml", "--no-expect")[1])
+                self.check_references(data)
+                story = data["stories"][0]
+                marked = {step["op"] for step in story["steps"]
+                          if "op" in step and step["weight"] == "wrong"}
+                self.assertEqual(len(marked), count)
+                self.assertLess(story["from"], story["to"])
 
     def test_changes_of_the_load_are_in_the_data(self):
         self.assertEqual(data_of(page_of_text(RAFT))["pace"], [])
