@@ -137,6 +137,8 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       self.OnInstalled(in, ready);
     }
     void operator()(const Checkpointed& in) const {
+      // The snapshot may end before this checkpoint, if the log has diverged.
+      if (self.intake_.installing()) return;
       const std::uint64_t at = in.upto.index.value();
       const LogIndex index =
           std::max(in.at_least,
