@@ -115,7 +115,7 @@ void SpreadClient::SubmitRead(Operation operation) {
   }
   if (read.keys.empty()) return ReadRange(std::move(operation), read);
   if (IsSpread(read.keys)) {
-    return ReadKeys(std::move(operation), std::move(read.keys));
+    return ReadKeys(std::move(operation), std::move(read.keys), /*more=*/false);
   }
   operation.several_keys = read.keys.size() > 1;
   operation.key = std::move(read.keys.front());
@@ -123,7 +123,7 @@ void SpreadClient::SubmitRead(Operation operation) {
 }
 
 void SpreadClient::ReadKeys(Operation operation,
-                            std::vector<std::string> wanted) {
+                            std::vector<std::string> wanted, bool more) {
   // A key may be named twice, and is then read once.
   std::vector<std::string> keys = wanted;
   std::sort(keys.begin(), keys.end());
@@ -133,14 +133,15 @@ void SpreadClient::ReadKeys(Operation operation,
   const Nanos called = env_->clock->Monotonic();
   updates_.Read(
       op, keys, level,
-      [this, called, keys, wanted = std::move(wanted),
+      [this, called, keys, more, wanted = std::move(wanted),
        operation = std::move(operation)](const UpdateResult& done) mutable {
         const bool too_long = done.fate != Fate::kOk &&
                               done.reason == wire::Outcome::kOk &&
                               wanted.size() > 1;
         if (too_long) {  // too large for one answer: return fewer keys
           wanted.resize(wanted.size() / 2);
-          return ReadKeys(std::move(operation), std::move(wanted));
+          return ReadKeys(std::move(operation), std::move(wanted),
+                          /*more=*/true);
         }
         Completion completion;
         completion.fate = done.fate;
@@ -164,6 +165,7 @@ void SpreadClient::ReadKeys(Operation operation,
                                   .expires = version.expires});
           bytes += result.items.back().value.size();
         }
+        result.more |= more;
         txn::EncodeMultiReadResult(result, &completion.reply.value);
         Finish(std::move(operation), called, std::move(completion));
       });

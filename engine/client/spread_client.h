@@ -57,7 +57,8 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   bool IsSpread(const std::vector<std::string>& keys) const;
   void SubmitBatch(Operation operation);
   void SubmitRead(Operation operation);
-  void ReadKeys(Operation operation, std::vector<std::string> keys);
+  // `more`: the operation has further keys, which do not fit into the answer.
+  void ReadKeys(Operation operation, std::vector<std::string> keys, bool more);
   void ReadRange(Operation operation, const txn::MultiRead& read);
   void Finish(Operation operation, Nanos called, Completion completion);
 

@@ -95,7 +95,7 @@ void Connection::Pump() {
   if (task_ == nullptr && !run_.empty()) {
     const Work work = run_.writes ? Work::kWrite : Work::kRead;
     const std::size_t commands = run_.commands;
-    task_bytes_ = run_.bytes;
+    task_bytes_ = run_.memory();
     Await(StartRun(gateway_, AsCaller(), std::exchange(run_, Run())), work,
           commands);
   }
@@ -431,6 +431,7 @@ void Connection::Exec() {
   }
   if (run.ops > 0 || !run.watched.empty()) {
     const auto start = run.renames ? StartRenames : StartRun;
+    task_bytes_ = run.memory();
     return Await(start(gateway_, AsCaller(), run),
                  run.writes ? Work::kWrite : Work::kRead, run.commands);
   }

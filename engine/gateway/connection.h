@@ -67,7 +67,7 @@ class Connection final : private TaskOwner {
   // memory. Replies are not counted.
   std::size_t held_bytes() const {
     return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
-           (transaction_ ? transaction_->run.bytes : 0);
+           (transaction_ ? transaction_->run.memory() : 0);
   }
   // Call when the client has read all replies.
   void OnRead();

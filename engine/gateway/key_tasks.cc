@@ -27,6 +27,9 @@ using txn::ReadItem;
 constexpr int kMostTries = 100;
 constexpr char kTooLarge[] =
     "ERR transaction too large: RENAME copies values, at most 3 MiB in all";
+constexpr char kTooMuchWork[] =
+    "ERR transaction too large: with RENAME, its commands may work on at most "
+    "64 MiB of values";
 constexpr char kContested[] =
     "TRYAGAIN not executed: other clients change these keys all the time";
 
@@ -124,19 +127,20 @@ class Renames final : public KeyTask {
   void Plan() {
     plan_ = run_;
     now_ = WallMs();
-    returned_ = 0;
+    returned_ = copied_ = 0;
     std::size_t bytes = run_.bytes;
     Batch batch{.expects = run_.watched, .ops = {}};
     batch.expects.insert(batch.expects.end(), tags_.begin(), tags_.end());
     for (Run::Item& item : plan_.items) {
       if (Moves(item)) bytes += Move(&item);
+      if (bytes > RequestLimits().command_bytes) return Refuse(kTooLarge);
       for (Op& op : item.request.ops) {
         Foresee(op);
+        if (copied_ > txn::kMostWrittenBytes) return Refuse(kTooMuchWork);
         op.op = TakeNumber();
         batch.ops.push_back(op);
       }
     }
-    if (bytes > RequestLimits().command_bytes) return Refuse(kTooLarge);
     if (returned_ > txn::kMostReturnedBytes) return Refuse(kReturnsTooMuch);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
@@ -185,6 +189,8 @@ class Renames final : public KeyTask {
   // effect.
   void Foresee(const Op& op) {
     if (!state_.contains(op.key)) return;
+    const std::optional<std::string>& value = state_[op.key].value;
+    copied_ += value ? value->size() : 0;
     if (op.end.from_now) given_[op.key] = op.end.time;
     const absl::StatusOr<txn::BatchResult> done = txn::Execute(
         {.expects = {}, .ops = {op}, .now = now_},
@@ -225,6 +231,7 @@ class Renames final : public KeyTask {
   StringMap<std::int64_t> given_;  // times to live, in ms
   std::int64_t now_ = 0;
   std::size_t returned_ = 0;
+  std::size_t copied_ = 0;  // bytes of the values that Foresee has worked on
   int tries_ = 0;
 };
 

@@ -62,6 +62,11 @@ struct Run {
   bool renames = false;      // execute it with StartRenames
   bool complete = false;     // takes no more commands
   bool transaction = false;  // one reply: an array with those of all commands
+
+  // About how many bytes of memory the run holds.
+  std::size_t memory() const {
+    return bytes + ops * sizeof(txn::Op) + items.size() * sizeof(Item);
+  }
 };
 
 // Executes a run. REQUIRES: it has an operation, or watched keys.

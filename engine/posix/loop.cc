@@ -80,14 +80,17 @@ void Loop::Turn(Nanos max_wait) {
   }
   const Nanos worked = Monotonic() - began;
   ++stats_.turns;
-  if (worked > kSlowTurn) ++stats_.slow_turns;
-  stats_.longest_turn = std::max(stats_.longest_turn, worked);
+  NoteWork(worked);
   const bool busy = !ready_.empty() || !turn_ends_.empty();
   // If work is left and the last poll was very recent, skip the poll. Otherwise
   // fibers that only use files would spend much of their time polling.
   if (busy && !stopped_ && began + worked < polled_ + kPollEvery) return;
   Poll(stopped_ || busy ? 0 : std::min(max_wait, UntilNextTimer()));
-  polled_ = Monotonic();
+}
+
+void Loop::NoteWork(Nanos worked) {
+  if (worked > kSlowTurn) ++stats_.slow_turns;
+  stats_.longest_turn = std::max(stats_.longest_turn, worked);
 }
 
 void Loop::RunReady() {
@@ -130,12 +133,15 @@ void Loop::Poll(Nanos max_wait) {
   std::array<epoll_event, 256> events;
   const int count =
       WaitForEvents(epoll_, events.data(), int(events.size()), max_wait);
+  const Nanos began = Monotonic();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[std::size_t(i)];
     // The watcher may have been removed by the handler of an earlier event.
     Watcher* const watcher = watchers_[std::size_t(event.data.fd)];
     if (watcher != nullptr) watcher->OnReady(event.events);
   }
+  polled_ = Monotonic();
+  NoteWork(polled_ - began);
 }
 
 void Loop::Post(absl::AnyInvocable<void()> handler) {

@@ -54,8 +54,7 @@ class TurnEnd {
 
 struct LoopStats {
   std::uint64_t turns = 0;
-  // Turns whose steps 1 and 2 took more than 10 ms. Step 3, with the watchers,
-  // is not measured.
+  // How often steps 1 and 2, or the watchers of step 3, took more than 10 ms.
   std::uint64_t slow_turns = 0;
   Nanos longest_turn = 0;
 };
@@ -140,6 +139,7 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   void MakeRunnable(fiber::Fiber* fiber);
   void Suspend(Wait wait);
   void Poll(Nanos max_wait);
+  void NoteWork(Nanos worked);
   Nanos UntilNextTimer() const;
   env::TimerId Arm(Nanos d, Timer timer);
 

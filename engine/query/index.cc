@@ -117,14 +117,14 @@ std::optional<std::vector<KeyRange>> PlacesFor(const Condition& one) {
   return places;
 }
 
+// REQUIRES: the ranges of each list are sorted and do not overlap.
 std::vector<KeyRange> InBoth(const std::vector<KeyRange>& some,
                              const std::vector<KeyRange>& others) {
   std::vector<KeyRange> both;
-  for (const KeyRange& a : some) {
-    for (const KeyRange& b : others) {
-      KeyRange common{std::max(a.begin, b.begin), std::min(a.end, b.end)};
-      if (common.begin < common.end) both.push_back(std::move(common));
-    }
+  for (auto a = some.begin(), b = others.begin();
+       a != some.end() && b != others.end(); a->end < b->end ? ++a : ++b) {
+    KeyRange common{std::max(a->begin, b->begin), std::min(a->end, b->end)};
+    if (common.begin < common.end) both.push_back(std::move(common));
   }
   return both;
 }

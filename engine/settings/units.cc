@@ -237,6 +237,7 @@ std::string FormatQuantity(std::int64_t value, Dimension dimension) {
                : absl::StrCat("0", info.list[0].suffix);
   }
   if (dimension == Dimension::kShare) {  // percent; 4 decimals are exact
+    if (value < 0) return "-" + FormatQuantity(-value, dimension);
     const std::int64_t rest = value % 10'000;
     std::string text = absl::StrCat(value / 10'000);
     if (rest != 0) {

@@ -480,6 +480,9 @@ void Connection::Config(Writer& out) {
   if (word != "GET" || parser_.size() < 3) {
     return UnknownSubcommand("CONFIG", parser_[1], out);
   }
+  for (std::size_t i = 2; i < parser_.size(); ++i) {
+    if (IsTooLong(parser_[i])) return out.Error(kPatternTooLong);
+  }
   std::vector<std::pair<Slice, Slice>> found;
   for (const auto& [name, value] : gateway_->options.config) {
     for (std::size_t i = 2; i < parser_.size(); ++i) {

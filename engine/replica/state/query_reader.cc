@@ -47,6 +47,12 @@ void Enter(const shard::KeyRange& range, bool backward,
   }
 }
 
+std::size_t TermsOf(const query::Condition& condition) {
+  std::size_t terms = 1 + condition.literals.size();
+  for (const query::Condition& part : condition.parts) terms += TermsOf(part);
+  return terms;
+}
+
 }  // namespace
 
 absl::Status Replaced() {
@@ -143,6 +149,11 @@ absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
                                query::PageResult* result) {
   query::PageScan scan(page);
   Progress progress{.scan = &scan, .end = std::numeric_limits<Nanos>::max()};
+  // A key takes longer if the query has many terms, so yield after fewer keys.
+  constexpr std::size_t kUsualTerms = 16;
+  const std::size_t terms =
+      page.select.fields.size() + TermsOf(page.select.where);
+  progress.slice = options_.limits.query_slice_keys / (1 + terms / kUsualTerms);
   if (page.within > 0) progress.end = env_->clock->Monotonic() + page.within;
   std::string index;
   WR_ASSIGN_OR_RETURN(const auto keys, FindByIndex(applier_->indexes(), page,
@@ -180,7 +191,7 @@ absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
                                                  .is_record = held.is_record,
                                                  .value = held.value});
   if (!taken) return false;
-  if (++progress->unpaid < options_.limits.query_slice_keys) return true;
+  if (++progress->unpaid < progress->slice) return true;
   Charge(progress);
   env_->fibers->Sleep(0);
   progress->late = stopped_ || env_->clock->Monotonic() >= progress->end;

@@ -74,6 +74,7 @@ class QueryReader final : private env::TimerTarget {
     query::PageScan* scan = nullptr;
     Nanos end = 0;           // deadline of the read
     std::size_t unpaid = 0;  // keys read but not yet charged as CPU time
+    std::size_t slice = 0;   // the reader yields after this many keys
     bool late = false;
     bool damaged = false;
     StoredValue held{};  // the last value that was read

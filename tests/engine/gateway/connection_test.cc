@@ -554,6 +554,24 @@ TEST(Transaction, RenamesWhatItFindsAtItsPlace) {
             "*3\r\n$1\r\n2\r\n$-1\r\n$-1\r\n");
 }
 
+TEST(Transaction, WithRenameCopiesALargeValueOnlyAFewTimes) {
+  FakeClient client;
+  client.Ask({"SET", "a", std::string(900'000, 'v')});
+  client.Ask({"MULTI"});
+  for (int i = 0; i < 100; ++i) client.Ask({"APPEND", "a", "x"});
+  client.Ask({"RENAME", "a", "b"});
+  EXPECT_TRUE(absl::StrContains(client.Ask({"EXEC"}), "64 MiB of values"));
+}
+
+TEST(Transaction, CountsTheMemoryOfItsOperations) {
+  FakeClient client;
+  client.Ask({"MULTI"});
+  std::vector<std::string> words(1001, "a");
+  words[0] = "EXISTS";
+  client.Ask(words);
+  EXPECT_GT(client.connection.held_bytes(), 1000 * sizeof(txn::Op));
+}
+
 TEST(Transaction, RenamesAgainIfAnotherClientWasFaster) {
   FakeClient client;
   client.Ask({"SET", "a", "1"});
@@ -731,6 +749,7 @@ TEST(Limits, APatternMayHaveALongPrefixButNoLongRest) {
   for (const std::vector<std::string>& words :
        std::vector<std::vector<std::string>>{
            {"KEYS", "*" + text},
+           {"CONFIG", "GET", "*" + text},
            {"SCAN", "0", "MATCH", "*" + text},
            {"HSCAN", "h", "0", "MATCH", "*" + text}}) {
     EXPECT_TRUE(absl::StartsWith(client.Ask(words), "-ERR pattern too long"));

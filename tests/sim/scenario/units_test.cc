@@ -88,6 +88,7 @@ TEST(Units, FormatPicksTheLargestExactUnit) {
             "1500ms");
   EXPECT_EQ(FormatQuantity(120 * kSecond, Dimension::kDuration), "2min");
   EXPECT_EQ(FormatQuantity(0, Dimension::kDuration), "0s");
+  EXPECT_EQ(FormatQuantity(-5000, Dimension::kShare), "-0.5%");
   EXPECT_EQ(FormatQuantity(1000, Dimension::kShare), "0.1%");
   EXPECT_EQ(FormatQuantity(1, Dimension::kShare), "0.0001%");
   EXPECT_EQ(FormatQuantity(4096, Dimension::kSize), "4KiB");
