@@ -12,7 +12,8 @@
 namespace wringer::reports {
 
 // Findings refer to operations by index into `history.ops`. The budget is for
-// all keys together.
+// all keys together. If a multi-register fails and no initial value was given,
+// the check runs again with the initial value 0 and a new budget.
 CheckResult CheckForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 

@@ -16,7 +16,7 @@ namespace wringer::reports {
 enum class CheckStatus : std::uint8_t {
   kHolds,
   kViolated,
-  kInconclusive,  // a budget ran out; this does not mean "holds"
+  kInconclusive,  // the search reached a limit; this does not mean "holds"
   // Nothing in the history could have failed the check, so it proves nothing.
   // `summary` says why.
   kNotApplicable,
@@ -44,7 +44,7 @@ struct Finding {
   // The faults that were active while the operations ran, as indexes into
   // History::faults.
   std::vector<std::uint32_t> faults{};
-  // Numbered sentences in plain words; the last one names the rule broken.
+  // Sentences in plain words; the last one names the rule broken.
   std::vector<std::string> explanation{};
   // Index in `explanation` of the sentence that gives the cause; 0 if none.
   std::size_t reason = 0;

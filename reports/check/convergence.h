@@ -1,5 +1,6 @@
-// Checks convergence: after the last fault has ended, all reachable replicas
-// hold the same versions of the same keys within the allowed time.
+// Checks convergence: after the last fault has ended, the replicas come to hold
+// the same version of each key within the allowed time. Only the reachable
+// replicas that must hold the key (FinalState::owners) are compared.
 #ifndef WR_REPORTS_CHECK_CONVERGENCE_H_
 #define WR_REPORTS_CHECK_CONVERGENCE_H_
 

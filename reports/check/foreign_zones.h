@@ -22,8 +22,9 @@ class ForeignZones {
   enum class Answer : std::uint8_t {
     kLegal,
     kIllegal,
-    // The zone test cannot decide: a value was written twice, or a failed
-    // compare-and-set shows only which value the register did not have.
+    // The zone test cannot decide: a value was written twice, the initial value
+    // was written again, or a refused compare-and-set shows only which value
+    // the register did not have.
     kRepeats,
   };
   // `ops`: all operations of one key. Fills `*finding` if the result is

@@ -3,8 +3,8 @@
 //
 // For each key, the order that the database reports is checked first, in one
 // pass (witness_order.h). If that proves nothing, the zone test decides
-// (zones.h). Only histories without tags need a search. Every key with a
-// violation is reported.
+// (zones.h). A search (key_search.h) is needed only if an answer for the key
+// has no tag, or if ids repeat. Every key with a violation is reported.
 #ifndef WR_REPORTS_CHECK_LINEARIZABLE_H_
 #define WR_REPORTS_CHECK_LINEARIZABLE_H_
 

@@ -7,7 +7,7 @@
 //   - every scanned key of the group had the version that the scan returned,
 //     or no value that matches the scan's filter if there is no row, and
 //   - every write that was acknowledged before the scan began had taken effect.
-//     (This is not needed if the scan was answered at a weaker read level.)
+//     (This is not needed at the read levels local, session and bounded.)
 // The check first tries the entry that the group reports in its answer, and
 // then all others.
 //
@@ -28,7 +28,8 @@
 
 namespace wringer::reports {
 
-// If `only_claimed` is false, scans at weaker read levels must be fresh, too.
+// If `only_claimed` is false, scans at every read level must see the writes
+// that were acknowledged before they began.
 CheckResult CheckScans(const HistoryIndex& index, bool only_claimed = true);
 
 }  // namespace wringer::reports

@@ -34,7 +34,8 @@ struct ReadAge {
 // Measures every answered read whose version is known. The result is grouped by
 // key, and in order of call within a key.
 std::vector<ReadAge> MeasureAges(const HistoryIndex& index);
-// Like MeasureAges, but also appends the age of every answered scan.
+// Like MeasureAges, but also appends the age of every answered scan, except
+// scans that only count keys.
 std::vector<ReadAge> MeasureAgesWithScans(const HistoryIndex& index);
 
 // Checks that no read is stale.

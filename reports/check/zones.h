@@ -52,9 +52,10 @@ struct Conflict {
   std::uint64_t time = 0;  // call or return that completes the proof
   // For kOutOfOrder: a_first returned before b_late was called, so version A
   // came before B. Also, b_first returned before a_late was called, so B came
-  // before A. The fields of the initial version are kNoOp. For kLostUpdate:
-  // a_late is the later compare-and-set, and b_late the earlier one. For other
-  // kinds: a_late is the reader.
+  // before A. a_write and b_write wrote A and B. For the initial version,
+  // a_write and a_first are kNoOp. For kLostUpdate: a_late is the later
+  // compare-and-set, and b_late the earlier one. For other kinds: a_late is the
+  // read or compare-and-set with the wrong answer.
   OpIndex a_write = kNoOp;
   OpIndex a_first = kNoOp;
   OpIndex a_late = kNoOp;
@@ -64,7 +65,7 @@ struct Conflict {
 };
 
 struct ZoneVerdict {
-  bool applicable = true;  // false: some answer came without a tag
+  bool applicable = true;  // false: an answer has no tag, or ids repeat
   std::uint64_t conflicts = 0;
   std::uint64_t constrained = 0;  // operations in a cluster
   Conflict first;                 // the earliest conflict

@@ -12,22 +12,24 @@
 
 namespace wringer::reports {
 
-// One line of the answer, for one measure of Comparison::best.
+// One line of the answer, for one measure of Comparison::best. If only the load
+// varies, `cell` is "rises", "falls" or "is equal".
 struct Answer {
   std::string measure;    // "write, median"
   std::string cell;       // "lsm"; "all equal" if no design is better
   std::string value;      // "1.2 ms"
   std::string against{};  // "38 % less than btree (34 % to 41 %)"
-  bool clear = false;     // true if it wins clearly (Difference::clear)
+  bool clear = false;     // wins clearly (Difference), or has no rival
   std::string load{};     // for example "count 1000"; see loads.h
 };
 std::vector<Answer> AnswersOf(const Comparison& comparison);
 
-// Returns the recommendation in one sentence, for example "Take lsm.".
+// Returns the recommendation, for example "Take lsm.", followed by its risks.
 std::string Headline(const Comparison& comparison);
 
 // Returns "Best trade-offs: a; b. ...", with the designs of Front(). Returns an
-// empty string if Front() has only one design, or all of SafestCells().
+// empty string if the load varies, or if Front() has fewer than two designs or
+// all of SafestCells().
 std::string TradeOffs(const Comparison& comparison);
 
 // Describes the cells (designs) that cannot be recommended, each with the
@@ -51,7 +53,8 @@ std::vector<Measure> MeasuresShown(const Comparison& comparison);
 // undecided in some run, and those that were tested for only some designs.
 std::vector<std::size_t> GuaranteesShown(const Comparison& comparison);
 // Sentences about the guarantees that are not in the table. At most three: held
-// in every run, held in the runs that tested them, tested in no run.
+// in every run, held in the runs that tested them, tested in no run. The last
+// one omits the guarantees about transactions.
 std::vector<std::string> GuaranteeNotes(const Comparison& comparison);
 
 // The number of runs of `cell` in which `guarantee` has this `state`.

@@ -57,11 +57,11 @@ struct ComparedCell {
   std::vector<std::string> values;  // value on each axis, as TOML
   std::vector<std::string> labels;  // the same values, for display
   std::string command;              // repeats a run, without its seed
-  // The design's risk under faults that no run contained, for example "may lose
+  // What the design allows, even if no run showed it: for example "may lose
   // acknowledged writes after a power loss". Empty if there is no such risk.
   std::string risk{};
-  // One bit for each class of faults under which the design may lose
-  // acknowledged writes.
+  // One bit for each cause (mostly a class of faults) for which the design may
+  // lose acknowledged writes.
   std::uint32_t loses = 0;
   // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
   std::string design{};
@@ -114,8 +114,8 @@ bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
 // Returns the first limit that the cell misses: "[expect]", or a need such as
-// "write_p99<5ms". Empty if there is none. Guarantees are not limits, because
-// the reader of the page chooses them.
+// "write_p99<5ms". Empty if there is none. Guarantees and "lost_acks==0" do not
+// count, because the reader of the HTML page chooses them there.
 std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
 // True if the cell meets all needs, and no run had a defect, ended with a dead
 // cluster or missed a service level. Also, at least one run must have measured

@@ -41,7 +41,7 @@ std::string ComparisonJson(const Comparison& comparison);
 // value gives an empty field.
 std::string ComparisonCsv(const Comparison& comparison);
 
-// The answer and the table of medians.
+// The answer, and a table with Spread::figure of each measure and cell.
 std::string ComparisonMarkdown(const Comparison& comparison);
 
 }  // namespace wringer::reports

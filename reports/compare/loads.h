@@ -26,9 +26,9 @@ struct Curve {
 // For each design and each measure of `comparison.best`.
 std::vector<Curve> CurvesOf(const Comparison& comparison);
 
-// The knee: the index in `figures` of the last load before the latency becomes
-// more than three times as long. Nullopt if that never happens, or if the
-// measure is not a latency.
+// The knee: the index in `figures` of the last load before the latency grows
+// more than threefold from one load to the next. Nullopt if that never happens,
+// or if the measure is not a latency.
 std::optional<std::size_t> KneeOf(const Curve& curve);
 
 // "write, median: 1.2 ms with open 1000/s, 48 ms with open 8000/s."

@@ -12,8 +12,8 @@ namespace wringer::reports {
 
 // Uses the operations called in [from_ns, to_ns). Fills in latency, throughput
 // and staleness; leaves the rest of `*values` unchanged. Read (or write)
-// measures are kNoValue if no read (or write) was answered. REQUIRES: the
-// history is sealed.
+// measures are kNoValue if no read (or write) was answered. Without any write,
+// staleness is left unchanged. REQUIRES: the history is sealed.
 //
 // Client n is in region (n - 1) % regions. `regions` is 0 if there are none.
 // Regions are measured only if there are at most three.

@@ -76,7 +76,9 @@ struct MeasureInfo {
   // of a minute matters even if only one failover in ten has it.
   bool worst;
   // Differences up to this many per mille are within the error of the
-  // simulator's model of processors and disks. 0: every difference counts.
+  // simulator's model of processors and disks. They are ignored; 0: no such
+  // margin. For a time with `worst`, a difference is also ignored if both
+  // values are below 50 ms.
   std::int64_t blur;
 };
 

@@ -1,10 +1,9 @@
 // Statistics over the runs of many seeds: spreads, differences with intervals,
 // the best trade-offs, and the choice of a design under given needs.
 //
-// Uses only order statistics of integers: it assumes no distribution, draws no
-// random numbers, and every number shown comes from some run. Each run is
-// measured exactly, so intervals show how much seeds differ, not measurement
-// errors.
+// The code only sorts integers and picks some of them, such as the median. So
+// it assumes no distribution and draws no random numbers. Each run is measured
+// exactly, so intervals show how much seeds differ, not measurement errors.
 #ifndef WR_REPORTS_COMPARE_STATISTICS_H_
 #define WR_REPORTS_COMPARE_STATISTICS_H_
 
@@ -59,14 +58,15 @@ struct Difference {
 Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
                         Measure measure);
 
-// Cells that fulfil the conditions of `comparison.needs`.
+// The indexes of the cells for which Eligible() is true.
 std::vector<std::size_t> EligibleCells(const Comparison& comparison);
 // The eligible cells for which no other eligible cell is safer.
 std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
-// The Pareto front of the safest cells. A cell is left out if another one is at
-// least as good in every measure of `comparison.best`, and better in one.
-// Differences within MeasureInfo::blur do not count.
+// The Pareto front of the safest cells. A cell is left out if a cell of the
+// front is at least as good in every measure of `comparison.best`, and better
+// in one. (If cells beat each other in a cycle, a chain of such cells counts
+// too.) Differences within MeasureInfo::blur do not count.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.

@@ -3,7 +3,7 @@
 // Failures are too rare to simulate a whole year. So the runs measure the
 // effect of one failure, and a formula extrapolates to a year:
 //
-//   outage = failures of all nodes * measured outage of one
+//   outage = failures of all nodes * measured outage of one failure
 //          + a year * P(more nodes are down than the design can lose)
 //   loss   = the rate at which the disks of all copies of a write fail
 //            within the time that one rebuild takes

@@ -28,7 +28,7 @@ std::string AnsweredText(const History& history, const Operation& op);
 std::string ClientText(const Operation& op);
 
 // Returns the last role event of `node` at or before `ns`. Returns null if
-// there is none, or if the node was down.
+// there is none, or if the node went down between that event and `ns`.
 const NodeEvent* RoleAt(const History& history, NameId node, std::int64_t ns);
 
 }  // namespace wringer::reports

@@ -62,8 +62,8 @@ inline bool IsPair(const Edn* value) {
 
 enum class EdnDialect : std::uint8_t { kEdn, kJson };
 
-// Reads a file event by event, and holds one event at a time. Events are
-// top-level forms, or the items of one top-level vector or list.
+// Reads a file event by event, and holds one event at a time. Events are the
+// top-level values ("forms"), or the items of one top-level vector or list.
 class EdnStream {
  public:
   // `text` must outlive the stream.

@@ -70,13 +70,13 @@ struct ForeignOp {
   std::int64_t call_ns = -1;  // -1: the file does not say
   std::int64_t ret_ns = -1;
   std::uint32_t call_line = 0;
-  std::uint32_t ret_line = 0;  // 0: never returned
+  std::uint32_t ret_line = 0;  // 0: no line completes the operation
   std::vector<MicroOp> txn{};
 };
 
 // One event of the nemesis, the process that injects faults.
 struct NemesisEvent {
-  std::string name{};    // its :f, "start-partition"
+  std::string name{};    // its field :f, such as "start-partition"
   std::string detail{};  // its :value, shortened; may be empty
   std::uint32_t line = 0;
 };
@@ -98,8 +98,8 @@ struct ForeignHistory {
   Interner keys;
   Interner processes;
   ValueId initial = kNilValue;  // initial value of every register
-  // True if neither the file nor the caller gives an initial value. `initial`
-  // is then the model's default.
+  // True if the caller gave no initial value. `initial` is then the model's
+  // default.
   bool initial_assumed = false;
   LeftOut left_out{};
   std::vector<NemesisEvent> nemesis{};  // in order of line

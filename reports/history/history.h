@@ -3,8 +3,8 @@
 // and the final state of the replicas.
 //
 // Checkers and pictures use nothing else, so a saved history can be checked
-// again without a new run. There are no pointers: names are interned and
-// referred to by number.
+// again without a new run. There are no pointers: each name is stored once
+// (interner.h) and referred to by number.
 //
 //   History h;
 //   KeyId k = h.InternKey("k17");
@@ -13,9 +13,10 @@
 //   h.op(op).node = h.InternName("n2");
 //   h.Complete(op, Outcome::kOk, {seq, now});
 //
-// There are two time axes. `seq` is the number of the simulator's event. It is
-// strictly increasing, and the checkers order by it; calls and returns with
-// equal `seq` are concurrent. `ns` is simulated time and is only displayed.
+// There are two time axes. `seq` is the number of the simulator's event.
+// Checkers order calls and returns by `seq`; those with equal `seq` are
+// concurrent. `ns` is simulated time. It gives durations, and relates
+// operations to faults and roles.
 //
 // Every write stores its op_id as the tag of the version it makes (also of a
 // tombstone). Every read and every refused compare-and-set returns the tag of
@@ -65,7 +66,7 @@ enum class WriteLevel : std::uint8_t {
   kMem,
   kOs,
   kLocal,
-  kCopies,  // k(n); n is stored in a separate field
+  kCopies,  // "k(n)": on n disks; n is stored in a separate field
   kQuorum,
   kAll,
   kAny,
@@ -88,7 +89,7 @@ struct Moment {
 };
 
 // Where in the log an operation took effect, as the implementation reports it.
-// Checkers do not trust it: they verify it before they use it.
+// The linearizability check verifies this order. Other checks rely on it.
 //
 // Operations took effect in the order of (index, sub). `index` is the index in
 // the replicated log; for a read, it is the last entry that the read saw. `sub`
@@ -122,8 +123,7 @@ struct Operation {
   std::uint64_t call_seq = 0;
   std::uint64_t return_seq = kNeverSeq;  // kNeverSeq iff outcome is kUnknown
   std::int64_t call_ns = 0;
-  // When the client stopped waiting; kNeverNs if it never did. Only for
-  // display.
+  // When the client stopped waiting; kNeverNs if it never did.
   std::int64_t return_ns = kNeverNs;
   Witness witness;
   std::uint32_t client = 0;
@@ -141,8 +141,9 @@ struct Operation {
   std::uint8_t attempts = 1;  // requests sent, all with one request id
   bool found = false;         // the version seen holds a value
   bool cas_succeeded = false;
-  // False if the system under test returns no tag. Versions are then identified
-  // by digest, and the slower search checks the history.
+  // False if `observed_tag` is not known, for example because the system under
+  // test returns no tags. A slower search then checks this key, and identifies
+  // its versions by digest.
   bool tag_known = true;
 
   // True if it changed, or may have changed, the state.
@@ -153,8 +154,8 @@ struct Operation {
   }
   // True if it certainly changed the state.
   bool WriteAcknowledged() const { return Writes() && outcome == Outcome::kOk; }
-  // True if `observed_tag` says which version it saw. Such an operation
-  // changed nothing.
+  // True for an answered get or a refused cas. Such an operation saw a version
+  // of the key and changed nothing.
   bool Observes() const {
     return outcome == Outcome::kOk &&
            (kind == OpKind::kGet || (kind == OpKind::kCas && !cas_succeeded));
@@ -203,16 +204,17 @@ struct ScanRow {
 
 // What a scan asked for.
 struct ScanRequest {
-  // The keys that the answer must cover, as in ScannedKeys. If the answer has a
-  // cursor, the keys beyond the cursor are left out.
+  // The keys that the answer must cover, as in ScannedKeys. If more pages
+  // follow (Scan::has_cursor), their keys are not included.
   std::string begin{};
   std::string end{};
   std::uint64_t limit = 0;  // maximum number of rows
   bool descending = false;
 };
 
-// A read of many keys at once. A key in `parts` that has no row had no value,
-// or a record whose field "color" does not match the filter `color`.
+// A read of many keys at once. A value may be a record with a field "color",
+// and a scan may ask for one color only. So a key in `parts` without a row had
+// either no value, or a value that does not have the requested color.
 struct Scan {
   Tag op_id = 0;  // shares one id space with Operation::op_id
   std::uint32_t client = 0;
@@ -224,8 +226,8 @@ struct Scan {
   std::int64_t call_ns = 0;
   std::int64_t return_ns = kNeverNs;
   std::vector<ScanPart> parts{};
-  std::vector<ScanRow> rows{};           // in the order of the answer
-  std::uint64_t other_rows = 0;          // omitted rows: keys of transactions
+  std::vector<ScanRow> rows{};   // in the order of the answer
+  std::uint64_t other_rows = 0;  // rows of transaction keys; only counted
   std::optional<ScanRequest> request{};  // not set in files of earlier builds
   NameId color = 0;         // only records of this color match; 0: all values
   bool has_cursor = false;  // the answer says that there are more rows
@@ -328,7 +330,7 @@ struct FinalEntry {
 struct FinalReplica {
   NameId node = 0;
   std::uint64_t applied = 0;  // applied index; 0 if the model has none
-  bool reachable = true;      // false: down at the end, not compared
+  bool reachable = true;      // false: down or unreadable; not compared
   // True if a `strong` read would return the data of this replica.
   bool authoritative = false;
   std::vector<FinalEntry> entries{};  // sorted by key after History::Seal
@@ -385,7 +387,7 @@ class History {
   void Reserve(std::size_t operations) { ops_.reserve(operations); }
 
   KeyId InternKey(Slice key) { return keys_.Intern(key); }
-  // REQUIRES: fewer than 65,536 distinct names; further names get the last id.
+  // There is room for 65,535 names. All further names get the last id.
   NameId InternName(Slice name);
   // Records the field "color" of the record that a put writes.
   void SetColor(OpIndex put, Slice color);
@@ -394,8 +396,9 @@ class History {
   void AddNodeEvent(NodeEvent event) {
     node_events_.push_back(std::move(event));
   }
-  // Used only for pages and pictures; not saved in the history file. In a
-  // cluster with one group, roles are recorded as node events instead.
+  // Reports and ShowsStoreState (classify.h) use these roles. They are not
+  // saved in the history file. In a cluster with one group, roles are recorded
+  // as node events instead.
   void AddGroupRole(GroupRole role) { group_roles_.push_back(role); }
   // Makes `ns` the new time zero: subtracts it from the times of all
   // operations, roles and node events recorded so far.

@@ -1,6 +1,6 @@
-// Reads histories in the formats of other tools. All importers are strict: they
-// never guess or crash, and return InvalidArgument "line N: what is wrong" for
-// malformed input.
+// Reads histories in the formats of other tools. The importers never crash. For
+// a malformed file they return InvalidArgument "line N: what is wrong"; for
+// wrong options, InvalidArgument without a line.
 //
 //   jepsen-edn    maps {:process :type :f :value ...}, one after another or all
 //                 in one vector or list; models cas-register, multi-register,
@@ -11,12 +11,13 @@
 //   jepsen-json   the same events as JSON objects, {"process": 0, "type":
 //                 "invoke", ...}, one after another or all in one array.
 //   jepsen-log    "INFO  jepsen.util - 3\t:invoke\t:cas\t[0 3]"; cas-register.
-//                 A failed cas saw a value other than the expected one.
+//                 A failed cas that repeats [old new] saw a value other than
+//                 old. Other failed operations are dropped.
 //   porcupine-kv  {:process 0, :type :ok, :f :get, :key "k", :value "v"}; kv.
 //
-// Processes may have any name. All are clients except :nemesis, whose events
-// are stored in ForeignHistory::nemesis. Operations that are left out are
-// counted in ForeignHistory::left_out.
+// Processes may have any name (in jepsen-log: a number). All are clients except
+// :nemesis, whose events are stored in ForeignHistory::nemesis. Operations that
+// are left out are counted in ForeignHistory::left_out.
 #ifndef WR_REPORTS_HISTORY_IMPORT_H_
 #define WR_REPORTS_HISTORY_IMPORT_H_
 
@@ -49,7 +50,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
     Slice text, std::optional<std::string> initial = std::nullopt);
 
-// Calls the importer for `format`, which must not be "wringer".
+// Calls the importer for `format`, which must be one of the names above.
 absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
                                              const ImportOptions& options);
 

@@ -46,8 +46,9 @@ class OpPairing {
   explicit OpPairing(ForeignHistory* history) : history_(history) {}
 
   // Adds one event, in file order. `op` holds only the fields of this event:
-  // kind, key, values, process. Sets `*finished` to the invocation that the
-  // event completes, for the caller to fill in, or to null for an invocation.
+  // kind, key, values, process. If the event completes an operation,
+  // `*finished` points to that operation, so that the caller can fill in the
+  // result. Otherwise `*finished` is null.
   absl::Status Add(EventType type, const ForeignOp& op, std::int64_t ns,
                    std::uint32_t line, ForeignOp** finished);
 
@@ -55,8 +56,8 @@ class OpPairing {
   // the state. Increments the counter `*reason`.
   void Drop(ForeignOp* op, std::size_t* reason);
 
-  // Call at the end of the file. Erases the operations passed to Drop(). The
-  // outcome of open operations stays unknown.
+  // Call at the end of the file. Erases the operations passed to Drop(), and
+  // reads without an answer. The outcome of open writes stays unknown.
   void Finish();
 
  private:

@@ -2,7 +2,7 @@
 //
 //   ✓ linearizable                64 keys
 //   ✗ no acknowledged write lost  3 of 811 acknowledged writes        SAFETY
-//   ! converges                   inconclusive: ...
+//   ! converges                   undecided: ...                INCONCLUSIVE
 #ifndef WR_REPORTS_RENDER_CHECK_LINES_H_
 #define WR_REPORTS_RENDER_CHECK_LINES_H_
 

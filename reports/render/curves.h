@@ -29,8 +29,9 @@ namespace wringer::reports {
 std::string CurvesText(const RunReport& run, const History& history,
                        const Style& style);
 
-// Writes the curves as one JSON object of lists. A list has one element for
-// each interval of "bucket_ns" until the load ended.
+// Writes the curves as one JSON object of lists. A curve has one element for
+// each interval of "bucket_ns" until the load ended. The lists "leaders" and
+// "nodes" hold objects instead.
 void WriteCurves(const RunReport& run, const History& history,
                  JsonWriter* json);
 

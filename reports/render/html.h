@@ -21,9 +21,9 @@ namespace wringer::reports {
 
 inline constexpr std::size_t kPageBytesMost = 5'000'000;
 
-// Returns the page, at most `bytes_most` long. If necessary, messages and
-// operations far from the failure or the faults are left out, and the page says
-// so at its top.
+// Returns the page. If it is longer than `bytes_most`, messages and operations
+// far from the failure or the faults are left out, and the page says so at its
+// top. After eight such attempts, the page is returned even if it is too long.
 std::string RunPage(const RunReport& report,
                     std::size_t bytes_most = kPageBytesMost);
 

@@ -20,9 +20,9 @@
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
 //   bucket: width     buckets: {reads, writes, failed, unknown, p50, p99}
 //   pace: [percent, ..]   as in RunReport
-//   lag_unit: "entries"    lag, disk_queue: [["n1", [a value a bucket]], ..],
+//   lag_unit: "entries"    lag, disk_queue: [["n1", [value per bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many
-//   whole: [[from, to], ..]   operations outside these times were left out
+//   whole: [[from, to], ..]   times with all operations; empty: the whole run
 //   groups, shards: see WriteShards
 //   scene: [from, to]    unsure: as in Scene    sent: messages of the whole run
 //   ops, msgs, logs: {n, len}
@@ -31,7 +31,7 @@
 // concatenated, compressed with raw deflate, and encoded as base64. `len` lists
 // their lengths in bytes. A column is `n` unsigned varints (7 bits per byte,
 // low bits first). Below, "|" separates columns, and "delta" is the difference
-// from the previous row.
+// from the previous row. "zigzag" stores 0, -1, 1, -2, .. as 0, 1, 2, 3, ..
 //
 //   ops   call time (delta) | duration | client
 //         | kind + 4 * outcome + 16 * retried + 32 * refused + 64 * many_keys
@@ -41,7 +41,7 @@
 //   msgs  sent (delta) | latency + 1, 0: lost | from | to | kind
 //         | first (zigzag delta from the last row of the same kind) | count
 //         See SceneMessage. Here `from` and `to` are the index of a node + 1,
-//         or 1000 + the number of a client.
+//         or 1000 + the number of a client, or 0 for any other party.
 //   logs  time (delta) | node + 1 | kind | a | b
 //         See SceneEvent. `a` and `b` are encoded like `first`.
 #ifndef WR_REPORTS_RENDER_HTML_DATA_H_

@@ -20,7 +20,8 @@
 
 namespace wringer::reports {
 
-// Escapes `text`, so that it cannot form a tag or entity, or end an attribute.
+// Escapes `text`, so that it cannot form a tag or entity, or end an attribute
+// value in double quotes.
 std::string HtmlEscaped(Slice text);
 
 // Returns <tag>text</tag>, with `text` escaped.

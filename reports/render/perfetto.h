@@ -16,7 +16,8 @@
 
 namespace wringer::reports {
 
-// REQUIRES: `report` is complete, including the fields that only a page needs.
+// REQUIRES: `report` also has the fields that are marked "only for the HTML
+// page". The trace has only the messages of RunReport::scene.
 std::string PerfettoTrace(const RunReport& report);
 
 }  // namespace wringer::reports

@@ -24,11 +24,13 @@ struct RunTextOptions {
   bool verbose = false;  // say what the design promises
 };
 
-// Returns the text between the first line and RunEnding: statistics, check
-// results, and the explanation of the first finding.
+// Returns the main part of the output: statistics, check results, and the
+// explanation of the first finding.
 std::string RunText(const CheckedRun& run, const RunTextOptions& options,
                     const Style& style);
-// Returns the last lines: PASS or FAIL, the digest, and the replay line.
+// Returns the last lines: PASS, FAIL, INCONCLUSIVE or STOPPED, and the digest.
+// Adds the replay line, unless the run passed at its planned end and no
+// violation was expected.
 std::string RunEnding(const RunReport& run, const Style& style);
 // One JSON document (format wringer-run-1).
 std::string RunJson(const CheckedRun& run);

@@ -8,8 +8,8 @@
 
 namespace wringer::reports {
 
-// Returns a copy of `report` with about `operations` operations and only the
-// last `messages` messages.
+// Returns a copy of `report` with only the last `messages` messages. It has at
+// most `operations` operations, plus those that a story mentions.
 //
 // A story (ReportStory) explains a failure step by step. The operations that a
 // story mentions are always kept. Of the others, those closest in time to a

@@ -1,6 +1,7 @@
 // Explains a finding as text ("What happened to k17"). Lists in order of time
-// the operations of the finding, the faults that had an effect while these ran,
-// and the node events. Then explains why the result is wrong.
+// the operations of the finding, up to eight of its faults that had an effect,
+// and up to eight node events, such as a crash. Then explains why the result is
+// wrong.
 #ifndef WR_REPORTS_RENDER_STORY_H_
 #define WR_REPORTS_RENDER_STORY_H_
 

@@ -1,6 +1,7 @@
 // Draws a finding as a timeline for a terminal. The rows show the operations of
-// each client, the state of each node (its role, down or paused), and the
-// faults. All rows share one linear time axis.
+// the finding by client, the states of the nodes involved ('L': leader,
+// '-': follower, 'x': down), and the faults ('%') by id. All rows share one
+// linear time axis.
 //
 //             7.100 s            7.200 s            7.300 s            7.400 s
 //   client 3  |--|

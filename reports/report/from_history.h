@@ -35,8 +35,9 @@ struct ReportLeader {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
 };
-// Returns the leaders up to `end_ns`, sorted by group and time. A paused node
-// does not count as leader.
+// Returns the leaders up to `end_ns`, sorted by group and time. A node stops
+// counting as leader when it is paused, or when the leader of a later term
+// begins. Ignores the nodes of the config service.
 std::vector<ReportLeader> LeadersOf(const History& history,
                                     std::int64_t end_ns);
 

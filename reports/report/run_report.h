@@ -2,8 +2,9 @@
 // ran the scenario fills it in; text, JSON and the HTML page only format it.
 //
 // RunReport has two halves. The first is cheap to compute, and every output
-// needs it: the scenario, the verdict and its reasons. Only the HTML page needs
-// the second: the steps that led to a failure, and the data for the charts.
+// needs it: the scenario, the verdict and its reasons. Only the HTML page and
+// the Perfetto file need the second: the steps that led to a failure, and the
+// data for the charts.
 //
 // This code does not depend on the simulator. "Place" means the index into a
 // vector of the same RunReport; -1 is "none". Times are nanoseconds of
@@ -32,7 +33,7 @@ struct VerdictLine {
   LineSign sign = LineSign::kHolds;
   std::string name;
   std::string text;
-  std::string word;  // "LIVENESS"; empty unless violated
+  std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
 };
 
 struct Violation {
@@ -80,7 +81,7 @@ struct ReportRole {
   std::int64_t to_ns = 0;
   // leader, follower, candidate, learner, peer, paused, down or starting
   std::string role;
-  std::uint64_t term = 0;  // 0: the role has none
+  std::uint64_t term = 0;  // 0: not shown; only leaders and candidates have one
   // The groups that the node leads, such as "2, 3". Only set in a cluster with
   // several groups.
   std::string groups{};
@@ -126,8 +127,8 @@ struct ReportFault {
   enum Result : std::uint8_t {
     kPlanned,    // it never fired
     kEffective,  // it changed something
-    kMasked,     // it had no target to act on
-    kIdle,       // it fired and changed nothing
+    kMasked,     // it had nothing to change, for the reason in `masked`
+    kIdle,       // it changed nothing, for no known reason
   };
   std::string id;      // as the scenario names it
   std::string kind;    // "power-loss"
@@ -151,10 +152,11 @@ struct ReportFault {
 // How long the disk of one node held the write that a ReportStory explains.
 struct ReportCopy {
   std::int32_t node = 0;
-  std::int64_t from_ns = -1;  // -1: the node never had the write
+  std::int64_t from_ns = -1;  // -1: the write was never synced on this node
   std::int64_t to_ns = -1;
-  // How the disk lost the write: "erased" or "discarded". Empty if the disk
-  // held the write until the end.
+  // How the disk lost the write: "erased" with the whole disk, "discarded" for
+  // other log entries, "replaced" by a snapshot, or "lost" in a crash. Empty if
+  // the disk held the write until the end.
   std::string end;
 };
 
@@ -227,7 +229,7 @@ struct ReportSetting {
   std::string usual;  // the default
 };
 
-// Latency and throughput of one interval, for the operations answered in it.
+// Latency and throughput of one interval, for the operations that ended in it.
 struct ReportBucket {
   std::uint32_t reads = 0;
   std::uint32_t writes = 0;
@@ -267,7 +269,8 @@ struct RunReport {
   std::string seed;          // "0x1f"
   std::uint64_t digest = 0;  // hash of all events
   std::uint64_t events = 0;
-  // Duration of boot and preload. All other times count from its end.
+  // Duration of the boot and of the preload, which writes the initial data. All
+  // other times count from the end of the preload.
   std::int64_t boot_ns = 0;
   std::int64_t end_ns = 0;
   std::int64_t real_ns = 0;  // 0: not shown, because it differs from run to run
@@ -276,7 +279,7 @@ struct RunReport {
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
   std::vector<ReportFault> faults;
-  // Sorted by time, then by key. Empty if there is only one group.
+  // Sorted by time, then by key. Empty if the run had only one shard.
   std::vector<ReportShard> shards;
   std::vector<ReportMembersChange> members_changes;  // by time
   std::int64_t node_bucket_ns = 0;
@@ -288,10 +291,10 @@ struct RunReport {
 
   // ---- the verdict ----
   ReportVerdict verdict = ReportVerdict::kPass;
-  // `promising` counts the answers that carry a guarantee. `judged` counts the
-  // subset for which no fault excuses a violation, so a lost write or a wrong
-  // read would have failed the run. Both are 0 if the scenario itself lists the
-  // guarantees that must hold.
+  // `promising` counts the answers that gave the client a guarantee. `judged`
+  // counts those of them for which a lost write or a wrong read would have
+  // failed the run, because no fault excuses it. Both are 0 if the scenario
+  // itself lists the guarantees that must hold.
   std::uint64_t promising = 0;
   std::uint64_t judged = 0;
   // Why the other answers are not judged: "faults excuse the others".
@@ -308,7 +311,8 @@ struct RunReport {
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
   std::vector<std::string> halts;  // nodes that stopped permanently, and why
-  // Why the cluster could not recover; empty if it did.
+  // If the cluster did not recover: why its design does not have to recover
+  // from these faults. Empty if it recovered, or should have.
   std::string stuck_because;
   // True if the cluster is not required to recover, so the run does not fail.
   bool stuck_excused = false;
@@ -349,8 +353,8 @@ struct RunReport {
   // does not change.
   std::vector<std::int64_t> pace;
   std::uint64_t messages_sent = 0;
-  // The part of the run that the page plays back: its messages, and the logs of
-  // the first group.
+  // The part of the run that the page plays back: its messages, and the log of
+  // each node's first group.
   std::int64_t scene_from_ns = 0;
   std::int64_t scene_to_ns = 0;
   Scene scene;

@@ -24,8 +24,8 @@ struct SceneMessage {
     kNoMatch = 4,  // "my log differs from yours"
     kRequest = 5,  // `first` is the operation
     kAnswer = 6,   // `first` is the operation
-    kRefusal = 7,  // `first` is the operation; it was not executed
-    kAskVote = 8,  // `count` 1: a pre-vote, not a real election
+    kRefusal = 7,  // `first` is the operation; the reply is an error
+    kAskVote = 8,  // `count` is 1 for a trial election (pre-vote)
     kVote = 9,     // `count` as for kAskVote
     kNoVote = 10,  // `count` as for kAskVote
     kSnapshot = 11,
@@ -105,8 +105,8 @@ struct Scene {
   std::vector<SceneEvent> events;      // by time
   std::vector<SceneFile> files;        // by time; recorded only on request
   std::vector<SceneGroup> groups;      // empty if there is only one
-  std::vector<SceneShards> shards;     // by time; includes the initial state
-  // True if part of the data was left out.
+  std::vector<SceneShards> shards;     // by time; empty if `groups` is empty
+  // True if messages were left out, because there were too many.
   bool cut = false;
   // True if nodes do not wait for syncs, so entries shown as on disk may be
   // lost.

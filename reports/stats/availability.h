@@ -15,8 +15,8 @@
 // answered operations can miss an outage: in ten seconds without writes,
 // perhaps only eight operations fail. For this reason time is measured as well.
 // An outage is an interval longer than Service::patience() in which clients
-// waited and none got an answer. A successful answer ends an outage, but the
-// next outage may begin at the same moment.
+// waited and none got a successful answer. A successful answer ends an outage,
+// but the next outage may begin at the same moment.
 //
 // If all clients wait for reads, no write is pending. So an outage of the reads
 // also counts for the writes of the group, unless a write succeeded in it. The
@@ -41,7 +41,8 @@ struct Interval {
   std::int64_t length() const { return to_ns - from_ns; }
 };
 
-// True if `interval` touches one of `times`, which are disjoint and sorted.
+// True if `interval` overlaps one of `times` or begins exactly at its end.
+// REQUIRES: `times` are disjoint and sorted.
 bool Touches(const std::vector<Interval>& times, const Interval& interval);
 
 // Operations called in this interval count as load.
@@ -82,11 +83,12 @@ class Service {
   // The intervals longer than patience() in which clients waited or were
   // refused, and none was answered ok. Sorted by time.
   const std::vector<Interval>& outages() const { return outages_; }
-  // The longest wait, even if it is too short to count as an outage.
+  // The longest interval in which clients waited and none was answered ok, even
+  // if it is too short to count as an outage.
   const Interval& longest_wait() const { return longest_wait_; }
-  // The longest wait that is not an outage: three times the median latency of
-  // the slowest client, at least 50 ms and at most 1 s. It depends on latency
-  // because a distant client waits long for every answer.
+  // A wait that is longer than this is an outage. The limit is three times the
+  // median latency of the slowest client, at least 50 ms and at most 1 s. It
+  // depends on latency because a distant client waits long for every answer.
   std::int64_t patience() const { return patience_; }
   // The interval from the first call to the end of the load.
   const Interval& asked() const { return asked_; }
@@ -103,7 +105,8 @@ class Service {
   std::optional<std::uint32_t> Available(const Interval& interval) const;
   // Worst returns the window of `length` with the lowest availability during
   // the load. The window may begin at any time, but must not overlap an
-  // interval of `without` (disjoint, sorted).
+  // interval of `without` (disjoint, sorted). A `length` longer than asked() is
+  // reduced to it. Returns nullopt if no such window had a call or an outage.
   struct Window {
     std::int64_t from_ns = 0;
     std::uint32_t available = 0;
@@ -126,7 +129,7 @@ class Service {
 };
 
 struct ServedStream {
-  std::uint32_t group = 0;  // replica group; 0: all groups together
+  std::uint32_t group = 0;  // replica group; for 0, see MeasureService
   bool reads = false;       // false: writes
   Service service;
 };
@@ -134,10 +137,10 @@ struct ServedStream {
 // The group that owns a key at a time.
 using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 
-// Returns one stream for the reads and one for the writes of each group that
-// had calls. Without `group_of`, the whole cluster is one group. A scan is a
-// read. Scans and transactions may span several groups, so they count in group
-// 0.
+// Returns one stream for the reads and one for the writes of each group, but no
+// stream without calls. Without `group_of`, all calls count in group 0. Scans
+// and transactions always count in group 0, because they may span several
+// groups. A scan or a read-only transaction is a read.
 std::vector<ServedStream> MeasureService(const History& history,
                                          const LoadSpan& load = {},
                                          const GroupOf& group_of = nullptr);

@@ -1,7 +1,7 @@
-// A histogram of durations that needs a few kilobytes. It is exact up to 64 ns;
-// above that, the error is at most 1.6 %. The buckets are log-linear as in
-// HdrHistogram: each power of two is cut into 64 equal parts. Uses only
-// integers.
+// A histogram of durations that needs about 13 kB for values up to 1 s. It is
+// exact up to 64 ns; above that, the error is at most 1.6 %. The buckets are
+// log-linear as in HdrHistogram: each power of two is cut into 64 equal parts.
+// Uses only integers.
 #ifndef WR_REPORTS_STATS_HISTOGRAM_H_
 #define WR_REPORTS_STATS_HISTOGRAM_H_
 

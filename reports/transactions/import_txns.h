@@ -1,5 +1,6 @@
 // Imports transactions that another tool recorded: Jepsen's list-append and
-// rw-register workloads.
+// rw-register workloads. In the first, each key holds a list that only grows.
+// In the second, each key holds one value.
 //
 //   {:process 0, :type :ok, :f :txn, :value [[:append 3 1] [:r 4 [2 7]]]}
 //   {:process 0, :type :ok, :f :txn, :value [[:w :x 1] [:r :y nil]]}
@@ -62,7 +63,7 @@ struct ForeignTxns {
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
                                        bool lists);
 
-// "process 3: r x = [1 2], append y 7 (line 12)". Safe to print.
+// "process 3: read x = [1 2], append 7 to y (line 12)". Safe to print.
 std::string ForeignTxnText(const ForeignTxns& history, const ForeignTxn& txn);
 
 }  // namespace wringer::reports

@@ -36,7 +36,7 @@ enum class Anomaly : std::uint8_t {
   kG1c,
   kInternal,           // a read contradicts a step of its own transaction
   kDuplicate,          // a list has an element twice
-  kIncompatibleOrder,  // two list reads; neither is a prefix of the other
+  kIncompatibleOrder,  // no order of the appends explains the list reads
   kGarbage,            // a read of a value that was never written
   kFutureRead,         // a read of the transaction's own later write
   kLostUpdate,
@@ -72,7 +72,7 @@ inline constexpr std::size_t kTxnLevelCount = 7;
 // "G-single-realtime"; "snapshot isolation".
 Slice AnomalyName(Anomaly anomaly);
 Slice TxnLevelName(TxnLevel level);
-// What the anomaly means, as half a sentence: "a read from two moments".
+// What the anomaly means, as a phrase: "interleaved writes of transactions".
 Slice AnomalyText(Anomaly anomaly);
 
 bool Forbids(TxnLevel level, Anomaly anomaly);

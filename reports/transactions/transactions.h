@@ -4,9 +4,9 @@
 // of a key is known and need not be inferred. Time and memory grow with the
 // number of reads and writes.
 //
-// A transaction with an unknown outcome counts as committed if another
-// transaction read one of its writes. The version that such a write replaced
-// can be inferred if all other writes of the key are known.
+// A transaction with an unknown outcome counts as committed if a successful
+// transaction read or replaced one of its writes. The version that such a write
+// replaced can be inferred if all other writes of the key are known.
 #ifndef WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 
@@ -19,8 +19,9 @@
 
 namespace wringer::reports {
 
-// The check fails if the history has an anomaly that `level` forbids. The
-// summary says which levels hold. REQUIRES: history is sealed.
+// The check fails if the history has an anomaly that `level` forbids. If there
+// is any anomaly, the summary names the strongest level that still holds.
+// REQUIRES: history is sealed.
 CheckResult CheckTransactions(const History& history, TxnLevel level);
 
 // Some workloads keep the sum of a set of numbers constant. Checks that each
@@ -28,7 +29,8 @@ CheckResult CheckTransactions(const History& history, TxnLevel level);
 CheckResult CheckSums(const History& history);
 
 // Adds the results of the checks above and of CheckFencing, if the history has
-// transactions. `level` is the promised level; with nullopt, no check fails.
+// transactions. `level` is the promised level; with nullopt, no check fails the
+// run. CheckSums and CheckFencing can fail it only from kSnapshot on.
 void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
                           std::vector<CheckResult>* results);
 

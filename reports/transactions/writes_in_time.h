@@ -1,5 +1,7 @@
-// The writes of a register, sorted by time. A write is "done" when its
-// transaction has returned, or when a read that saw the write has returned.
+// The writes of a register, sorted by time. Finds the writes that need an edge
+// in a DependencyGraph because of their order in real time. A write is "done"
+// when its transaction has returned, or when a read that saw the write has
+// returned.
 #ifndef WR_REPORTS_TRANSACTIONS_WRITES_IN_TIME_H_
 #define WR_REPORTS_TRANSACTIONS_WRITES_IN_TIME_H_
 
@@ -40,16 +42,18 @@ class WritesInTime {
     }
   }
 
-  // Returns the writes called after `time`. Omits a write if another such write
-  // was done before its call, because the graph already has a path to it.
+  // Returns the writes called after `time`. Omits a write B if another of these
+  // writes, A, was done before B was called. B follows A anyway, so it needs no
+  // edge.
   Txns FirstAfter(std::uint64_t time) const {
     const std::size_t begin = CalledUntil(time);
     if (begin == by_call_.size()) return {};
     const std::size_t end = std::max(begin, CalledUntil(by_call_[begin].done));
     return Txns(txns_by_call_).subspan(begin, end - begin);
   }
-  // Returns the writes done before `time`. Omits a write if another such write
-  // was called after it was done, because the graph already has a path from it.
+  // Returns the writes done before `time`. Omits a write A if another of these
+  // writes, B, was called after A was done. A precedes B anyway, so it needs no
+  // edge.
   Txns LastBefore(std::uint64_t time) const {
     const std::size_t end = DoneBefore(time);
     if (end == 0) return {};

@@ -46,7 +46,7 @@ struct SwarmFlags {
 // Output files for a run. A file is not written if its name is empty.
 struct RunFiles {
   std::string html;      // --html: the page
-  std::string perfetto;  // --perfetto: the trace
+  std::string perfetto;  // --perfetto: a file for ui.perfetto.dev
 };
 
 struct RunOptionsCli {
@@ -78,7 +78,7 @@ struct VerifyOptions {
 };
 
 // How a campaign (the runs of a sweep or a comparison) is spread over processes
-// and machines.
+// and machines. Here a shard is one such process, not a range of keys.
 struct ShardFlags {
   std::string runner;        // --runner: local, slurm or parallel
   std::uint64_t shards = 0;  // --shards; 0: this process makes all runs

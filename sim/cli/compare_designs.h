@@ -17,8 +17,8 @@ struct CompareOptions {
   std::vector<std::string> axes;      // --axis KEY=A,B; instead of the [matrix]
   std::vector<std::string> settings;  // --set KEY=VALUE, for every design
   std::vector<std::string> baseline;  // --baseline KEY=VALUE
-  std::vector<std::string> needs;     // --where
-  std::vector<std::string> best;      // --best
+  std::vector<std::string> needs;     // --where: what a design must meet
+  std::vector<std::string> best;      // --best: measures to choose by
   std::string rates;                  // --a-year: how often nodes fail
   std::uint64_t first_seed = 1;
   std::optional<std::uint64_t> seeds;  // for each design

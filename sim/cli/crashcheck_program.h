@@ -14,11 +14,11 @@ struct ProgramOptionsCli {
   std::string setup;
   std::string run;
   std::string verify;
-  std::string ack;                // --ack: which output lines are acks
-  std::vector<std::string> also;  // --also: recovery, again, full
+  std::string ack;                // --ack: regex for lines that confirm a write
+  std::vector<std::string> also;  // --also: "recovery", "again" or "full"
   std::string html;               // --html: the page
   std::string junit;              // --junit: for CI servers
-  std::string real;               // --real: ext4,xfs,btrfs
+  std::string real;               // --real: real file systems to test on
   std::string open;               // --open: the folder of a finding
   int seconds = 60;               // --for: time for all checks
   int verify_seconds = 30;        // --verify-limit

@@ -20,8 +20,8 @@ void RememberError(settings::Diagnostic error);
 void RememberOutput();
 
 // Returns the JSON document for stdout, with a line break. Returns "" if stdout
-// already has a result or if there was no error. `code` is the exit code of the
-// command.
+// already has a result or if no error or warning was remembered. `code` is the
+// exit code of the command.
 std::string ErrorsJson(int code);
 
 // Writes an array of objects, each with its file, line and column if known.

@@ -28,7 +28,7 @@ struct PrintedRun {
   bool verbose = false;
 };
 
-// "3 nodes, raft, wal group 2.0 ms, 8 clients".
+// "3 nodes, raft, wal group 2 ms, 8 clients".
 std::string DesignLine(const sim::Scenario& scenario);
 // Fills the part of a RunReport that text and JSON output need. An HTML page
 // also needs the slower part in sim/cli/report/run_report_of.h.

@@ -45,7 +45,8 @@ std::string Plural(std::uint64_t n, Slice noun);
 // Passwords are shown as <HIDDEN>, so a shell fails until the user fills them
 // in.
 std::string SetFlags(const std::vector<std::string>& settings);
-// Appends the same flags to `words`, as separate arguments without quotes.
+// Appends the same flags to `words`, as separate arguments without quotes. Does
+// not hide passwords.
 void AppendSetFlags(const std::vector<std::string>& settings,
                     std::vector<std::string>* words);
 

@@ -21,8 +21,9 @@ namespace wringer::cli {
 inline constexpr char kSwarmPath[] = "swarm";
 
 // Returns the base scenario of the swarm: the file at `path`, or the defaults
-// if `path` is "" or kSwarmPath. If the file or the settings have errors,
-// prints them and returns nullopt.
+// if `path` is "" or kSwarmPath. The `settings` are only validated here;
+// ScenarioOfSeed applies them. If the file or the settings have errors, prints
+// them and returns nullopt.
 std::optional<sim::Scenario> LoadSwarmBase(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);

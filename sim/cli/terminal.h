@@ -19,8 +19,9 @@
 
 namespace wringer::cli {
 
-// The style for a stream. It has colours only on a terminal, uses ASCII if the
-// user or the locale requires it, and is as wide as the terminal.
+// The style for a stream. By default it has colours only on a terminal. It uses
+// ASCII if the user or the locale requires it. Its width is that of the
+// terminal, but at least 80 and at most the default of reports::Style.
 reports::Style StyleFor(const CommonOptions& common, int fd);
 
 // A line on stderr that shows the progress of a command. On a terminal it is
@@ -51,7 +52,7 @@ class StatusLine {
 // "03:12", "1:00:07".
 std::string ClockText(std::int64_t ns);
 
-// A flag that long commands read between two runs. OnInterrupt sets it.
+// OnInterrupt sets this flag. Long-running commands check it between two runs.
 extern volatile std::sig_atomic_t interrupted;
 void OnInterrupt(int signal);
 // Installs OnInterrupt for Ctrl-C and SIGTERM.
@@ -60,11 +61,12 @@ void CatchInterrupts();
 void Out(Slice text);  // to stdout, flushed
 void Err(Slice text);  // to stderr
 // Prints the header of a command that makes runs: build, scenario and seed,
-// then `design` if it is not empty. Long lines are wrapped.
+// then `design` if it is not empty. On a terminal, long lines are wrapped.
 void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
              Slice design = Slice());
 // The final exit code of a command that returned `code`. If a write to stdout
-// failed, prints an error and returns kToolFailed.
+// failed, prints an error and returns kToolFailed. A closed pipe (`| head`) is
+// not a failure.
 int CodeAfterOutput(int code);
 // "error: MESSAGE\n  = help: HELP" on stderr; returns kUsage.
 int Complain(Slice message, Slice help = Slice());

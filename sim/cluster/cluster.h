@@ -70,7 +70,7 @@ class Cluster final : public FaultTarget,
   // in which they were added.
   void AddObserver(Oracle* observer, GroupId group = kFirstDataGroup);
   // Tells all observers that the node lost synced data and cannot detect the
-  // loss.
+  // loss. `only_log`: the node still has its term and vote.
   void TellSilentLoss(NodeId node, bool only_log) const;
   // Calls Oracle::OnUnsyncedLoss of all observers of the group.
   void TellUnsyncedLoss(GroupId group) const;
@@ -92,34 +92,35 @@ class Cluster final : public FaultTarget,
   void StartClients(Nanos elapsed);
   void StopClients();
   bool ClientsIdle() const;
-  // Creates a client for the simulator's own requests, such as preloading and
-  // final reads. It replaces the previous script client and has its own
-  // operation ids.
+  // Creates the "script client", which sends the simulator's own requests, such
+  // as preloading and final reads. Destroys the previous script client.
   SimClient& NewScriptClient();
   // Like NewScriptClient, for a single request while some replicas may be down.
-  // The client gives up after it has tried each replica once. Each `attempt`
-  // (0, 1, ...) starts at a different replica and has its own session.
+  // The client has about enough time to try each replica once; in a leaderless
+  // model, to try only one replica. Each `attempt` (0, 1, ...) starts at a
+  // different replica and has its own session.
   SimClient& NewProbeClient(std::uint32_t attempt);
   OpSource& source() { return source_; }
   const Recorder& recorder() const { return recorder_; }
 
   // ---- state ----
   bool AllServing() const;
-  // True if every replica serves and, in a model with leaders, each group has a
-  // leader.
+  // True if every replica serves and, in a model with leaders, each group has
+  // had a leader (see GroupWatch::leader).
   bool Ready() const;
-  // True if every replica serves, has applied the same log index as the others,
-  // and holds the same data. In leaderless models, all owners of a key must
-  // hold the same version.
+  // True if Agree() holds for each group. In leaderless models: if every
+  // replica serves, all owners of a key hold the same version, and all hints
+  // are delivered.
   bool Converged() const;
   // The node that votes and stores no data; kNoNode if there is none.
   NodeId Witness() const;
-  // Whether the replicas of `group` on `nodes` have applied the same log index
-  // and hold the same data. For models with a log.
+  // Whether the replicas of `group` on `nodes` serve, have applied their whole
+  // logs, are at the same log index, and hold the same data (except a witness).
+  // For models with a log.
   bool Agree(const std::vector<const SimNode*>& nodes,
              GroupId group = kFirstDataGroup) const;
-  // The current view (configuration) of the config service; null if there is
-  // none.
+  // The current view of the config service. For a Raft config service, this is
+  // the newest view among the members that are up. Null if there is no view.
   const replication::ClusterView* ConfigView() const;
   const replication::Capabilities& capabilities() const {
     return capabilities_;
@@ -141,17 +142,18 @@ class Cluster final : public FaultTarget,
   bool sharded() const { return groups_.size() > 1; }
   // Which group owns which key range.
   const shard::Table& table() const { return directory_.directory().table(); }
-  // The current table and all earlier ones.
+  // Every table since the load began, oldest first.
   std::vector<DatedTable> Tables() const { return directory_.Tables(); }
   // Returns the initial members of every group, and all later changes.
   std::vector<DatedMembers> MembersOverTime() const;
-  // True if no split, move or merge of a shard is pending.
+  // True if no split, move or merge of a shard is pending, and the balancer is
+  // off or paused.
   bool ShardsRest() const;
   // Called after each change of the directory of shards.
   void set_on_directory(DirectoryMirror::Hook hook) {
     directory_.set_on_change(std::move(hook));
   }
-  // The nodes of the group that owns `key`.
+  // The nodes that all_groups() lists for the group that owns `key`.
   const std::vector<NodeId>& Holders(Slice key) const;
   std::vector<std::unique_ptr<SimNode>>& nodes() { return nodes_; }
   const std::vector<std::unique_ptr<SimNode>>& nodes() const { return nodes_; }

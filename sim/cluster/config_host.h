@@ -1,4 +1,5 @@
-// Runs the "scripted" config service, which has only one node, named m1.
+// Runs the "scripted" config service: a simplified service that is not
+// replicated. It has only one node, named m1.
 //
 // The state of this service is never lost. While m1 is down, the service just
 // does not answer.
@@ -38,7 +39,9 @@ class ConfigHost final : private env::MessageReceiver,
   }
 
   // Appoints `primary` in the next epoch, as soon as no other lease is valid.
-  // Returns false if `primary` is not in sync. REQUIRES: up().
+  // `in_sync` names the new in-sync replicas; if it is empty, the service
+  // chooses them. Returns false if `primary` or a node of `in_sync` is not in
+  // sync now, or if a non-empty `in_sync` lacks `primary`. REQUIRES: up().
   bool Grant(NodeId primary, const std::vector<NodeId>& in_sync);
 
  private:

@@ -61,17 +61,21 @@ class GroupWatch final : public replica::ReplicaObserver {
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
-  // `only_log`: the node still has its term and vote, so no term can repeat.
+  // The node lost synced data and cannot detect the loss. `only_log`: the node
+  // still has its term and vote, so no term can repeat.
   void OnSilentLoss(NodeId node, bool only_log = false);
-  // Call it before a replica dies, and for all replicas before OnDiskReplaced.
+  // Records how far the replica's log is durable and applied. Call it before a
+  // replica dies, and for all replicas before OnDiskReplaced.
   void NoteState(const replica::ReplicaView& view);
   // The greatest end of the node's durable log that NoteState has seen.
   LogPosition LongestLog(NodeId node) { return longest_[node]; }
   // The disk of `node` was wiped, or replaced by an old copy. Returns true if
   // the group can continue only from old copies. A member counts as replaced
-  // until it has caught up. At least one must have an old copy, and:
+  // until it has caught up. The result is true if at least one replaced member
+  // has an old copy, and:
   //   - all `members` are replaced, or
-  //   - a majority is replaced, and the others lack entries that it executed.
+  //   - a majority is replaced, and the other members lack an entry that a
+  //     replaced member had executed.
   bool OnDiskReplaced(NodeId node, bool old_copy,
                       const std::vector<NodeId>& members);
 
@@ -111,8 +115,9 @@ class GroupWatch final : public replica::ReplicaObserver {
   };
   std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
-  std::set<NodeId> reset_;   // nodes that discarded log and data since boot
-  std::set<NodeId> failed_;  // nodes with a disk failure since their boot
+  std::set<NodeId> reset_;  // nodes that discarded log and data since boot
+  // Leaderless only: nodes that a disk failure has halted since their boot.
+  std::set<NodeId> failed_;
   // Nodes that have not caught up since their disk was replaced. The value is
   // true for an old copy, and false for an empty disk.
   std::map<NodeId, bool> replaced_;
@@ -120,8 +125,9 @@ class GroupWatch final : public replica::ReplicaObserver {
   ByNode<LogPosition> executed_;  // when NoteState last saw the node
   ByNode<std::uint8_t> served_;
   ByNode<Term> began_;  // the last term that the node has begun since its boot
-  std::set<Term> terms_;        // all terms that a node has begun
-  std::set<Term> forgettable_;  // `terms_` at the last silent loss
+  std::set<Term> terms_;  // all terms that a node has begun
+  // `terms_` at the last silent loss that was not `only_log`.
+  std::set<Term> forgettable_;
   std::set<Term> begun_twice_;
   bool lost_silently_ = false;
   // The greatest term in a node's log, or in messages on their way to it.

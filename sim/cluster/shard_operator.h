@@ -52,7 +52,7 @@ class ShardOperator final : private env::TimerTarget {
   // Pauses the balancer, so that shards move only on explicit orders.
   void PauseBalancer();
 
-  // True if all orders have been delivered to the directory.
+  // True if the directory has accepted or refused every order.
   bool idle() const { return orders_.empty(); }
 
  private:

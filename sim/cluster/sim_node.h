@@ -114,10 +114,6 @@ class SimNode {
   NodeDisk& node_disk() { return node_disk_; }
   const NodeDisk& node_disk() const { return node_disk_; }
 
-  // Reads every user key that the replica of `group` holds, including
-  // tombstones, on a fiber of the node. `on_done` gets the items in key order
-  // and the result of the audit of all data. REQUIRES: up(), and the node has
-  // a replica of `group`.
   struct StoredItem {
     std::string key;
     OpId tag;
@@ -126,6 +122,10 @@ class SimNode {
   };
   using OnDumped =
       std::function<void(std::vector<StoredItem> items, absl::Status audit)>;
+  // Reads every user key that the replica of `group` holds, including
+  // tombstones, on a fiber of the node. `on_done` gets the items in key order
+  // and the result of replica::AuditState. REQUIRES: up(), and the node has a
+  // replica of `group`.
   void Dump(GroupId group, OnDumped on_done);
 
  private:
@@ -136,8 +136,8 @@ class SimNode {
                               : replica->Inspect().state;
   }
   void CheckNothingLeft();
-  // Counts the unsynced log entries that the replica loses if the node dies
-  // now.
+  // Adds the number of the replica's unsynced log entries to `report`. Also
+  // adds its group to `born_` if the replica has durable state.
   void NoteLosses(const replica::Replica& replica, DeathReport* report);
   CrashReport LosePower(const PowerLossChoice& choice, DeathReport* report);
   void TraceCrash(Slice event, const CrashReport& crash) const;

@@ -1,7 +1,7 @@
 // Translates a scenario into the options of engine and simulator.
 //
-// This file never chooses a value that a scenario can set. Values that
-// scenarios cannot set (directories, cluster id) are constants here.
+// Values that scenarios cannot set (directories, cluster id) are constants
+// here.
 #ifndef WR_SIM_CLUSTER_TRANSLATE_H_
 #define WR_SIM_CLUSTER_TRANSLATE_H_
 
@@ -22,7 +22,8 @@
 
 namespace wringer::sim {
 
-// Where a node keeps its files.
+// Where a node keeps its files. If there are several groups, these folders are
+// below one folder per group: "/g2/log".
 inline constexpr char kLogDirectory[] = "/log";
 inline constexpr char kDataDirectory[] = "/data";
 
@@ -33,8 +34,8 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario);
 // Group 1, which holds the directory of shards. REQUIRES: there are several
 // groups.
 client::GroupNodes DirectoryOf(const Scenario& scenario);
-// Returns the initial shard table, in which all shards have the same number of
-// keys or slots.
+// Returns the initial shard table, in which all shards have about the same
+// number of keys or slots.
 shard::Table TableOf(const Scenario& scenario);
 // The keys of the shards that `group` owns.
 std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group);

@@ -44,8 +44,9 @@ struct EventSpec {
   EventKind kind = EventKind::kNone;
   // kNoNode: the event belongs to the world itself and passes no gate (gate.h).
   NodeId node{};
-  // If 0 and `node` is set, the event goes to the incarnation that is alive
-  // when it runs, as a message does.
+  // The event is dropped if this incarnation of `node` has died. If 0, the
+  // event goes to whichever incarnation is alive at that time, as a message
+  // does.
   Incarnation incarnation{};
   std::uint64_t op = 0;  // stable id of the request or message, for the digest
   EventFn fn = nullptr;
@@ -56,7 +57,7 @@ struct EventSpec {
   Nanos deadline = 0;
 };
 
-// One entry of the flight recorder, with enough data to identify the event.
+// Identifies an event that has run. FlightRecorder keeps the latest records.
 struct EventRecord {
   std::uint64_t number = 0;  // the first event that ran has number 1
   Nanos at = 0;

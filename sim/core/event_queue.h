@@ -1,11 +1,13 @@
 // The pending events in total order: by time, and first in first out at equal
 // times.
 //
-// A hierarchical timing wheel with 256 slots per level, over a slab of 64-byte
-// records. `base` is the time that the wheel has reached. An event is stored at
-// the level of the highest base-256 digit in which its time differs from the
-// base, in the slot of that digit. So every event at a lower level is earlier
-// than every event at a higher one, and a slot of level 0 holds events of one
+// The queue is a hierarchical timing wheel: events are sorted into lists
+// (slots) by the digits of their time, as in a radix sort. Each level has 256
+// slots. The events themselves are 64-byte records in one array, the slab.
+// `base` is the time that the wheel has reached. An event is stored at the
+// level of the highest base-256 digit in which its time differs from the base,
+// in the slot of that digit. So every event at a lower level is earlier than
+// every event at a higher one, and a slot of level 0 holds events of one
 // instant.
 //
 // When the lower levels are empty, the events of the first slot of the next
@@ -14,8 +16,8 @@
 // to the earliest of these events, so that the others go to the lowest possible
 // levels. The links between events are in a separate array that fits into the
 // CPU cache, so that a walk along a slot can prefetch the records. Schedule and
-// cancel are O(1), and a cancelled event is freed at once. Popping is O(levels
-// crossed).
+// cancel are O(1), and a cancelled event is freed at once. Popping is amortised
+// O(levels): one pop may distribute a whole slot.
 //   Varghese, Lauck: Hashed and Hierarchical Timing Wheels (SOSP 1987),
 //   scheme 7, with bitmaps instead of ticking.
 //

@@ -1,11 +1,11 @@
 // Decides which of a node's events may run now.
 //
-// An event bound to an earlier incarnation is dropped. While the node is
-// paused, or its CPU is busy, events wait in a line, in the order of their
-// arrival. The first event in line goes back into the world's queue for the
-// moment when the CPU is free; the others follow one at a time, so a saturated
-// node costs O(1) per event. An event in line is checked again when its turn
-// comes.
+// An event is dropped if the node is down, or if the event belongs to an
+// earlier incarnation. While the node is paused, or its CPU is busy, events
+// wait in a line, in the order of their arrival. The first event in line goes
+// back into the world's queue for the moment when the CPU is free; the others
+// follow one at a time, so a saturated node costs O(1) per event. An event in
+// line is checked again when its turn comes.
 //
 // Invariant: if the line is not empty, its head is in the queue, unless the
 // node is paused or runs an event at this moment (then Next() follows).
@@ -52,6 +52,7 @@ class Gate {
   // Takes a waiting event (kHead or kHeld) out of the line.
   void Leave(EventQueue* queue, EventIndex index, Nanos now);
 
+  // Open starts a new incarnation of the node; Close ends it.
   void Open(Nanos now);
   void Close();
   // Takes the first event that is still in line after Close; 0 if there is
@@ -79,7 +80,7 @@ class Gate {
   bool open_ = false;
   bool paused_ = false;
   Incarnation incarnation_;
-  // The event first in line, which is in the queue; 0 if there is no line.
+  // The event first in line, if it is in the queue; otherwise 0.
   EventIndex head_ = 0;
   EventList line_;  // the events that wait behind head_
   Nanos busy_until_ = 0;

@@ -1,4 +1,6 @@
-// One node's hardware clock. Computes the clock's reading from the true time.
+// One node's hardware clock. Computes the clock's reading from the true time,
+// which is World::now(). The drift says how much too fast the clock runs, in
+// parts per billion (ppb); it is negative for a slow clock.
 //
 // The reading is a piecewise linear function in integers. Between two changes
 // of drift the clock advances by (1e9 + drift_ppb) / 1e9 of true time, rounded

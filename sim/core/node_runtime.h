@@ -51,9 +51,10 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // Starts a new incarnation. REQUIRES: !alive(), and CheckNothingLeft() was
   // called for the previous incarnation.
   void Boot();
-  // Drops every event bound to the node, including timers and events that wait
-  // at its gate. The node is no longer alive. REQUIRES: alive(), and the caller
-  // is not on one of its fibers.
+  // Drops the events of the current incarnation, including timers, and all
+  // events that wait at the node's gate. Messages in flight are not dropped.
+  // The node is no longer alive. REQUIRES: alive(), and the caller is not on
+  // one of its fibers.
   void Fence();
   // Unwinds the stack of every fiber, oldest first. REQUIRES: fenced, and the
   // caller is not on a fiber.
@@ -109,7 +110,8 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
 
   // ---- for debugging and oracles ----
   std::vector<FiberInfo> fibers() const { return fibers_.List(); }  // by id
-  // Calls that arrived after Fence(), as text; empty in a healthy engine.
+  // The first kDefectsMax calls that arrived after Fence(), as text; empty in a
+  // healthy engine.
   const std::vector<std::string>& defects() const { return defects_; }
   // Records a call that was made after the node's death, with its stack.
   void RecordDefect(Slice what);
@@ -131,7 +133,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
     return clock_.WhenMonotonic(deadline, TrueNow());
   }
   // True if the caller may wait. On a fenced node it returns false, or ends the
-  // fiber.
+  // fiber. On a living node it aborts if the caller is not one of its fibers.
   bool MayWait(const char* what) {
     if (alive() && fibers_.current() != nullptr) [[likely]] {
       return true;

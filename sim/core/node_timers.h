@@ -26,15 +26,16 @@ class NodeTimers {
   NodeTimers(const NodeTimers&) = delete;
   NodeTimers& operator=(const NodeTimers&) = delete;
 
-  // Calls target->OnTimer(cookie) in `d` of the node's time. REQUIRES: d >= 0.
+  // Calls target->OnTimer(cookie) when the node's clock has advanced by `d`.
+  // REQUIRES: d >= 0.
   env::TimerId Arm(Nanos d, env::TimerTarget* target, std::uint64_t cookie);
-  // Resumes a sleeping fiber in `d` of the node's time. REQUIRES: d >= 0.
+  // Like Arm, but resumes a sleeping fiber.
   void ArmWakeUp(Nanos d, fiber::Fiber* fiber);
   bool Cancel(env::TimerId id);
 
-  // Call it after every change of the clock. Overdue timers fire now, in the
-  // order of their deadlines, ties in the order of arming. O(events of the
-  // world).
+  // Call it when the clock changes its drift, freezes or unfreezes. Overdue
+  // timers fire now, in the order of their deadlines, ties in the order of
+  // arming. O(events of the world).
   void Reschedule();
 
  private:

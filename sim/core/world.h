@@ -2,17 +2,18 @@
 //
 // Everything that happens is an event at a simulated time. Events are totally
 // ordered by (time, order of scheduling); an event runs to completion before
-// the next begins, and only an event moves the clock. Worlds share nothing, so
-// a campaign runs many of them in worker processes.
+// the next begins, and the clock stands still while an event runs. Worlds share
+// nothing, so a campaign runs many of them in worker processes.
 //
 // Every event that runs is hashed into the digest: its time, kind, node,
 // incarnation and `op`. Pointers, sizes and host time must never be hashed.
 // Observers (trace, oracles, reports) schedule nothing and change no digest.
 //
 // An event may belong to a node. It then passes the node's gate when its time
-// comes (gate.h): it is dropped if the node is down or has restarted since, and
-// it waits while the node is paused or its CPU is busy. A dropped event never
-// enters the digest; one that waits enters it when it runs.
+// comes (gate.h): it is dropped if the node is down or if the event belongs to
+// an earlier incarnation, and it waits while the node is paused or its CPU is
+// busy. A dropped event never enters the digest; one that waits enters it when
+// it runs.
 #ifndef WR_SIM_CORE_WORLD_H_
 #define WR_SIM_CORE_WORLD_H_
 
@@ -35,8 +36,8 @@ namespace wringer::sim {
 // Why the loop stopped.
 enum class StopReason : std::uint8_t {
   kDeadline,    // simulated time reached the deadline
-  kQuiet,       // no event is left, and no fiber is parked waiting for one
-  kDeadlock,    // no event is left, yet work is pending: a finding
+  kQuiet,       // no event can run, and no work is pending (set_work_pending)
+  kDeadlock,    // no event can run, yet work is pending: a finding
   kEventLimit,  // more events than allowed: inconclusive
   kStopped,     // RequestStop()
   kPaused,      // the requested number of events has run
@@ -55,8 +56,8 @@ struct WorldOptions {
 
 class NodeRuntime;
 
-// Is called after every event. It must not schedule events, draw random numbers
-// or change the run. Used by oracles, the divergence locator and `--until`.
+// An observer is called after every event. It must not schedule events, draw
+// random numbers or change the run. Oracles and WindowRecorder are observers.
 class WorldObserver {
  public:
   virtual ~WorldObserver() = default;
@@ -72,9 +73,9 @@ class World : public RunContext {
   World& operator=(const World&) = delete;
 
   Nanos now() const { return now_; }
-  // The time used in scenarios, ledgers and histories. It is 0 when the
-  // workload begins, and negative while the cluster boots and loads its initial
-  // keys.
+  // The time used in scenarios, ledgers and histories. It counts from
+  // StartScenarioClock(), which is called when the load begins. Before that
+  // call it equals now().
   Nanos scenario_now() const { return now_ - scenario_start_; }
   Nanos scenario_start() const { return scenario_start_; }
   void StartScenarioClock() { scenario_start_ = now_; }
@@ -134,7 +135,7 @@ class World : public RunContext {
   void AddObserver(WorldObserver* observer);
   void RemoveObserver(WorldObserver* observer);
 
-  // Sets a function that is called when no event is left. It returns true if
+  // Sets a function that is called when no event can run. It returns true if
   // work is still pending, such as a client's operation. Without this function,
   // every waiting fiber counts as pending work, even in an idle service.
   void set_work_pending(bool (*probe)(void* object), void* object);

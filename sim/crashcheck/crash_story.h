@@ -10,8 +10,8 @@
 
 namespace wringer::sim {
 
-// `units` are the pending units of `disk`, with the choice made for each.
-// Adjacent sectors of a file become one piece.
+// `units` are the persist units of `disk`, with `kept` already set. Adjacent
+// sectors of a file become one piece.
 CrashDescription DescribeCrash(const SimDisk& disk,
                                const std::vector<CrashUnit>& units,
                                std::string when);

@@ -38,8 +38,8 @@ class EngineLife final : private WorldObserver {
 
   // Runs `body`, which may yield, until it ends or Stop is called. `on_change`
   // is called between events; it may call only engine functions that do not
-  // yield. Returns kDeadlineExceeded if `body` does not end. Call Run only
-  // once.
+  // yield. Returns kDeadlineExceeded if `body` does not end within one
+  // simulated hour. Call Run only once.
   absl::Status Run(absl::FunctionRef<void(storage::StorageEngine&)> body,
                    absl::FunctionRef<void()> on_change);
   // Ends Run before the next event. Call it from `on_change`.

@@ -5,11 +5,12 @@
 //   options.engine = TinyEngineOptions("lsm", /*journal=*/true);
 //   StorageCheckResult result = CheckStorage(options);
 //
-// The contract (engine/storage/storage_engine.h): recovery finds exactly the
-// batches 1..n for some n, and these include every durable batch. This must
-// hold for every disk state that a power loss may leave. It must also hold if
-// the power fails again during the recovery, or after the first write after the
-// recovery. Byte-identical disk states are recovered only once.
+// The contract (engine/storage/storage_engine.h): the write batches are
+// numbered from 1, and recovery finds exactly the batches 1..n for some n, and
+// these include every durable batch. This must hold for every disk state that a
+// power loss may leave. It must also hold if the power fails again during the
+// recovery, or after the first write after the recovery. A disk state is
+// skipped if the recovery of an identical state has already proved enough.
 #ifndef WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 #define WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 
@@ -88,8 +89,8 @@ struct StorageCheckResult {
 };
 
 // Returns kInvalidArgument for an unknown file system or engine, and kNotFound
-// if the case `options.only` does not exist. `progress` may be null; it is
-// called after each recovery.
+// if the first power loss of `options.only` does not exist. `progress` may be
+// null; it is called after each recovery.
 absl::StatusOr<StorageCheckResult> CheckStorage(
     const StorageCheckOptions& options,
     const std::function<void(const StorageCheckCount&)>& progress = nullptr);

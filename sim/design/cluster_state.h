@@ -30,7 +30,7 @@ class ClusterState {
   virtual const replication::ClusterView* ConfigView() const = 0;
 
   // The status that the replication model of a replica reports. Null while the
-  // node is down or boots, and after it has stopped.
+  // node is down or boots, and after the replica has halted.
   virtual const replication::Status* StatusOf(NodeId replica) const = 0;
   // The replica votes only for candidates whose logs reach at least this
   // position; nullopt: it votes for no candidate. REQUIRES: StatusOf(replica)
@@ -40,9 +40,10 @@ class ClusterState {
   // StatusOf(replica) != nullptr.
   virtual LogPosition DurableLog(NodeId replica) const = 0;
 
-  // True if the other nodes must continue without `node`.
+  // True if the other nodes must continue without `node`, for example because
+  // it has failed permanently or has left the group.
   virtual bool IsLost(NodeId node) const = 0;
-  // The node has stopped because a fault damaged its own disk.
+  // True if the node's replica has halted, and a fault damaged its disk.
   virtual bool Refuses(NodeId node) const = 0;
   // True if a fault damaged the replica's disk, and its durable log is shorter
   // than it once was. REQUIRES: StatusOf(replica) != nullptr.

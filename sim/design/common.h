@@ -32,16 +32,16 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 inline bool WantsLeases(const Scenario& s) {
   return s.workload.levels.read.kind == ReadLevelSpec::Kind::kLease;
 }
-// True if reads use leases, the drift of the scenario's clocks is within
-// `bound`, and its faults of this `kind` cannot make a clock exceed `bound`.
-// Pass kHeal to ignore all faults.
+// True if reads use leases, and no clock drifts by more than `bound`, even
+// under the scenario's faults of this `kind`. Pass kHeal to ignore all faults.
 bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind);
 
 // ---- expectations -----------------------------------------------------------
 
-// The expectations of a design that loses nothing if its copies are synced:
-// three for the read levels, and one for unsynced copies. RowsOf selects those
-// that apply to a scenario.
+// An Expectation is one row of a table that says what a design may violate
+// under each class of faults (expectation.h). These are the rows of a design
+// that loses nothing if its copies are synced: three for the read levels, and
+// one for unsynced copies. RowsOf selects the rows that apply to a scenario.
 struct StrictRows {
   const Expectation* strong;
   const Expectation* lease;   // reads under a lease

@@ -76,10 +76,11 @@ class Design {
   // Reports options that contradict each other, the cluster or the WAL.
   virtual void CheckOptions(const Scenario& s,
                             DiagnosticsByPath* diagnostics) const = 0;
-  // Explains why run.core = "smallest" is impossible, if the permanent failure
-  // of one node stops the cluster. Returns ok() if the cluster can lose nodes.
+  // If the permanent failure of one node stops the cluster, returns a Mistake
+  // (an error message with a remedy) that says why run.core = "smallest" is
+  // impossible. Otherwise the result is ok().
   virtual Mistake NeedsEveryNode(const Scenario& s) const = 0;
-  // Nodes that keep each key.
+  // The number of nodes that store each key.
   virtual std::uint32_t CopiesOfAKey(const Scenario& s) const = 0;
   // The minimum number of nodes that have a write when it is acknowledged.
   virtual std::uint32_t CopiesWhenAcknowledged(const Scenario& /*s*/) const {

@@ -34,7 +34,7 @@ struct CrashUnit {
   std::uint64_t high = 0;
   std::uint64_t sector = 0;        // kData: number of the atomic block
   std::uint64_t more_sectors = 0;  // further blocks of an atomic write
-  UnitSeq cut_by = 0;  // kData: first truncation that removed it, or 0
+  UnitSeq cut_by = 0;  // kData: seq of the first truncation over it, or 0
   // If the unit rewrites a file after a truncation to zero: `seq` of that
   // truncation. Both survive, or both are lost. 0: none.
   UnitSeq rewrite_of = 0;
@@ -61,8 +61,8 @@ bool MustPrecede(const DiskProfile& profile, const CrashUnit& a,
 void Close(const DiskProfile& profile, std::vector<CrashUnit>* units);
 
 struct CrashOptions {
-  // Probability that a unit survives. Drawn from {0, 0.1, 0.5, 0.9, 1} if
-  // negative.
+  // Probability that a unit survives, in parts per million (ppm). If negative,
+  // it is drawn from 0, 10, 50, 90 and 100 percent.
   std::int32_t keep_ppm = -1;
   // Key of the random draws. 0: derived from the disk's seed and the number of
   // the crash.
@@ -72,8 +72,8 @@ struct CrashOptions {
 // Sets `kept` of all units, with one random draw for each. In half of the
 // crashes, all units after a random position may be dropped too. Then the set
 // is closed under the edges, either by dropping units that lack a predecessor
-// or by also keeping the predecessors. Returns the probability that a unit
-// survives. Unless it is 0 or 1, every legal subset is possible.
+// or by also keeping the predecessors. Returns the `keep_ppm` that was used.
+// Unless it is 0 or 100 percent, every legal subset is possible.
 std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
                      std::uint64_t key, std::vector<CrashUnit>* units);
 

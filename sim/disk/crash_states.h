@@ -2,9 +2,10 @@
 // crash_choice.h draws one of them.)
 //
 // Searches the subsets of the pending units that are closed under the profile's
-// edges. If there are more than the bound, returns a sample of these states:
-// all units survive; none survives; a single unit is lost; a prefix of the
-// units survives; random states from Choose.
+// edges. If there are more than the bound, or if the search would take too
+// long, returns a sample of these states: all units survive; none survives; a
+// single unit is lost; a prefix of the units survives; random states from
+// Choose.
 #ifndef WR_SIM_DISK_CRASH_STATES_H_
 #define WR_SIM_DISK_CRASH_STATES_H_
 
@@ -24,7 +25,7 @@ struct CrashStates {
   // kept[s][i] is true if unit i survives in state s. All states differ; those
   // that lose fewer units come first.
   std::vector<std::vector<bool>> kept;
-  bool sampled = false;  // true if there are more states than these
+  bool sampled = false;  // true if there may be more states than these
 };
 
 // At most `bound` states; equal arguments give equal states. `key` is the key

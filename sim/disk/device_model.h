@@ -44,8 +44,8 @@ struct DeviceOptions {
   std::uint64_t cache_bytes = 0;             // 0: no write cache
   bool power_loss_protected = false;
   std::uint32_t request_bytes_max = 1 << 20;
-  // Service times get a random extra part, exponentially distributed, with this
-  // mean.
+  // Each request takes longer by a random, exponentially distributed part. This
+  // is its mean, in thousandths of the request's normal time.
   std::uint32_t jitter_permille = 0;
   // Rare stalls (garbage collection, retries): chance and mean length.
   std::uint32_t stall_ppm = 0;
@@ -124,7 +124,7 @@ class DeviceModel {
 
   // A slow disk: multiplies all service times by `percent` / 100.
   void SetSlow(std::uint32_t percent) { slow_percent_ = percent; }
-  // No request starts before `until`.
+  // No new request starts before `until`. Earlier requests are not delayed.
   void StallUntil(Nanos until) { stalled_until_ = until; }
   Nanos stalled_until() const { return stalled_until_; }
   // Power was lost at `at`: the queue and the cache are empty.

@@ -30,7 +30,7 @@ enum class DiskOp : std::uint8_t {
   kRead,
   kWrite,          // WriteAt, Truncate, Allocate: fails without effect
   kSync,           // Sync, DataSync, O_DSYNC: the covered writes may be lost
-  kWriteBack,      // by the flusher: reported by the next sync
+  kWriteBack,      // in the background: reported by the next sync
   kMetadata,       // open-create, rename, remove, link, mkdir, directory sync
   kJournal,        // a commit fails: the file system turns read-only
   kLoseWrite,      // a write-back "succeeds" but one page keeps its old bytes
@@ -73,7 +73,7 @@ class FaultTable {
       : seed_(seed), disk_(disk) {}
 
   IoFaultId Add(IoFault fault);
-  // Ends the rule; its counts stay readable.
+  // Ends all rules with this id; their counts stay readable.
   void Remove(IoFaultId id);
   bool empty() const { return active_ == 0; }
 

@@ -1,8 +1,9 @@
 // A copy of a disk's contents at one instant. It is cheap (pages are shared),
 // complete, and independent of later changes of the disk.
 //
-// For oracles ("would this acknowledged write survive a power loss now?"),
-// shadow recovery (UntimedDisk::Restore), snapshots and old images.
+// Oracles use it to ask whether a write would survive a power loss now.
+// SimDisk::Restore loads it into a disk, to try a recovery on a copy or to give
+// a node its old disk back.
 #ifndef WR_SIM_DISK_DURABLE_IMAGE_H_
 #define WR_SIM_DISK_DURABLE_IMAGE_H_
 

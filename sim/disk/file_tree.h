@@ -2,8 +2,9 @@
 // durable tree, and the name units that turn the durable tree into the visible
 // one.
 //
-// Names are a redo log: the durable tree plus the surviving units, applied in
-// order, is the tree after a crash. Nothing here takes simulated time.
+// A name unit (inode.h) is a change that is not durable yet. A crash applies
+// the surviving units to the durable tree, in order. Nothing here takes
+// simulated time.
 #ifndef WR_SIM_DISK_FILE_TREE_H_
 #define WR_SIM_DISK_FILE_TREE_H_
 
@@ -38,7 +39,7 @@ class FileTree {
   // Returns kNotFound if the path does not exist, and kInvalidArgument if it is
   // not absolute or uses a file as a directory.
   absl::StatusOr<Inode*> Resolve(Slice path) const;
-  // Like Resolve, but the last component of the path need not exist.
+  // Like Resolve, but the last component need not exist, and "/" is invalid.
   absl::StatusOr<Place> ResolvePlace(Slice path) const;
   // Whether `directory` is `inode` or lies below it.
   bool IsBelow(const Inode& directory, const Inode& inode) const;

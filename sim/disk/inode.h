@@ -3,7 +3,7 @@
 //
 // Every change gets numbers from one sequence per disk, in program order:
 // - A write of n sectors takes n numbers (D units). They are stored as one
-//   record until a crash splits it.
+//   record until a crash splits it. An atomic write takes one number.
 // - A size change takes one number (Z).
 // - Adding a name (E), removing a name (R) and renaming (E and R, atomically)
 //   take one number each.
@@ -99,7 +99,7 @@ struct NameUnit {
 
 // One page of one file in the page cache.
 struct PageState {
-  UnitSeq write_seq = 0;     // last write; dirty iff beyond Inode::clean_seq
+  UnitSeq write_seq = 0;     // last write; dirty if above Inode::clean_seq
   std::uint32_t cached = 0;  // slot in the page cache; 0: not resident
 };
 

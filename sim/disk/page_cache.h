@@ -1,8 +1,8 @@
 // The page cache: which pages are in memory, and which are read ahead.
 //
-// The pages are in two lists, inactive and active. The least recently used page
-// is evicted first, a second touch moves a page to the active list, and dirty
-// pages are never evicted.
+// The pages are in two lists, inactive and active. A new page is inactive; its
+// second use makes it active. The oldest inactive page is evicted first. Dirty
+// pages (changed, but not written back yet) are never evicted.
 //
 // The cache knows only which pages are resident; the bytes live in the inodes.
 // A page whose write-back failed is clean and may be evicted; then its bytes
@@ -22,7 +22,8 @@ class PageCache {
  public:
   using EvictHook = void (*)(void* object, Inode& inode, std::uint64_t page);
 
-  // `on_evict` is called for pages of inodes with lost units.
+  // `on_evict` is called when a page is evicted, but only if its file has
+  // writes whose write-back failed (Inode::lost_units).
   PageCache(FileTree* tree, std::uint64_t capacity_pages, EvictHook on_evict,
             void* object);
 
@@ -41,7 +42,8 @@ class PageCache {
   void Prefetch(Inode& inode, std::uint64_t page) {
     if (inode.pages[page].cached == 0) Insert(inode, page, false);
   }
-  // Evicts pages down to the capacity. Call it after dirty pages became clean.
+  // Evicts pages down to the capacity, unless too many are dirty. Call it after
+  // dirty pages became clean.
   void Trim() {
     if (resident_ > capacity_) Shrink();
   }
@@ -97,11 +99,12 @@ class PageCache {
 // Decides which pages to read ahead, like Linux's on-demand algorithm
 // (mm/readahead.c). Each open file has its own state.
 //
-// A read is sequential if it is at page 0 or continues the previous read. Any
-// other read loads only the requested pages and does not change the window (the
-// range that is read ahead). The window grows by a factor of 4, then 2, up to
-// the maximum. One page of the window is the marker: reading it starts loading
-// the next window in the background, so a steady reader never waits.
+// A read is sequential if it is at page 0, continues the previous read or
+// window, or is very large. Any other read loads only the requested pages and
+// does not change the window (the range that is read ahead). The window grows
+// by a factor of 4, then 2, up to the maximum. One page of the window is the
+// marker: reading it starts loading the next window in the background, so that
+// a steady reader rarely waits.
 struct PageRange {
   std::uint64_t first = 0;
   std::uint64_t count = 0;

@@ -61,8 +61,8 @@ struct DiskProfile {
   bool copies_on_write = false;
   // Damaged file data is detected: reads return an error, never wrong bytes.
   bool checksummed = false;
-  // An overwrite of an aligned block of this many bytes is atomic. 0: the block
-  // is a logical sector.
+  // An overwrite of an aligned block of this many bytes is atomic. 0: only the
+  // logical sector and DiskOptions::tear_bytes limit how a write is torn.
   std::uint32_t atomic_bytes = 0;
   SyncFailure sync_failure = SyncFailure::kCleanButLost;
   Nanos expire = 30 * kSecond;  // written back when dirty for longer

@@ -7,7 +7,7 @@
 // the seed, the disk, the purpose of the draw and its number.
 //
 // Invariants:
-//   1. When a sync completes and the device has not ignored it, its units leave
+//   1. When a sync succeeds and the device has not ignored it, its units leave
 //      the log, so no crash can lose them. Only media faults can damage them.
 //   2. The page tables hold the newest bytes; units hold the replaced bytes.
 //   3. Effects of device requests are applied in order of completion, before
@@ -96,11 +96,11 @@ struct CrashReport {
   std::uint32_t keep_ppm = 0;  // probability that a unit survived
   std::uint64_t units = 0;     // pending at the crash
   std::uint64_t units_lost = 0;
-  std::uint64_t bytes_lost = 0;      // of D units
+  std::uint64_t bytes_lost = 0;      // of file contents
   std::uint64_t writes_torn = 0;     // kept in part
   std::uint64_t sectors_torn = 0;    // sectors lost from torn writes
   std::uint64_t sectors_ruined = 0;  // garbage or neighbour damage
-  std::uint64_t names_lost = 0;      // E, R and renames undone
+  std::uint64_t names_lost = 0;      // changes of names that were undone
   std::uint64_t promised_lost = 0;   // units that an ignored sync had covered
   std::vector<std::string> files;    // affected, sorted
 };
@@ -120,8 +120,7 @@ struct WriteLosses {
   std::uint64_t overwritten = 0;  // other pages that misdirected writes hit
 };
 
-// A file position where reads return wrong bytes because of a lost or
-// misdirected write.
+// A file position where reads fail or return wrong bytes because of a fault.
 struct SeenLoss {
   IoFaultId fault;
   std::string path;
@@ -153,9 +152,9 @@ class SimDisk {
   // ---- crashes; each makes the incarnation's SimFileSystem invalid ----
   // The process died: its files are closed, and no written byte is lost.
   void ProcessKill();
-  // Page cache and device cache are lost.
+  // Of the changes that are not durable yet, only a random subset survives.
   CrashReport PowerLoss(const CrashOptions& crash = {});
-  // The page cache is lost; what reached the device stays.
+  // Like PowerLoss, but all changes that have reached the device survive.
   CrashReport OsCrash(const CrashOptions& crash = {});
   // The disk is empty afterwards.
   WipeReport Wipe();
@@ -168,8 +167,8 @@ class SimDisk {
   void SyncAll(UnitSeq upto);
 
   // ---- inspection: changes nothing, except PowerLossKeeping ----
-  // SyncedImage: what survives any power loss now. VisibleImage: what the node
-  // sees now.
+  // SyncedImage: the contents without the changes that are not durable yet.
+  // VisibleImage: what the node sees now.
   DurableImage SyncedImage();
   DurableImage VisibleImage();
   // PendingUnits returns the units from which a crash now would choose, in
@@ -227,7 +226,7 @@ class SimDisk {
   // later real flush also makes the data of the ignored flushes durable.
   void SetIgnoresSyncs(bool lies) { options_.ignores_syncs = lies; }
   void SetSlow(std::uint32_t percent) { device_.SetSlow(percent); }
-  // No request, and no change of a name, completes before `until`.
+  // New requests, and changes of names, wait until `until`.
   void StallUntil(Nanos until) { device_.StallUntil(until); }
 
   // ---- media faults; they stay until the bytes are rewritten ----

@@ -1,10 +1,10 @@
 // One incarnation's view of a SimDisk: env::FileSystem with POSIX rules.
 //
 // A view is made at boot and becomes invalid at the crash. Once the incarnation
-// is fenced or the disk has another mount, every call has no effect and is
-// recorded as a defect. Buffered writes and cached reads cost CPU time only. A
-// call that needs the device parks the calling fiber until the request
-// completes, with one event.
+// is fenced or the disk has another mount, file operations have no effect and
+// are recorded as defects. Cached reads, and most buffered writes, cost only
+// CPU time. A call that needs the device blocks the calling fiber until the
+// request completes.
 #ifndef WR_SIM_DISK_SIM_FILE_SYSTEM_H_
 #define WR_SIM_DISK_SIM_FILE_SYSTEM_H_
 
@@ -103,7 +103,7 @@ class SimFileSystem final : public env::FileSystem {
   std::shared_ptr<DiskView> view_;
 };
 
-// One open file description.
+// One open file. Each Open makes a new SimFile, even for the same path.
 class SimFile final : public env::File {
  public:
   SimFile(std::shared_ptr<DiskView> view, Inode* inode,

@@ -44,7 +44,7 @@ namespace wringer::sim {
 
 struct CampaignOptions {
   WorkerPoolOptions pool;
-  std::optional<std::int64_t> real_ns;  // start no run after this time
+  std::optional<std::int64_t> real_ns;  // time budget for starting runs
   std::optional<std::uint64_t> runs;    // only the first runs of the plan
   std::optional<Shard> shard;           // execute only this shard's runs
   // Chooses the seeds. If null, all seeds run in order. A guide requires a plan

@@ -1,6 +1,6 @@
 // findings.json: the kinds of failure that a campaign found, compared with
-// those of an earlier campaign. Meant for tools, such as a job that files
-// issues.
+// those of an earlier campaign (the baseline). Meant for tools, such as a job
+// that files issues.
 #ifndef WR_SIM_EXPLORE_FINDINGS_FILE_H_
 #define WR_SIM_EXPLORE_FINDINGS_FILE_H_
 
@@ -41,9 +41,10 @@ std::vector<ComparedKind> CompareKinds(
 std::string FindingsJson(const std::vector<ComparedKind>& kinds,
                          std::uint64_t runs);
 
-// Reads the kinds of failure from a campaign's findings.json. `path` may also
-// be the directory that contains the file. Returns kNotFound if the file is
-// missing, kInvalidArgument if it is malformed.
+// Reads the kinds of failure from a campaign's findings.json, except those with
+// the status kGone. `path` may also be the directory that contains the file.
+// Returns kNotFound if the file is missing, kInvalidArgument if it is
+// malformed.
 absl::StatusOr<std::map<std::string, FailureKind>> ReadFindings(
     const std::string& path);
 

@@ -1,6 +1,6 @@
 // Writes every random choice of a run into its scenario as an explicit row:
-// every fault with the nodes that it hit, every operation with its client,
-// time, key and size.
+// every fault, where possible with the nodes that it hit, and every operation
+// with its client, time, key and size.
 //
 // Under the same seed the new scenario has the same digest. Its rows do not
 // depend on each other, so the shrinker can remove some without changing the

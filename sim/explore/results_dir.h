@@ -66,7 +66,7 @@ class ResultsDir {
                                            Slice label);
   // Opens and locks an existing directory, given by its path or by "latest".
   // Returns kNotFound if it has no results, kFailedPrecondition if a campaign
-  // is running in it.
+  // is running in it, kUnavailable if the lock file cannot be opened.
   static absl::StatusOr<ResultsDir> Open(const std::string& path);
   // Opens an existing directory to add the records of a shard. Another process
   // may be the collector, and an earlier process of this shard may still be

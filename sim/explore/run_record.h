@@ -9,7 +9,8 @@
 //
 // Some values depend on the computer, for example how long the run took. They
 // are in the JSON object "environment". All other values are the same whenever
-// the same build runs the same scenario with the same seed.
+// the same build runs the same scenario with the same seed, unless the run
+// hangs or uses too much memory.
 #ifndef WR_SIM_EXPLORE_RUN_RECORD_H_
 #define WR_SIM_EXPLORE_RUN_RECORD_H_
 

@@ -1,6 +1,6 @@
 // Checks that each kind of fault still has an effect, and that the simulator
 // notices when it has none. Faults that do nothing are the most common defect
-// of simulators. So each kind is tried alone in a tiny cluster, once normally
+// of simulators. So each kind is tried in a tiny cluster, once normally
 // and once disabled.
 #ifndef WR_SIM_EXPLORE_SELF_TEST_H_
 #define WR_SIM_EXPLORE_SELF_TEST_H_
@@ -22,7 +22,8 @@ struct FaultCheck {
 // All kinds that act on a cluster. kHeal is missing, because it only ends
 // other faults.
 std::vector<FaultKind> CheckedKinds();
-// A small cluster that runs a few seconds with one fault of this kind.
+// A small cluster that runs a few seconds with one fault of this kind, and with
+// a second fault if the first needs it to have an effect.
 Scenario ScenarioForCheck(FaultKind kind);
 FaultCheck CheckFault(FaultKind kind);
 

@@ -40,7 +40,8 @@ struct JobResult {
   std::int64_t real_ns = 0;
 };
 
-// True if another process killed the worker. This is not a failure of the job.
+// True if the worker died of a SIGKILL or SIGTERM that the pool did not send.
+// This is not a failure of the job.
 bool KilledFromOutside(const JobResult& result);
 
 struct WorkerPoolOptions {
@@ -71,7 +72,7 @@ class WorkerPool {
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
-  // Returns when every job was answered or `tick` returned false. `done` gets
+  // Returns when every job has ended or `tick` returned false. `done` gets
   // the results in order of completion.
   void Run(const Next& next, const Done& done, const Tick& tick);
 

@@ -2,9 +2,10 @@
 // occurs, ends them, and writes the ledger.
 //
 // A trigger (a mark, an event, a role) occurs in the middle of a node's step.
-// The fault then fires in an event of its own at the same simulated time, when
-// the node is between two steps. Roles are resolved when a fault fires. Each
-// fault fires once, at the n-th occurrence of its trigger.
+// The fault then fires in an event of its own at the same simulated time (plus
+// `trigger.after`), when the node is between two steps. Roles are resolved when
+// a fault fires. Each fault fires at most once: when its trigger has occurred
+// `trigger.count` times.
 #ifndef WR_SIM_FAULT_FAULT_DRIVER_H_
 #define WR_SIM_FAULT_FAULT_DRIVER_H_
 
@@ -35,7 +36,8 @@ struct FaultDriverOptions {
 
 class FaultDriver {
  public:
-  // `cluster` must outlive the driver. Replaces the world's on-mark hook.
+  // `cluster` must outlive the driver. Replaces the world's on-mark hook if a
+  // fault waits for a mark.
   FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
               const FaultDriverOptions& options);
   ~FaultDriver();

@@ -20,8 +20,8 @@ std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,
                                       const NemesisInput& input);
 
 // Returns the plan as it was executed: each fault that fired names the nodes
-// that it hit. A run with this plan as its timeline and no random faults has
-// the same digest as the original run.
+// that it hit. A run with this plan as its timeline and no random faults
+// usually has the same digest as the original run.
 std::vector<FaultSpec> PinnedPlan(const Ledger& ledger);
 
 }  // namespace wringer::sim

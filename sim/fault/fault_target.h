@@ -69,8 +69,8 @@ class FaultTarget {
   virtual const std::vector<NodeId>& ConfigNodes() const = 0;  // ascending
   virtual const std::vector<NodeId>& Clients() const = 0;      // ascending
   virtual std::vector<NodeId> Zone(Slice name) const = 0;
-  // The leader or primary of the first data group with the highest term or
-  // epoch, running or not; kNoNode before the first one.
+  // The node that has led the first data group in the highest term or epoch,
+  // even if it is down now; kNoNode if that group never had a leader.
   virtual NodeId Leader() const = 0;
   // The leaders of all groups, each once, ascending.
   virtual std::vector<NodeId> Leaders() const {
@@ -112,7 +112,7 @@ class FaultTarget {
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;
   // Call it when the disk of the node was wiped, or replaced by an old copy.
-  // Returns true if one of its groups now has nothing better than old copies.
+  // Returns true if one of its groups can now continue only from old copies.
   virtual bool NoteDiskReplaced(NodeId, bool /*old_copy*/) { return false; }
 
   // ---- configuration ----

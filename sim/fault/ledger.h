@@ -42,7 +42,7 @@ enum class FaultVerdict : std::uint8_t {
   kPlanned,    // never fired
   kEffective,  // fired and changed something
   kMasked,     // fired and had nothing to hit
-  kIdle,       // fired and had no effect
+  kIdle,       // fired and had no effect, for no known reason
 };
 Slice FaultVerdictName(FaultVerdict verdict);
 

@@ -9,9 +9,9 @@
 // a kind changes only the slots that this kind had won.
 //
 // A drawn fault that would exceed `at_most` is dropped; the others do not
-// change. The faults of the timeline count too, also those that begin later. A
-// fault that waits for a trigger has no known time, so it counts only for
-// `at_most.wiped`.
+// change. If `at_most.with_timeline` is set, the faults of the timeline count
+// too, also those that begin later. A fault that waits for a trigger has no
+// known time, so it counts only for `at_most.wiped`.
 #ifndef WR_SIM_FAULT_NEMESIS_H_
 #define WR_SIM_FAULT_NEMESIS_H_
 

@@ -86,7 +86,7 @@ class NodeDisk {
   // was damaged or writes were lost.
   bool damaged() const { return damaged_ || !disk_->seen_losses().empty(); }
   // Counts synced data that was lost because a sync was ignored or an old copy
-  // of the disk was restored.
+  // of the disk was restored in a way that the node cannot detect.
   std::uint64_t unsynced() const { return unsynced_; }
   std::uint64_t SilentLossesOf(IoFaultId rule) const;
 

@@ -29,9 +29,11 @@ class NodeFaults {
   }
   bool Has(FaultKind kind) const { return Latest(kind) != nullptr; }
 
-  // The drift of the node's clocks before the first clock-drift, in ppb.
+  // The drift of the node's clocks before the first clock-drift fault, in parts
+  // per billion.
   std::int64_t own_drift = 0;
-  // When the oldest of the faults that keep the node down last ended.
+  // Several faults may keep the node down at once. This is the last time at
+  // which a fault ended while it was the oldest of them.
   Nanos oldest_death_ended = 0;
 
  private:

@@ -19,8 +19,9 @@ std::uint64_t FaultKey(std::uint64_t seed, const FaultSpec& fault);
 
 struct ResolvedFault {
   // The fault with its targets replaced by nodes, ascending, unique. Roles that
-  // no node has are dropped. (A target in `link.between` that stands for
-  // several nodes keeps its name, because the format allows no list there.)
+  // no node has are dropped, unless a link fault would then have no ends. (A
+  // target in `link.between` that stands for several nodes keeps its name,
+  // because the format allows no list there.)
   FaultSpec pinned;
   std::vector<NodeId> nodes;    // all nodes it names, ascending, unique
   std::vector<LinkEnds> links;  // affected links, ascending, unique

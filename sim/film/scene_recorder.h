@@ -82,7 +82,7 @@ class SceneRecorder final : public RunWitness {
   struct Before {
     std::vector<reports::SceneEvent> last;        // last event of each kind
     std::map<std::uint64_t, std::uint64_t> log;   // the last entries
-    std::map<std::uint64_t, std::uint64_t> held;  // kHold: write by key
+    std::map<std::uint64_t, std::uint64_t> held;  // stored write, by key
   };
 
   // Forwards the events of a group other than the first one to the recorder.

@@ -26,8 +26,8 @@ struct LinkModel {
   Latency latency{80 * kMicrosecond, 160 * kMicrosecond, 20 * kMicrosecond};
   std::uint32_t loss_ppm = 0;
   std::uint32_t duplicate_ppm = 0;
-  // Fraction of messages that get an extra delay of up to `reorder_by`. Applies
-  // only to links of order `any`, because TCP delivers in order.
+  // Fraction of messages that get an extra delay of up to `reorder_by`. Ignored
+  // in a fifo network (sim_network.h), which delivers in order like TCP.
   std::uint32_t reorder_ppm = 0;
   Nanos reorder_by = 1 * kMillisecond;
   std::uint64_t bytes_per_second = 1'250'000'000;  // 0: unlimited
@@ -60,7 +60,7 @@ struct LinkFault {
 
 // What a link fault really did: evidence for the fault ledger.
 struct LinkFaultEffect {
-  std::uint64_t stopped = 0;     // sent while the link was cut
+  std::uint64_t stopped = 0;     // sent, or due, while the link was cut
   std::uint64_t reset = 0;       // in flight when the cut came
   std::uint64_t held = 0;        // kept back
   std::uint64_t released = 0;    // held, then sent when the fault ended

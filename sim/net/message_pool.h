@@ -27,7 +27,7 @@ struct Message {
   Nanos departs = 0;
   Nanos arrives = 0;
   // When the link has sent the last byte of the message. Later than `departs`
-  // if the message waited for bandwidth.
+  // if the link's bandwidth is limited.
   Nanos line_until = 0;
   EventId event;                // 0 while held
   Message* previous = nullptr;  // on its link

@@ -8,7 +8,7 @@
 // all earlier messages. It then waits for the link's bandwidth, travels, and is
 // delivered to the receiver's current incarnation.
 //
-// Order `fifo`, one TCP connection per directed pair:
+// With the order `fifo` (NetworkOptions::fifo), each link is a TCP connection:
 //   * messages that arrive do so in the order in which they were sent;
 //   * a cut resets the connection: messages in flight on that link are lost;
 //   * the receiver's death resets it too: messages in flight to the receiver
@@ -17,16 +17,18 @@
 //     the wire still arrive;
 //   * loss and duplication, if a scenario asks for them, hit single messages.
 //     This is harsher than TCP, which sends a lost segment again.
-// Order `any`, datagrams: nothing is reset. A message is lost only by a random
-// draw, if the link is cut when it is sent or would arrive, if its sender dies
-// before it has left, or if its receiver is down when it would arrive. It may
-// arrive after both ends have restarted.
+// With the order `any`, messages are datagrams, and nothing is reset. A message
+// is lost only by a random draw, if the link is cut when it is sent or would
+// arrive, if its sender dies before it has left, or if its receiver is down
+// when it would arrive or dies before handling it. It may arrive after both
+// ends have restarted.
 //
 // A fault that changes a link's bandwidth also affects messages that already
 // wait for this bandwidth, both when it begins and when it ends.
 //
-// Held messages, in both orders, belong to no connection: they survive resets
-// and restarts of both ends and continue when the hold ends.
+// A fault may hold messages back (LinkFault::Kind::kHold). In both orders, they
+// survive resets and restarts of both ends. They continue when the hold ends,
+// but are lost if the link is cut at that moment.
 //
 // A link fault is added to the link's model and counts its effects, which are
 // the evidence for the fault ledger. Faults may overlap.
@@ -98,8 +100,9 @@ class SimNetwork {
   void AddWatcher(MessageWatcher* watcher) { watchers_.push_back(watcher); }
 
   // ---- faults ----
-  // Adds `fault` to each of `links`; duplicate and unknown links are ignored. A
-  // cut, a hold or a lower bandwidth also affects the messages in flight.
+  // Adds `fault` to each of `links`; duplicate and unknown links, and links
+  // from a node to itself, are ignored. A cut, a hold or a lower bandwidth also
+  // affects the messages in flight.
   LinkFaultId AddFault(const LinkFault& fault,
                        const std::vector<LinkEnds>& links);
   // Ends the fault: connections may be opened again, held messages continue.

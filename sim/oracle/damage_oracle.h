@@ -1,4 +1,4 @@
-// Checks that a replica finds damaged data if and only if a fault caused it.
+// Checks that data is damaged only by faults, and that scrubs report damage.
 //
 //   damage    a replica discards its data as damaged only after a fault
 //   snapshot  a replica snapshot arrives damaged only after a fault

@@ -2,11 +2,12 @@
 // granted an epoch acknowledges writes in it, and a replica that has adopted
 // an epoch accepts nothing from an older one.
 //
-//   fence  the epoch in which a replica acts never decreases between its boots
+//   fence  the epoch in which a replica acts never decreases while it is up
 //   fence  all replies to writes of one epoch come from one replica
 //   grant  the leader of an epoch is the primary that the config service named
 //
-// Not checked in designs where a replica may take an epoch without a grant.
+// The last two rules are not checked in designs where a replica may take an
+// epoch without a grant.
 #ifndef WR_SIM_ORACLE_FENCE_ORACLE_H_
 #define WR_SIM_ORACLE_FENCE_ORACLE_H_
 

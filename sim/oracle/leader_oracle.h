@@ -1,5 +1,6 @@
-// Checks that a term or epoch has one leader, and that a replica never leads in
-// an older term than before, even after a restart.
+// Checks that a term or epoch has at most one leader, if the design promises
+// this. Also checks that a replica never leads in an older term than before,
+// even after a restart, unless its disk may have lost that term.
 #ifndef WR_SIM_ORACLE_LEADER_ORACLE_H_
 #define WR_SIM_ORACLE_LEADER_ORACLE_H_
 

@@ -1,4 +1,5 @@
-// In simulated time, at most one replica may answer reads under a lease.
+// Checks that at any moment at most one replica holds a lease. (Designs with
+// `shared_leases` have another rule; see the constructor.)
 //
 // A replica holds a lease if it considers itself leader and the lease has not
 // expired by its own clock. Clocks run at different rates, so the oracle does
@@ -21,8 +22,8 @@ namespace wringer::sim {
 
 class LeaseOracle final : public Oracle, public WorldObserver {
  public:
-  // With `shared_leases`, every in-sync member may hold a lease, and a holder
-  // must not leave the in-sync set.
+  // With `shared_leases`, every in-sync member may hold a lease, and a new view
+  // must not remove a holder from the in-sync set.
   LeaseOracle(const OraclePromises& promises, const ReplicaProbe* probe,
               FindingLog* log)
       : shared_(promises.shared_leases),

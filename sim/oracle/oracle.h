@@ -35,8 +35,9 @@ struct Finding {
 class FindingLog {
  public:
   explicit FindingLog(const World* world) : world_(world) {}
-  // Keeps the first findings of a run and counts the rest. With `cold`, the
-  // compiler moves the callers' formatting code out of their hot paths.
+  // Counts the finding, and keeps it unless the log is full (kKept) or already
+  // has several similar findings. With `cold`, the compiler moves the callers'
+  // formatting code out of their hot paths.
   [[gnu::cold]] void Add(NodeId node, Slice rule, std::string text,
                          LogIndex entry = {}) {
     AddAt(world_->scenario_now(), node, rule, std::move(text), entry);
@@ -89,8 +90,9 @@ class ReplicaProbe {
   // holds none.
   virtual Nanos LeaseLeft(NodeId node) const = 0;
   // Runs recovery on a copy of the node's disk as a power loss would leave it
-  // now. Returns a text that names `log` or `meta` if it is missing; empty if
-  // both are found. `known` lists entries that may be damaged.
+  // now. Returns the error of recovery, or a text that names `log` or `meta` if
+  // it is missing. Empty if both are found, or if a fault has caused a loss
+  // that the node cannot detect yet. `known` lists entries that may be damaged.
   virtual std::string MissingAfterPowerLoss(
       NodeId node, LogPosition log, MetaVersion meta,
       const std::vector<LogIndex>& known) const = 0;
@@ -120,8 +122,8 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnDeath(const DeathNotice&) {}
   // A fault damaged stored bytes of the node.
   virtual void OnDiskDamaged(NodeId) {}
-  // The node lost synced data, and its disk shows no sign of the loss. Follows
-  // a call of OnDiskDamaged.
+  // A "silent loss": the node lost synced data, and its disk shows no sign of
+  // the loss. Follows a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
   // After a silent loss, a node begins to lead this term with a log that lacks
   // entries which a replica has executed, or which an earlier leader of the

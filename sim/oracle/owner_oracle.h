@@ -36,7 +36,7 @@ class OwnerOracle final : public Oracle {
 
   void OnServed(const KeysServed& served) override;
   // A group that has lost entries may own a range again that it had given away.
-  // So all checks end, unless no range has begun to move yet.
+  // So all checks end if any range has begun to move.
   void OnEntriesLost(Term) override { holds_ &= frozen_.empty(); }
   // The replicas of a group may now disagree about what it owns.
   void OnTermReused(Term) override { holds_ = false; }
@@ -45,7 +45,8 @@ class OwnerOracle final : public Oracle {
   struct Group {
     LogIndex at;  // index of the newest change
     shard::Ownership owned;
-    // The group's ownership after each freeze and grant, by log index.
+    // What the group owned after it stopped serving a range (freeze) or
+    // received one (grant), by log index.
     std::map<LogIndex, shard::Ownership> history;
   };
   void CheckContents(const replica::OwnershipChanged& change);

@@ -12,7 +12,11 @@
 //      the log on disk may still be the old one.
 //   3. After a log was truncated at either end, such a recovery must still find
 //      every entry that the log store reports as durable (rule `recovery`).
+//      Of the truncations at the start, only number 1, 2, 4 ... are checked.
 //   4. After the next boot, recovery must have found all promised data.
+//
+// Checks 2 and 3 are skipped if the design does not sync, or if the node's disk
+// is damaged.
 //
 // The oracle lowers the promised position if a new leader makes the node
 // truncate its log, or replaces the log by a snapshot, which may be shorter or
@@ -77,6 +81,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   static constexpr std::uint64_t kLastShadow = 4096;
   static constexpr std::uint32_t kSuspected = 8;  // promises
 
+  // What one node has promised. This is not the ledger of faults.
   struct Ledger {
     LogPosition log;     // greatest log position promised
     LogPosition proven;  // the part of `log` whose damage would be noticed
@@ -112,7 +117,8 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   void CheckFresh();
   void NoticeReplaced(NodeId node);
   static void ReleaseReplaced(const replica::ReplicaView& view, Ledger* ledger);
-  // Call after the node has restarted.
+  // Cancels the promises about entries that a snapshot replaced just before the
+  // node died. Call it after the restart.
   static void ReleaseInstalled(const replica::ReplicaView& view,
                                Ledger* ledger);
   void CheckInstant(NodeId node, const Ledger& ledger,

@@ -11,7 +11,8 @@
 namespace wringer::sim {
 
 struct OraclePromises {
-  // A durable promise is synced, and survives a power loss.
+  // Data that a node promises as durable is synced, so it survives a power
+  // loss.
   bool synced = true;
   // An executed entry is final: nothing else is ever executed at its index.
   // Without `synced`, this holds until Oracle::OnUnsyncedLoss.
@@ -22,7 +23,7 @@ struct OraclePromises {
   // detect that the end of its log is missing (LogStore::proven), and writes
   // other entries there.
   bool only_copy = false;
-  // No replica's state goes back, not even to be rebuilt.
+  // A snapshot never replaces a newer state of a replica.
   bool state_advances = true;
   // At most one leader in a term or epoch.
   bool one_leader = true;
@@ -43,7 +44,7 @@ struct CopyPromises {
   std::size_t n = 0;         // owners of a key
   std::size_t w = 0;         // copies before a write is acknowledged
   std::size_t r = 0;         // owners that a workload read queries
-  bool hints_count = false;  // sloppy: a hint counts as one of the `w` copies
+  bool hints_count = false;  // a hint counts as one of the `w` copies
   Nanos hint_ttl = 0;
   bool synced = true;  // a copy survives a power loss
   // Versions are taken from the clocks of the nodes.

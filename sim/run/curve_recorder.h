@@ -1,8 +1,9 @@
 // Samples the nodes over time, for the charts in reports (node_curves.h).
 //
 // The run calls Look between events, so recording schedules nothing and does
-// not change the digest. Samples are summed up in time buckets. There are at
-// most kBucketsMost buckets: when all are used, neighbours are merged in pairs.
+// not change the digest. Samples are combined in buckets, which are periods of
+// equal length. There are at most kBucketsMost buckets: when all are used,
+// neighbours are merged in pairs.
 #ifndef WR_SIM_RUN_CURVE_RECORDER_H_
 #define WR_SIM_RUN_CURVE_RECORDER_H_
 

@@ -30,7 +30,8 @@ class DetectorAgreement {
   // How long the detectors may take. SWIM needs time to probe every node once.
   Nanos patience() const { return patience_; }
   // Checks all detectors. Returns true if by now each node has considered each
-  // other node alive in at least one call.
+  // other node alive in at least one call. A pair of nodes also passes if one
+  // of them does not serve.
   bool Reached();
   // Returns a text like "n1 considers n3 dead", as of the last call of Reached.
   // Empty if Reached returned true.

@@ -47,10 +47,13 @@ class FinalLook {
   void StartDumps();
   bool dumps_done() const { return state_->dumps_open == 0; }
 
-  // Reports replicas whose data does not match the hash that they keep of it.
+  // Reports replicas whose data does not match the hash that they keep of it,
+  // or cannot be read although no fault damaged the disk.
   void Audit(RunOracles* oracles) const;
-  // Writes the final state into the history. `speaker` is the replica whose
-  // data counts as the data of the cluster; kNoNode in leaderless models.
+  // Writes the final state into the history. `healed`: when the faults ended.
+  // `limit`: how long the replicas may take to converge after that. `speaker`
+  // is the replica whose data counts as the data of the cluster; kNoNode in
+  // leaderless models.
   void Write(Nanos healed, std::optional<Nanos> converged_after,
              std::optional<Nanos> limit, NodeId speaker);
   // Returns the final version of each key that transactions use. A key is

@@ -20,9 +20,9 @@
 namespace wringer::sim {
 
 // Draws a random set of replicas and raft config nodes that the cluster can
-// lose all at once. The set is as large as the design allows if the nodes in
-// `damaged` also fail; their disks may have lost acknowledged data. Empty if
-// the cluster needs every node.
+// lose all at once. It adds nodes as long as the design allows it. It assumes
+// that the nodes in `damaged` fail in any case, because their disks may have
+// lost acknowledged data. Empty if the cluster needs every node.
 std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
                           const std::set<NodeId>& damaged, std::uint64_t seed);
 

@@ -1,5 +1,6 @@
 // Curves for reports: how far each replica lagged behind, and how much work was
-// queued for it, over the whole run.
+// queued for it. The time since the load began is divided into periods of equal
+// length (buckets), and a curve has one value for each.
 #ifndef WR_SIM_RUN_NODE_CURVES_H_
 #define WR_SIM_RUN_NODE_CURVES_H_
 

@@ -68,7 +68,7 @@ class Recoverability {
   // to send its whole log before any replica executes an entry.
   std::uint64_t LogProgress() const;
   // Bytes of replica snapshots that the core has received, all nodes added up.
-  // A snapshot that starts again and again adds nothing.
+  // A transfer that restarts again and again does not keep raising this number.
   std::uint64_t SnapshotProgress() const;
   // Why the core need not recover; empty if it must.
   std::string WhyNot() const;

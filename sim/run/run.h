@@ -5,8 +5,10 @@
 //             cluster is ready; times in scenarios and results count from here
 //   settle    faults are healed, dead and halted nodes restart (with run.core =
 //             "smallest": only nodes of the core), clients finish; ends when
-//             all replicas of the core agree, or after run.settle
-//   last look every key is read once more, and every replica's data is dumped
+//             all replicas of the core agree, or when they make no progress
+//             for run.settle or longer (settling.h), or at a time limit
+//   last look every key is read once more (workload.final_reads), and the data
+//             of every replica in the core is dumped
 //
 // Deterministic: equal (build, scenario, seed) give equal digests. Trace
 // filter, observers and oracles do not change it. A run has no verdict:
@@ -100,7 +102,7 @@ struct NodeMetrics {
 struct LoadWork {
   std::uint64_t operations = 0;           // successful
   std::uint64_t writes = 0;               // acknowledged
-  std::uint64_t value_bytes_written = 0;  // by these writes
+  std::uint64_t value_bytes_written = 0;  // by them, except transactions
   std::uint64_t messages = 0;
   std::uint64_t message_bytes = 0;
   std::uint64_t syncs = 0;                 // fsync calls on files
@@ -117,7 +119,7 @@ struct RunMetrics {
   NetworkStats network;
   std::vector<NodeMetrics> nodes;
   std::uint64_t promises_checked = 0;
-  std::uint64_t shadows_checked = 0;  // recoveries of durable images
+  std::uint64_t shadows_checked = 0;  // recoveries on a copy of a disk
   std::uint64_t entries_checked = 0;
 };
 
@@ -156,8 +158,8 @@ struct RunResult {
   std::uint64_t events = 0;
   RunEnd end = RunEnd::kCompleted;
   StopReason stop = StopReason::kDeadline;  // why the last phase stopped
-  // Duration of boot and preload. Times in the scenario, the history, the
-  // ledger and the findings count from its end.
+  // Duration of boot and preload. `load_ended` and the times in the scenario,
+  // the history, the ledger and the findings count from the end of the preload.
   Nanos load_began = 0;
   Nanos load_ended = 0;
   Nanos ended = 0;  // simulated time since the boot
@@ -177,7 +179,8 @@ struct RunResult {
   Nanos waited = 0;
   // Set for kStuck: the cluster was still making progress on the load's work.
   bool still_busy = false;
-  // Set for kStuck: the groups that no longer answer writes, ascending.
+  // The groups that no longer answer writes, ascending. The run tests this only
+  // if `stuck_because` is set.
   struct DeadGroup {
     GroupId group;
     std::string why{};
@@ -194,9 +197,10 @@ struct RunResult {
 
   // Acknowledged writes that no replica has at the end: no replica has their
   // log entry or, in leaderless models, their version or a newer one. Unset if
-  // the run did not settle, because then the losses are unknown.
+  // the losses are unknown, because the run did not settle or had no oracles.
   std::optional<std::vector<reports::OpIndex>> lost_by_logs;
-  // Unset if unknown, for example because the run did not settle.
+  // Unset if unknown: for example, if the run did not settle, or the cluster
+  // has shards or no log.
   std::optional<LogForks> forks;
   // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;

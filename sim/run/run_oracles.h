@@ -51,21 +51,21 @@ namespace wringer::sim {
 
 class RunOracles final : public ReplicaProbe, private WorldObserver {
  public:
-  // The oracles get their events from `events`. REQUIRES: all arguments outlive
-  // this object. Exception: destroy the nodes of the cluster first, because
-  // their destructors still report to the oracles.
+  // The oracles get their events from `events`. REQUIRES: the arguments stay
+  // valid while this object is used, and `cluster` is destroyed before this
+  // object, because the destructors of its nodes still report to the oracles.
   RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
              GroupEvents* events, const client::GroupNodes& group);
   RunOracles(const RunOracles&) = delete;
   RunOracles& operator=(const RunOracles&) = delete;
 
-  // Reports what the final scan of all data of a replica found.
+  // Adds a finding for `audit`, the error of the final scan of a node's data.
   void OnAudit(NodeId node, const absl::Status& audit) {
     findings_.Add(node, "state", std::string(audit.message()));
   }
 
-  // Checks the final owners of all shards. Only the oracles of the first group
-  // do this; for the others it does nothing.
+  // Checks the final owners of all shards. Does nothing while a shard moves, or
+  // if this is not the first data group.
   void CheckShards();
 
   // Leaderless models: checks every answer against the copies that existed at

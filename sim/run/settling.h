@@ -31,19 +31,19 @@ struct Backlog {
   std::uint64_t logged = 0;    // log entries that all replicas hold
   std::uint64_t received = 0;  // bytes of replica snapshots
   std::uint64_t repaired = 0;  // newer versions that owners of keys received
-  std::uint64_t returned = 0;  // operations with an answer
+  std::uint64_t returned = 0;  // operations that ended, even by a timeout
   std::uint64_t waiting = 0;   // messages that wait for a busy node
   std::uint64_t open = 0;      // operations without an answer
-  // All operations have an answer, but a client still ends a transaction or
-  // creates an index. It may pause for seconds between its attempts.
+  // All operations have ended, but a client still ends a transaction or creates
+  // an index. It may pause for seconds between its attempts.
   bool finishing = false;
   Nanos at = 0;
   Nanos disk_time = 0;  // time that requests spent in all disk queues
 };
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
 
-// True if on average at least one request waited for a disk between the two
-// moments.
+// True if, between the two moments, all disks of the core together had on
+// average at least one unfinished request.
 bool DisksWereBusy(const Backlog& before, const Backlog& now);
 // True if the cluster made progress between the two moments. Any executed log
 // entry counts; heartbeats do not. Disks that were busy all the time count too,

@@ -60,11 +60,12 @@ struct ClusterSpec {
   // Groups of replicas, each with a log and a part of the keys. 1: every node
   // has a replica of all data.
   std::uint32_t groups = 1;
-  std::uint32_t copies = 3;  // replicas per group, if there are several
+  std::uint32_t copies = 3;  // replicas per group, if groups > 1
   // The initial number of shards, assigned to the groups round-robin. 0: one
   // for each group.
   std::uint32_t shards = 0;
-  shard::Placement placement = shard::Placement::kRange;  // keys to shards
+  // How keys are assigned to shards.
+  shard::Placement placement = shard::Placement::kRange;
   shard::BalancerOptions balancer;
   ConfigServiceKind config_service = ConfigServiceKind::kScripted;
   std::uint32_t config_nodes = 3;   // members m1 .. mN of a raft config service

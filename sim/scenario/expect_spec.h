@@ -22,7 +22,8 @@ enum class Consistency : std::uint8_t {
   kNone,
 };
 
-// The four session guarantees (Terry et al., PDIS 1994).
+// Four guarantees about the order in which the operations of one client take
+// effect (Terry et al., PDIS 1994).
 struct SessionGuarantees {
   bool read_your_writes = false;
   bool monotonic_reads = false;
@@ -39,6 +40,7 @@ struct AvailabilitySpec {
   bool operator==(const AvailabilitySpec&) const = default;
 };
 
+// Time limits for 50%, 99% and all of the successful operations.
 struct LatencySpec {
   std::optional<Nanos> p50;
   std::optional<Nanos> p99;
@@ -70,7 +72,9 @@ struct ExpectSpec {
   SessionGuarantees sessions;  // required in addition to `consistency`
   // The required isolation level; unset: workload.levels.isolation.
   std::optional<txn::Isolation> isolation;
-  std::optional<Nanos> staleness;  // greatest age of a value read
+  // A read may miss only writes that were acknowledged at most this long before
+  // it was called.
+  std::optional<Nanos> staleness;
   // A violation that the run must produce, e.g. "safety/lost-ack".
   std::optional<std::string> violation;
   // Violations that may come with `violation`; any other fails the run.
@@ -88,7 +92,8 @@ struct ExpectSpec {
   bool operator==(const ExpectSpec&) const = default;
 };
 
-// For a file that checks a fixed bug: the violation must not come back.
+// For a file that checks a fixed bug: names its violation. If that comes back
+// only where the design allows it, the run passes with a warning.
 struct RegressionSpec {
   std::string violation;
   std::string found;     // "seed 0x5eed11, 1a2b3c4"

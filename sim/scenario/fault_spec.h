@@ -57,7 +57,7 @@ struct FaultTrigger {
 
 enum class PartitionShape : std::uint8_t {
   kSides,    // links between different `sides` are cut, both ways
-  kIsolate,  // `isolate` on one side, every other replica on the other
+  kIsolate,  // `isolate` is cut off from the other replicas and config nodes
   kOneWay,   // messages from `from` to `to` are lost
   kBridge,   // `bridge` reaches both halves, which do not reach each other
 };
@@ -83,7 +83,7 @@ struct LinkParams {
   Ppm loss = 0;
   Ppm duplicate = 0;
   Ppm reorder = 0;
-  std::uint64_t bandwidth = 0;  // limits the link's, if not 0
+  std::uint64_t bandwidth = 0;  // upper limit; 0: no further limit
   bool hold = false;            // hold all messages until the fault ends
   bool operator==(const LinkParams&) const = default;
 };
@@ -132,7 +132,8 @@ struct FaultSpec {
 
   PartitionParams partition;
   LinkParams link;
-  Ppm keep = 500'000;  // power-loss, os-crash: chance that unsynced data stays
+  // power-loss, os-crash: the chance that each piece of unsynced data survives.
+  Ppm keep = 500'000;
   // power-loss: if not 0, selects one of the possible states of the disk, and
   // `keep` is ignored. Higher numbers lose more.
   std::uint64_t state = 0;
@@ -144,7 +145,7 @@ struct FaultSpec {
   std::uint64_t writes = 1;  // lost-write: how many; 0: all until the end
   bool misdirected = false;  // lost-write: the bytes overwrite another page
   std::uint64_t reads = 1;   // misdirected-read: how many; 0: all until the end
-  // misdirected-read: later reads of the same locations are wrong, too.
+  // misdirected-read: the same locations stay wrong until they are rewritten.
   bool sticky = false;
   // old-disk: the whole disk is rolled back, like a snapshot of a virtual
   // machine. Otherwise files are restored from a backup, which a node can
@@ -247,7 +248,7 @@ struct NodeLimit {
 struct FaultLimits {
   NodeLimit down;  // crashed, without power, paused, wiped or hanging
   std::uint32_t partitions = 1;
-  std::uint32_t wiped = 1;    // in the whole run
+  std::uint32_t wiped = 1;    // wipe and old-disk, in the whole run
   bool with_timeline = true;  // false: drawn faults ignore the timeline
   bool operator==(const FaultLimits&) const = default;
 };

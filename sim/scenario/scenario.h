@@ -1,10 +1,11 @@
 // A scenario: cluster, world, workload, faults and expectations of a run, as
-// plain data. The identity of a run is (scenario, seed, format).
+// plain data. Together with the build and the seed, it determines the run.
 //
 // A default-constructed Scenario is a valid one: three nodes, synchronous
 // primary-backup over the memory engine on a LAN, no faults. Parsing
-// (file/scenario_file.h) yields only scenarios that pass every check there;
-// code that consumes one may rely on that.
+// (file/scenario_file.h) yields only scenarios that pass every check there
+// (unless ParseOptions::across is false); code that consumes one may rely on
+// that.
 #ifndef WR_SIM_SCENARIO_SCENARIO_H_
 #define WR_SIM_SCENARIO_SCENARIO_H_
 
@@ -28,7 +29,8 @@ using deploy::DeploymentSpec;
 
 inline constexpr std::uint32_t kScenarioFormat = 1;
 
-// A run that exceeds a limit is inconclusive; it never passes.
+// A run that exceeds a limit never passes. It is inconclusive unless it has
+// already failed; but a sweep reports a run that exceeds `wall` as a hang.
 struct RunLimits {
   std::uint64_t events = 50'000'000;
   Nanos wall = 120 * kSecond;  // real time, watched from outside the world
@@ -45,6 +47,8 @@ struct RunSpec {
   // Simulated time during which clients and faults are active.
   Nanos length = 10 * kSecond;
   // How long to wait for recovery after the faults stop and the core is healed.
+  // The run waits longer if the design needs that, or while the cluster makes
+  // progress.
   Nanos settle = 5 * kSecond;
   CoreRule core = CoreRule::kAll;
   RunLimits limits;

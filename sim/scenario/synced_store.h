@@ -6,13 +6,14 @@
 
 namespace wringer::sim {
 
-// If false, a power loss may damage the files of the engine, and the node then
-// refuses to start.
+// Whether the engine syncs its files. If not, a power loss may damage them, and
+// the node then refuses to start.
 bool SyncsItsStore(const StorageSpec& storage);
-// If false, a power loss may lose acknowledged writes. `beside_log`: the model
-// has a replicated log.
+// Whether writes that the engine reports as durable survive a power loss. Does
+// not consider wal.sync. `beside_log`: the model has a replicated log.
 bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log);
-// If false, the engine may serve old data after the disk has lost newer writes.
+// Whether the engine detects that the disk has lost a write. If not, it may
+// serve old data.
 bool NoticesLostWrites(const StorageSpec& storage);
 
 }  // namespace wringer::sim

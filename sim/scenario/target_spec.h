@@ -1,5 +1,5 @@
-// What a fault or a link override applies to: a node by name, a group of nodes,
-// or a role, which is resolved at the moment when the fault fires.
+// What a fault or a link override applies to: a node by name, the nodes of a
+// zone, or a role, which is resolved at the moment when the fault fires.
 //
 // Written "n3", "m1" (config service), "c2" (client), "zone:east", "leader".
 #ifndef WR_SIM_SCENARIO_TARGET_SPEC_H_
@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 enum class Role : std::uint8_t {
   kLeader,        // leader or primary with the highest term or epoch
-  kOldLeader,     // the leader last hit by a fault, else the previous one
+  kOldLeader,     // the last leader that a fault named, or else an ex-leader
   kFollowers,     // every replica except the leader
   kOthers,        // every replica that the fault does not name elsewhere
   kMinority,      // (n - 1) / 2 of the n replicas, drawn

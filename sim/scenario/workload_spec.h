@@ -49,8 +49,9 @@ struct MixSpec {
 };
 
 // "closed": a client sends its next operation as soon as the last one returns.
-// "closed 1ms..10ms": it first waits this think time. "open 500/s": Poisson
-// arrivals at this rate, over all clients.
+// "closed 1ms..10ms": it first waits for a time drawn from this range (think
+// time). "open 500/s": clients call at random times (a Poisson process) without
+// waiting for answers, at this mean rate for all clients together.
 struct PaceSpec {
   enum class Kind : std::uint8_t { kClosed, kOpen };
   Kind kind = Kind::kClosed;
@@ -128,11 +129,12 @@ struct LevelsSpec {
   bool operator==(const LevelsSpec&) const = default;
 };
 
-// Where a client sends an operation first. Later attempts follow redirects.
+// Where a client first sends an operation that any replica may answer, such as
+// a weak read. Other operations go to the leader.
 enum class ClientRoute : std::uint8_t {
   kLeader,  // the last leader that the client learned of
   kSticky,  // one node per client, another after a timeout
-  kRandom,  // a node drawn per operation
+  kRandom,  // a node drawn for each read
 };
 
 // How the clients reach the cluster.
@@ -169,7 +171,8 @@ struct ScriptedOp {
   // choose keys by `id`.
   std::uint64_t key = 0;
   // put, cas: the size of the value in bytes; for a record, the size of its
-  // text. A cas expects the newest version of the key that any client has seen.
+  // text. A cas expects the version of the key that was last returned to any
+  // client.
   std::uint64_t value = 16;
   bool operator==(const ScriptedOp&) const = default;
 };
@@ -180,11 +183,12 @@ struct WorkloadSpec {
   SizeRange values{16, 128};  // bytes
   bool records = false;       // puts write records of fields, not strings
   // Time at which a client creates an index on the records' color field.
-  // Afterwards half of the scans ask for one color. 0: never.
+  // 0: never. If it is set, half of the scans ask for one color, also before
+  // that time.
   Nanos index_at = 0;
   std::uint32_t accounts = 16;  // number of accounts that transfers use
-  // If true, a resource refuses writes from a client whose lock has since been
-  // taken by another client.
+  // If true, a resource that a lock protects refuses the writes of a client
+  // once a later holder of the lock has written to it.
   bool fencing = true;
   // If true, transactions write with an operation that exists only in the
   // newest format (engine/base/format.h), whenever it gives the same result.
@@ -202,9 +206,10 @@ struct WorkloadSpec {
   Nanos timeout = 1 * kSecond;  // of one attempt
   std::uint32_t retries = 3;    // further attempts, same request id
   NanosRange backoff{10 * kMillisecond, 100 * kMillisecond};
-  bool preload = false;                     // write every key before t = 0
-  bool final_reads = true;                  // read every key after settling
-  std::optional<std::uint64_t> operations;  // unset: until run.length
+  bool preload = false;     // write every key before t = 0
+  bool final_reads = true;  // read every key after settling
+  // A limit for all clients together; unset: they call until run.length.
+  std::optional<std::uint64_t> operations;
   // If not empty: exactly these operations; mix, values and think time are
   // ignored.
   std::vector<ScriptedOp> script;

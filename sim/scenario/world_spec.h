@@ -38,8 +38,9 @@ struct LinkQuality {
   bool operator==(const LinkQuality&) const = default;
 };
 
-// Overrides for the links of `between` (both ways, every pair across the two
-// groups) or from `from` to `to` (one way). Later entries win.
+// Other properties for some links: those between the nodes of the two targets
+// in `between` (both ways), or those from `from` to `to` (one way). Later
+// entries win.
 struct LinkSpec {
   std::vector<Target> between;  // exactly two, or empty
   std::vector<Target> from;     // with `to`

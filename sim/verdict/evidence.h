@@ -31,7 +31,7 @@ struct LoadCounts {
 LoadCounts CountLoad(const RunResult& result);
 
 // The guarantees that the design may violate under the faults of the run, as
-// bits of Hazard.
+// bits of Hazard (sim/design/expectation.h).
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
 // Some faults allow violations that the design must not show without faults.
 // Returns the time of the first such fault, or nullopt if there was none.
@@ -50,7 +50,8 @@ std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 
 // The check "lost-acks" uses only the answers that clients got. This function
 // adds `lost`, the acknowledged writes that no log has, to that check. If
-// `lost` is empty, the check holds even if clients read nothing.
+// `lost` is empty and writes were acknowledged, a check that had no reads to
+// judge now holds.
 void AddLostByLogs(const reports::History& history,
                    const std::vector<reports::OpIndex>& lost,
                    std::vector<reports::CheckResult>* checks);

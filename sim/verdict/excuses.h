@@ -36,15 +36,16 @@ struct Coverage {
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // True if the entries that the logs lost (RunResult::forks) show which answers
-// are excused. False if a restore may bring back what a wipe or another restore
-// has removed.
+// are excused. False if these entries are unknown, or if an old-disk fault may
+// bring back data that a wipe or another old-disk fault has removed.
 bool ForksExplain(const RunResult& result);
 
 // Returns the history without the excused answers: an excused write gets an
-// unknown outcome, and an excused read counts as failed. `*coverage` counts the
-// remaining answers. `from_ns` is the time of the first fault that can excuse
-// an answer. If a term was used twice, the logs are ambiguous, so the history
-// ends at the first fault that destroyed data. REQUIRES: ForksExplain(result).
+// unknown outcome, and an excused read counts as failed. Sets `*coverage`; only
+// the remaining answers count as judged. `from_ns` is the time of the first
+// fault that can excuse an answer. If a term was used twice, the logs are
+// ambiguous, so the history ends at the first fault that destroyed data.
+// REQUIRES: ForksExplain(result).
 reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
                                 Coverage* coverage);
 

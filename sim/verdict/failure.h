@@ -25,10 +25,12 @@ struct Failure {
   // runs that break the same rule for the same reason.
   std::string fingerprint;
   std::string summary;  // one line
-  bool stuck = false;   // true if the cluster also failed to recover
-  // True if the failure is that the cluster did not recover.
+  bool stuck = false;   // true if the run has the violation liveness/stuck
+  // True if the failure is about progress, not about wrong data: for example,
+  // the cluster did not recover or did not serve.
   bool liveness() const { return id.rfind("liveness/", 0) == 0; }
-  // True if the run missed a limit that its [expect] table states.
+  // True if the run missed a limit, a mark or a violation that its [expect]
+  // table asks for.
   bool missed_limit() const {
     return id.starts_with("expectation/") || id == "safety/late-convergence" ||
            id == "liveness/slow-convergence";

@@ -13,13 +13,14 @@
 
 namespace wringer::sim {
 
-// True if the fault destroyed stored data.
+// True if the fault can destroy stored data. A power loss, an OS crash or an
+// ignored sync counts only if it really lost data.
 bool TakesData(const LedgerEntry& entry);
 // Lists all faults that destroyed data: "wipe of n1 n2 at 1.000 s".
 std::string DamageText(const RunResult& result);
 
 // Counts the lost writes that a later strong read or compare-and-set should
-// have seen but did not.
+// have seen but did not. Several writes that one read missed count once.
 std::uint64_t CountNoticed(const reports::History& history,
                            const std::vector<reports::OpIndex>& lost);
 

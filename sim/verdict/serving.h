@@ -20,22 +20,25 @@ namespace wringer::sim {
 inline constexpr char kNotJudged[] = "NOT JUDGED";
 
 // Judges each part of the load that begins when all earlier faults have ended
-// and the design's repair time has passed, and ends with the next fault. A
-// burst of load counts as a fault if enough time follows to judge the cluster.
+// and the design has had time to repair itself (Design::RepairTime), and ends
+// with the next fault. If there are faults, parts shorter than 2 s are skipped.
+// A burst of load counts as a fault if enough time follows to judge the
+// cluster.
 //
-// A stream (streams.h) is not served if almost none of its operations succeed.
-// If that holds for a whole part, or for at least the repair time at the end of
-// a part, the function adds one of these violations:
+// A stream (streams.h) is not served if it has enough operations to judge, and
+// at most a tenth of them succeed. If that holds for a whole part, or for at
+// least the repair time at the end of a part, the function adds one of these
+// violations:
 //
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
 // If a node was halted during the outage or in the repair time before it, or
-// the faults exceeded what the design survives, it only reports the outage. If
-// the load was too high from the beginning, the run proves nothing and is
-// inconclusive. It only warns if an overload began later without a fault, if
-// the cluster served again after a later fault, or if the load ended during a
-// fault or within the repair time.
+// the faults exceeded what the design survives, the function only reports the
+// outage. If the load was too high from the beginning, the run proves nothing
+// and is inconclusive. It only warns if an overload began later without a
+// fault, if the cluster served again after a later fault, or if the load ended
+// during a fault or within the repair time.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

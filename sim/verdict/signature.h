@@ -8,9 +8,10 @@
 
 namespace wringer::sim {
 
-// Sets rule, role and phase of a verdict whose violations are known. Prefers
-// the finding of an oracle, which watched the node itself, to that of a check,
-// which sees only the answers that clients got.
+// Sets the rule of the first violation of the verdict. If that violation is the
+// first finding of the oracles, also sets the role and the phase ("recovering"
+// or "serving") of its node. Checks see only the answers that clients got, so
+// they blame no node.
 void Sign(const RunResult& result, Verdict* verdict);
 
 }  // namespace wringer::sim

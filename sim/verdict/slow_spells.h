@@ -23,10 +23,10 @@ struct SlowSpell {
   bool known = true;
 };
 
-// The longest spells, at most eight, sorted by time. Empty if no client had to
-// wait unusually long. Delays that follow each other and have the same cause
-// are one spell. Sets `*left_out`, unless it is null, to the number of other
-// spells.
+// The longest spells, at most eight, sorted by time. Empty if few calls failed
+// and no client had to wait unusually long. Delays that follow each other and
+// have the same cause are one spell. Sets `*left_out`, unless it is null, to
+// the number of other spells.
 std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
                                   const RunResult& result,
                                   const Streams& streams,

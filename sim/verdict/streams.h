@@ -19,8 +19,8 @@ class Streams {
   explicit Streams(const RunResult& result);
 
   const std::vector<reports::ServedStream>& all() const { return all_; }
-  // Returns the group that owned `key` at time `ns`; 0 if the cluster has one
-  // group.
+  // Returns the group that owned `key` at time `ns`; 0 if the cluster had only
+  // one shard, which never moved.
   std::uint32_t GroupOf(reports::KeyId key, Nanos ns) const;
   // Whether the operation belongs to the stream.
   bool IsOf(const reports::Operation& op,
@@ -38,7 +38,8 @@ class Streams {
 };
 
 // The times before `end` in which the workload plans more than its usual load,
-// and those in which it plans no load. Both lists are disjoint and sorted.
+// and those in which it plans no load. Each list is sorted, and no intervals
+// overlap.
 struct PlannedLoad {
   std::vector<reports::Interval> bursts;
   std::vector<reports::Interval> pauses;

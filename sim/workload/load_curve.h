@@ -2,9 +2,10 @@
 //
 // The curve is a factor, in millionths, by which operations come faster or
 // slower than workload.pace says. It is constant between changes, so a pause
-// that spans several changes can be computed exactly with integers. For an open
-// loop the arrivals are then a Poisson process whose rate follows the curve
-// (Cinlar, "Introduction to Stochastic Processes", 1975: time transformation).
+// that spans several changes can be computed exactly with integers. With an
+// open pace (PaceSpec), the arrivals are then a Poisson process whose rate
+// follows the curve (Cinlar, "Introduction to Stochastic Processes", 1975: time
+// transformation).
 #ifndef WR_SIM_WORKLOAD_LOAD_CURVE_H_
 #define WR_SIM_WORKLOAD_LOAD_CURVE_H_
 
@@ -29,9 +30,9 @@ class LoadCurve {
   // The factor at a time since the load began.
   std::uint64_t At(Nanos elapsed) const;
   // The actual length of a pause that begins at `from` and would last `pause`
-  // at the normal load. Returns the horizon if the pause does not end before
-  // it. Without that limit, repeating changes at load 0 would make the search
-  // endless.
+  // at the normal load. If the pause does not end before the horizon, the
+  // result may be the horizon instead. Without that limit, repeating changes at
+  // load 0 would make the search endless.
   Nanos Stretch(Nanos from, Nanos pause) const;
   // The first moment after `elapsed` at which the factor may change.
   Nanos NextChange(Nanos elapsed) const;

@@ -32,7 +32,7 @@ txn::Op ChangeOf(const MergePlan& plan, OpId id);
 std::string ValueAfter(const MergePlan& plan, const std::string& value);
 
 struct MergeLosses {
-  std::uint64_t answered = 0;  // acknowledged changes
+  std::uint64_t answered = 0;  // acknowledged changes, except removals
   std::uint64_t missing = 0;   // acknowledged, but missing at the end
   std::uint64_t doubled = 0;   // additions that took effect twice
 };

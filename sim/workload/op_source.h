@@ -2,13 +2,15 @@
 //
 // Operation n of client c is a pure function of (seed, c, n): its kind, key,
 // value and pause do not depend on earlier events, so removing a fault does not
-// change the workload. Exception: a compare-and-set expects the newest tag that
-// any client has seen for the key, so that it often succeeds. A scenario may
-// also list the operations explicitly (workload.script).
+// change the workload. Exceptions: a compare-and-set expects the tag of the key
+// that was last returned to any client, so that it often succeeds; a `lock`
+// transaction depends on the lock that the client holds; and the load curve
+// stretches pauses. A scenario may also list the operations explicitly
+// (workload.script).
 //
-// Every value starts with the id of the operation that writes it ("v902:"), so
-// values are unique and a person can read a dump of a disk. Records store the
-// id in their field `id`.
+// The value of a put or compare-and-set starts with the id of the operation
+// that writes it ("v902:"), so values are unique and a person can read a dump
+// of a disk. Records store the id in their field `id`.
 #ifndef WR_SIM_WORKLOAD_OP_SOURCE_H_
 #define WR_SIM_WORKLOAD_OP_SOURCE_H_
 
@@ -37,8 +39,8 @@ struct PlannedOp {
   std::size_t size = 0;    // put, cas: see ScriptedOp::value
   bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
-  // kQuery: false scans from `key` on. True counts the keys with a prefix,
-  // which is `key` without its last digit.
+  // kQuery: if false, the query scans from `key` on. If true, it counts the
+  // keys that begin with `key` without its last digit.
   bool counts = false;
   bool descending = false;
   std::uint32_t rows = 0;     // maximum number of keys to return
@@ -62,8 +64,8 @@ class OpSource {
   // Returns operation `ordinal` of `client`. Operations are numbered from 0,
   // clients from 1. REQUIRES: Has().
   PlannedOp Make(std::uint32_t client, std::uint64_t ordinal) const;
-  // Operations for preloading and final reads. Their ids lie beyond those of
-  // all clients.
+  // Operations for preloading and final reads. The caller must choose an `id`
+  // that no client uses.
   PlannedOp MakePut(std::uint64_t key_number, OpId id) const;
   PlannedOp MakeGet(std::uint64_t key_number, OpId id) const;
   // Reads all accounts, if there are any.

@@ -39,8 +39,9 @@ struct WorkloadCounts {
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
   std::uint64_t writes_ok = 0;
-  std::uint64_t retries = 0;        // attempts beyond the first
-  std::uint64_t bytes_written = 0;  // values of acknowledged writes
+  std::uint64_t retries = 0;  // attempts beyond the first
+  // Size of the values of acknowledged writes, without transactions.
+  std::uint64_t bytes_written = 0;
 };
 
 class Recorder {

@@ -65,7 +65,8 @@ class SimClient final : private client::CompletionSink,
   // `elapsed` is the time since the scenario's clock started.
   void Start(Nanos elapsed);
   // Like Start, but runs `script`, `window` calls at a time. `on_done` (may be
-  // empty) is called when all calls have returned.
+  // empty) is called when the last call has returned, so never for an empty
+  // script. REQUIRES: window > 0, and the client does not use RESP.
   void StartScript(std::vector<PlannedOp> script, std::size_t window,
                    std::function<void()> on_done);
   // Asks a query that the history does not record. REQUIRES: started, and no
@@ -74,8 +75,8 @@ class SimClient final : private client::CompletionSink,
   // Starts no new calls; calls under way return as usual.
   void Stop();
 
-  // True if every call has returned, and all groups know the outcomes of this
-  // client's transactions.
+  // True if every call has returned, no index is being created, and all groups
+  // know the outcomes of this client's transactions.
   bool idle() const {
     return in_flight_ == 0 && index_ == nullptr &&
            (resp_ == nullptr || resp_->idle()) &&

@@ -15,10 +15,11 @@
 //             than the previous one, and the resource refuses a token that is
 //             less than the last one it has seen.
 //
-// The seed and the id of an operation determine the transaction, so a script
-// needs only the id. The keys, such as "k12/account", sort between the keys of
-// the other operations, so that they are spread over all shards. Other
-// operations never use them.
+// The rules about sums hold if transactions are serializable. The seed and the
+// id of an operation determine the transaction (`lock` also depends on the lock
+// that the client holds), so a script needs only the id. The keys, such as
+// "k12/account", sort between the keys of the other operations, so that they
+// are spread over all shards. Other operations never use them.
 #ifndef WR_SIM_WORKLOAD_TXN_SOURCE_H_
 #define WR_SIM_WORKLOAD_TXN_SOURCE_H_
 
@@ -90,8 +91,8 @@ std::vector<txn::Op> DecideWrites(const PlannedTxn& planned,
 std::optional<HeldLock> LockTaken(const PlannedTxn& planned,
                                   const std::vector<txn::Op>& writes);
 
-// The balance of an account or register; kFirstDeposit if it was never written.
-// For a lock or its resource: the last token.
+// The balance of an account or register; 100 if it was never written. For a
+// lock or its resource: the last token. For `multi`: 0.
 std::int64_t NumberIn(const PlannedTxn& planned, const txn::Version& version);
 
 }  // namespace wringer::sim

@@ -1,6 +1,7 @@
 // When a client saw an old version after a newer one, Classify() decides why:
-// the newer write was lost, the replica that answered was lagging, or there
-// were two leaders. It also returns the evidence from the history.
+// the newer write was lost (after or without an acknowledgement), the replica
+// that answered was lagging, or there were two leaders. It also returns the
+// evidence from the history.
 #ifndef WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 #define WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 
@@ -22,7 +23,8 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 // True if the read shows the state of the whole database, not of a lagging
 // replica. That requires that the read was not answered at a weak level (see
 // WeakRead), that no follower answered it, and that there was no second leader
-// at that time.
+// during the read or the write `victim`. With several groups, reads at the
+// levels `lease` and `leader` never count.
 bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim);
 
 // True if the read was answered at a level that may show an old state.

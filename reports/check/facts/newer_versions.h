@@ -19,8 +19,9 @@ class NewerVersions {
   explicit NewerVersions(const HistoryIndex& index);
 
   // True if a version newer than that of write `seen` (kNoOp: the initial
-  // version) was acknowledged or seen before event `before`. "Newer" is defined
-  // by OlderVersion().
+  // version) was acknowledged or seen before event `before`. "Newer" means
+  // later in real time or later in the log, so this covers every case of
+  // OlderVersion().
   bool Any(KeyId key, OpIndex seen, std::uint64_t before) const;
 
  private:

@@ -1,6 +1,6 @@
-// Breadth-first search: follows all configurations at once, event by event,
-// and keeps only the current ones (the frontier) in memory. If no
-// configuration is left after an event, the history up to that event is the
+// Breadth-first search: follows all configurations (configuration.h) at once,
+// event by event, and keeps only the current ones (the frontier) in memory. If
+// no configuration is left after an event, the history up to that event is the
 // shortest illegal prefix.
 #ifndef WR_REPORTS_CHECK_SEARCH_BREADTH_FIRST_H_
 #define WR_REPORTS_CHECK_SEARCH_BREADTH_FIRST_H_

@@ -20,7 +20,8 @@
 
 namespace wringer::reports {
 
-// Supports up to 64 * kWords operations that are pending at once.
+// `done` has one bit for each slot (timeline.h), so up to 64 * kWords
+// operations may be pending at once.
 template <std::size_t kWords>
 struct Configuration {
   StateId state = kInitialState;
@@ -80,6 +81,8 @@ class SearchSpace {
 
   // Sets `*next` to `config` after the operation pending in `slot` has taken
   // effect. Returns false if the operation cannot take effect, or already has.
+  // Also returns false if its twin (timeline.h) must go first, or if `*next` is
+  // a dead end (foresight.h).
   bool TakePending(const Config& config, std::uint32_t slot, Config* next) {
     if (!cursor.Pending(slot) || config.Done(slot)) return false;
     if (TwinFirst(config, cursor.At(slot))) return false;

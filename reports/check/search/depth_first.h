@@ -1,4 +1,5 @@
-// Depth-first search over configurations. It skips those already visited.
+// Depth-first search over configurations (configuration.h). It skips those
+// already visited.
 //
 // When an operation returns, the search tries the operations in this order:
 // 1. pending operations that need the current state,

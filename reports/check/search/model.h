@@ -1,5 +1,5 @@
-// The sequential specification of an object, for the search. States and actions
-// are numbers.
+// Tells the search how an object behaves if operations run one at a time.
+// States and actions are numbers.
 //
 // An action is an operation together with its answer ("read -> 3"). Equal
 // actions have the same number. A model numbers the states as it reaches them;
@@ -32,14 +32,15 @@ class SequentialModel {
   // it writes the current value: it may be needed later to restore it.
   virtual bool Pure(ActionId action) const = 0;
 
-  // In which states the action is possible. kBlind: in every state. kOne: only
-  // in state Needs(). kAny: any other dependence on the state.
+  // How the action depends on the state. kBlind: not at all, like a write.
+  // kOne: it is possible only in state Needs(). kAny: in any other way, like an
+  // append.
   enum class Guard : std::uint8_t { kBlind, kOne, kAny };
   virtual Guard GuardOf(ActionId action) const = 0;
   // REQUIRES: GuardOf(action) == kOne.
   virtual StateId Needs(ActionId action) const = 0;
-  // The state that the action always leads to; kNoState if that depends on the
-  // state before, or if the action changes nothing.
+  // The state that the action always leads to. kNoState for reads, and for
+  // actions whose result may depend on the state before.
   virtual StateId Makes(ActionId action) const = 0;
 
   // True if the object is a string, and every write either replaces the string

@@ -51,7 +51,8 @@ struct SearchBudget {
 enum class SearchVerdict : std::uint8_t { kLegal, kIllegal, kUndecided };
 
 // Which search engine decides. kForesight is depth first with foresight.h.
-// kBoth alternates between kForesight and breadth first in a fixed pattern.
+// kBoth first tries Refute (refute.h), and then alternates between kForesight
+// and breadth first in a fixed pattern.
 enum class SearchEngine : std::uint8_t {
   kBoth,
   kDepthFirst,
@@ -74,8 +75,9 @@ struct SearchResult {
   std::uint64_t steps = 0;
   bool by_foresight = false;  // kForesight produced this result
   // For kIllegal: the operation (a SearchOp::source) whose return no order can
-  // explain. All operations that returned earlier can be ordered. For
-  // kUndecided: the furthest return reached.
+  // explain. An earlier return may be illegal too, if `refutation` is set or
+  // the budget was too small to check that. For kUndecided: the furthest return
+  // reached.
   std::uint32_t failed_source = 0;
   std::uint64_t failed_time = 0;
   // The states the object could be in just before that return, sorted; at most
@@ -85,14 +87,14 @@ struct SearchResult {
   // Set if kIllegal was found without a search; `states` is then empty. `proof`
   // lists the contradicting operations in this order: the failing operation,
   // the write that replaced its state (or that it lacks), and the last write
-  // that produced its state.
+  // that produced its state. The two writes are listed only if they exist.
   Refutation refutation = Refutation::kNone;
   std::vector<std::uint32_t> proof{};
   std::string stopped{};  // kUndecided: which limit, and where
 };
 
-// The operations called up to `end`. Those that return later may or may not
-// have taken effect by then.
+// Returns the operations called up to `end`. Those that return later become
+// `optional`, because they may or may not have taken effect by then.
 std::vector<SearchOp> PrefixOf(const std::vector<SearchOp>& ops,
                                std::uint64_t end);
 

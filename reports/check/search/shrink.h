@@ -11,8 +11,8 @@
 // These are not sound, so they are not used: dropping a write without its
 // reads, widening intervals, treating an unknown operation as failed.
 //
-// The states left by early operations are computed from writes only, never from
-// the results of reads. So an operation with a wrong result is never removed.
+// The states left by early operations are computed from writes only, because
+// the results of reads may be wrong. The failing operation is never removed.
 #ifndef WR_REPORTS_CHECK_SEARCH_SHRINK_H_
 #define WR_REPORTS_CHECK_SEARCH_SHRINK_H_
 
@@ -34,7 +34,8 @@ struct Shrunk {
   SearchResult failure;  // the search result for `ops`
 };
 
-// The budget for explaining a failure: about as many steps as `found` took.
+// The budget for explaining a failure: as many steps as `found` took, but at
+// least 100,000 and at most 4 million.
 SearchBudget BudgetToExplain(const SearchResult& found);
 
 // REQUIRES: `failure` is the kIllegal result of Search for `ops` and `initial`.

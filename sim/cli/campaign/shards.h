@@ -25,7 +25,8 @@ namespace wringer::cli {
 int CheckShardFlags(const ShardFlags& flags, bool resumes);
 
 // Opens the results for --resume, or to add the records of one shard.
-// Errors: kNotFound, kFailedPrecondition.
+// Errors: kNotFound if `path` has no results; without --shard,
+// kFailedPrecondition if a campaign is running there.
 absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
                                             const ShardFlags& flags);
 

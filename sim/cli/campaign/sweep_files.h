@@ -31,8 +31,9 @@ SweepBaseline FormerSweep(const std::string& folder);
 // Saves what a user needs to repeat the failures of a sweep. Many runs can fail
 // in the same way, so one run is the example for each kind of failure. Each
 // kind gets a folder in `results`, with the resolved scenario of this run. The
-// first few kinds also get a capsule, the history and a trace. Their number is
-// limited because saving them needs extra runs.
+// first 16 kinds also get a capsule, the history and a trace, if their run can
+// be repeated and the sweep was not interrupted. The number is limited because
+// saving these needs extra runs.
 //
 // For each kind, puts the command that repeats its run into `outcome->replays`.
 absl::Status KeepFindings(const SweepOptions& options,

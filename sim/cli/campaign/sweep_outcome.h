@@ -46,19 +46,19 @@ struct SweepOutcome {
   // Kinds of failure whose repeated run had another digest or fingerprint.
   std::vector<std::string> unstable;
 
-  // Kinds of fault that fired and never had an effect.
+  // Kinds of fault that never had an effect; see kFiredOften.
   std::vector<std::string> without_effect;
   // Marks expected by scenarios and never reached.
   std::vector<std::string> marks_missed;
   // Timeline faults that fired in no run.
   std::vector<std::string> never_fired;
 
-  // Scenarios in which no run had anything to check.
+  // Scenarios in which every run tested nothing (Verdict::untested).
   std::vector<std::string> untested;
   // Planted bugs that no run of their scenario executed: "PATH: name".
   std::vector<std::string> unreached;
-  // The settings (--set) that the swarm changed in some of the first `sampled`
-  // runs, and the number of those runs.
+  // The swarm changes a --set value that does not fit the drawn design. For
+  // each such setting: in how many of the first `sampled` runs this happened.
   std::map<std::string, std::uint64_t> changed_settings;
   std::uint64_t sampled = 0;
 
@@ -76,15 +76,18 @@ struct SweepOutcome {
   ExitCode exit_code() const;
 };
 
-// The sweep fails if a kind of fault fired this often and never had an effect.
+// The sweep fails if a kind of fault never had an effect, and was idle at least
+// this often. Masked faults do not count.
 inline constexpr std::uint64_t kFiredOften = 20;
 
 // Returns the marks that a scenario expects but none of its runs reached, as
-// "PATH: mark". Ignores scenarios that have a fixed seed or did not run.
+// "PATH: mark". Ignores scenarios that have a fixed seed, did not run, or had
+// only inconclusive runs.
 std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
                                      const sim::Tally& tally);
-// Returns the marks that the designs in the plan can reach, but that no run
-// reached. Sets `*possible` to the number of reachable marks.
+// Returns the marks that no run reached. Ignores the marks of replication
+// models that the plan does not use. Sets `*possible` to the number of all
+// other marks.
 std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
                                          const sim::Tally& tally,
                                          std::size_t* possible);

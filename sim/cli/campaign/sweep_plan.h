@@ -18,7 +18,8 @@ namespace wringer::cli {
 //
 // A scenario given as a file runs with every seed. A scenario from a directory
 // that fixes its seed (a gallery example, a regression) runs only once, with
-// that seed, because other seeds need not show the same behaviour.
+// that seed, because other seeds need not show the same behaviour. With
+// --swarm, fixed seeds are ignored.
 std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
                                        const SweepOptions& options);
 
@@ -28,9 +29,9 @@ std::string InvocationJson(const SweepOptions& options,
 // Copies scenarios, seeds and settings from the file into `options`. If the
 // sweep had no last seed, also copies its budget, unless `options` has a
 // budget. A budget of runs includes the runs already made; a budget of time
-// starts again. Errors: kNotFound, kInvalidArgument.
-// Also copies the limits of time and memory, the baseline and the paths of the
-// summaries that `options` does not have.
+// starts again. The limits of time and memory, the baseline, and the paths of
+// --junit and --html are copied only if `options` lacks them. Errors:
+// kNotFound, kInvalidArgument.
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options);
 
 // --seeds-from commit: derives the first seed from the current commit.

@@ -32,10 +32,11 @@ std::string SweepSpeed(const SweepOutcome& outcome);
 // "1 passed, 0 failed, 0 inconclusive, 2 untested".
 std::string SweepCounts(const SweepOutcome& outcome);
 // Lists the gaps in testing that are not failures: scenarios whose runs prove
-// nothing, and planted bugs that were never executed.
+// nothing, planted bugs that were never executed, and --set values that the
+// swarm changed.
 std::vector<std::string> NotTested(const SweepOutcome& outcome);
 
-// "FAIL   2 kinds of failure, 1 of them new".
+// "FAIL   2 kinds of failure, 1 new".
 std::string SweepVerdict(const SweepOutcome& outcome);
 // A full description of one kind, for its KIND.txt, JUnit and annotations.
 std::string KindStory(const SweepOutcome& outcome,

@@ -20,8 +20,9 @@ bool IsTxnModel(Slice model);
 // Parses options.isolation. Returns the strictest level if it is empty.
 absl::StatusOr<reports::TxnLevel> TxnLevelOf(const CheckOptionsCli& options);
 
-// REQUIRES: IsTxnModel(model). Returns InvalidArgument if the text is
-// malformed, or if options.isolation is not the name of a level.
+// REQUIRES: IsTxnModel(model). Returns InvalidArgument if the text is malformed
+// or does not fit the model. For list-append and rw-register, also returns the
+// errors of TxnLevelOf and CheckForeignTxns.
 absl::StatusOr<reports::CheckResult> CheckTxnModel(
     const CheckOptionsCli& options, Slice model, Slice format, Slice text);
 

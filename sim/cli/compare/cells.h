@@ -35,9 +35,10 @@ struct DesignMatrix {
 // if `text` is malformed.
 absl::StatusOr<sim::MatrixSpec::Axis> ParseAxis(const std::string& text);
 
-// `base` is the scenario with --set applied. Returns kInvalidArgument if there
-// is no axis, no valid cell, or no cell that matches the baseline. The message
-// says what to change.
+// `base` is the scenario with --set applied. Returns kInvalidArgument if an
+// axis is invalid or given twice, or if there is no axis, no valid cell, more
+// than 200 cells, or no cell that matches the baseline. The message says what
+// to change.
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const sim::Scenario& base);
 

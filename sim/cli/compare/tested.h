@@ -20,7 +20,8 @@ bool IsLoad(Slice key);
 
 // Returns one sentence each for workload, hardware, clocks and faults, and one
 // for the classes of faults that were not tried. Values that differ between the
-// designs are called "varied". Also says if a part of [expect] is not used.
+// designs are called "varied", but faults and regions are taken from the first
+// design. Also says if a part of [expect] is not used.
 std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells);
 
 }  // namespace wringer::cli

@@ -12,9 +12,10 @@
 
 namespace wringer::cli {
 
-// Returns kFinding or kHeld. Without a finding, returns kInconclusive if the
-// tracer could not follow an operation or the verify command gave unstable
-// results.
+// Returns kFinding if a simulated or real power loss made the verify command
+// fail. Otherwise returns kInconclusive if an action of the program could not
+// be recorded, or if the verify command first failed and then passed on the
+// same files. Otherwise returns kHeld.
 int ExitCodeOf(const sim::ProgramCheckResult& result);
 
 // Summarizes the test: the number of file operations, of crash points, and of

@@ -12,7 +12,7 @@ namespace wringer::cli {
 
 // Returns the table, and a footer with the number of keys read and the log
 // position of each group. Includes `seed`, so that the query can be repeated on
-// the same data.
+// the same data. If `answer` has a plan, returns only the plan.
 std::string AnswerText(std::uint64_t seed, const query::Query& query,
                        const query::Answer& answer, std::int64_t took_ns);
 

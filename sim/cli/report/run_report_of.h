@@ -28,15 +28,15 @@ reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 class Reporter {
  public:
   // The objects that `run` points to must outlive the reporter. For a run
-  // without a failure, the page animates the time after a fault. `fault` is the
+  // without a story, the page animates the time after a fault. `fault` is the
   // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }
   void OnTrace(const sim::TraceLine& line) { look_->OnTrace(line); }
   // `repeated` is true if a second run had the same digest as the first. If it
-  // is false, the report has no `scene`, and its stories have no `copies`. Call
-  // only once.
+  // is false, the report has no `scene` and no `works`, and its stories have no
+  // `copies`. Call only once.
   reports::RunReport Finish(bool repeated);
 
  private:

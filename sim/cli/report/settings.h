@@ -9,8 +9,8 @@
 
 namespace wringer::cli {
 
-// Leaves out name, seed, faults and expectations, because a report shows them
-// elsewhere.
+// Leaves out what a report shows elsewhere (name, seed, faults, expectations)
+// or what does not affect the run, such as tags and [deployment].
 std::vector<reports::ReportSetting> SettingsOf(const sim::Scenario& scenario);
 
 }  // namespace wringer::cli

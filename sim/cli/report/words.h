@@ -12,8 +12,10 @@
 
 namespace wringer::cli {
 
-// Returns the finding that the report explains first, or null if the clients
-// saw nothing wrong.
+// Returns the finding that the report explains first, or null if there is none.
+// Uses only checkers, not oracles. Findings of a guarantee that was not
+// promised count only if the scenario expects a violation, or if they are lost
+// writes in a run that passed and recovered.
 const reports::Finding* MainFinding(const PrintedRun& run);
 
 // Capitalizes the first letter, unless `text` starts with a node name: "n1".
@@ -44,6 +46,7 @@ std::vector<reports::ReportEvidence> SlowPartsOf(
 
 // Returns the reasons to trust a run that passed. The rest of `report` must be
 // filled in already. `slow` is the result of SlowPartsOf for this run.
+// `repeated` is true if a second run had the same digest.
 std::vector<reports::ReportEvidence> EvidenceFor(
     const PrintedRun& run, const reports::RunReport& report,
     std::vector<reports::ReportEvidence> slow, bool repeated);

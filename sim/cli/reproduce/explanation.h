@@ -29,7 +29,7 @@ struct ExplainedFault {
   std::string effect;
 };
 
-// A node that was a candidate and was not elected afterwards.
+// A node that has been a candidate since the last leader was elected.
 struct LostElections {
   std::string node;
   std::uint64_t count = 0;
@@ -42,7 +42,7 @@ struct Explanation {
   std::string path;
   std::string seed;
   std::string violation;  // "" if nothing is broken
-  std::string undecided;  // why the run proves nothing; "" if it passed
+  std::string undecided;  // why the run is inconclusive; "" if it is not
   std::string fingerprint;
   std::string summary;
   std::vector<std::string> excused;  // violations that do not fail the run

@@ -1,4 +1,5 @@
-// Reports where the logs of the replicas differ at a given time.
+// Reports where the logs of the replicas of the first data group differ at a
+// given time.
 #ifndef WR_SIM_CLI_REPRODUCE_LOG_DIFFERENCES_H_
 #define WR_SIM_CLI_REPRODUCE_LOG_DIFFERENCES_H_
 

@@ -12,11 +12,12 @@
 
 namespace wringer::cli {
 
-// The replicas, then the members of the config service.
+// The replicas, then the members of the config service if it uses Raft.
 std::vector<NodeId> NodesOf(const sim::Scenario& scenario);
 
-// Returns "n2    follower, term 7   log to 17 (durable 17)   applied 15",
-// including the line break. An empty `view` means that the node is down.
+// Returns the node's name, role and term, and how far its log is written,
+// durable and applied. The text ends in a line break. An empty `view` means
+// that the node is down.
 std::string NodeLine(NodeId node,
                      const std::optional<replica::ReplicaView>& view);
 

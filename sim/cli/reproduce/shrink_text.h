@@ -25,10 +25,11 @@ struct ShrinkStory {
   std::vector<std::string> besides{};
 };
 
-// Operations and faults ordered by time, one per line.
+// Lists the operations and faults by time, one per line, and then the settings
+// that the failure needs.
 std::string NeededText(const ShrinkStory& story);
-// Returns "Not needed: ...", perhaps on several lines. That part is left out if
-// everything was needed.
+// Returns "Not needed: ..." if something could be removed, and then "Fails with
+// N of M other seeds." if other seeds were tried.
 std::string NotNeededText(const ShrinkStory& story);
 
 // The regression file: a comment, the scenario in short form, and its

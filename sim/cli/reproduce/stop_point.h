@@ -73,7 +73,8 @@ void WringerPrintNodes(void* stop);
 // functions below use this list.
 std::uint64_t WringerListFibers(void* stop, std::uint32_t node);
 void WringerPrintFiber(void* stop, std::uint64_t i);
-// The address where the fiber's registers are saved; null if it is running.
+// The address where the fiber's registers are saved; null if `i` is not in the
+// list, or if the fibers of this build do not expose their registers.
 const void* WringerFiberContext(void* stop, std::uint64_t i);
 }
 

@@ -33,8 +33,9 @@ absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
                                                sim::RunOptions run,
                                                bool in_debugger = false);
 
-// Prints the run, with `remark` before its last lines, and writes the files of
-// --html, --perfetto and --history. Returns the exit code.
+// Prints the run, and writes the files of --html, --perfetto and --history.
+// `remark` goes before the last lines, unless the output is JSON. Returns the
+// exit code.
 int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
                 const PrintedRun& run, Slice remark);
 

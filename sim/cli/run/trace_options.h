@@ -8,8 +8,9 @@
 
 namespace wringer::cli {
 
-// If a word of --log is neither a node of `scenario` nor a component, prints an
-// error and returns false.
+// Sets the trace filter and sink of `run`. If a word of --log is not "all", a
+// node of `scenario` or a component (env::Component), prints an error and
+// returns false.
 bool AddTraceOptions(const CommonOptions& common, const RunOptionsCli& options,
                      const sim::Scenario& scenario, sim::RunOptions* run);
 

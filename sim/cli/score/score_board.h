@@ -33,6 +33,8 @@ std::string ModelOf(Mutant mutant);
 
 struct MutantScore {
   Mutant mutant{};
+  // The number of runs up to the first that detects the mutant, and how many of
+  // them got to each stage of the table above.
   std::uint64_t runs = 0;
   std::uint64_t reached = 0;
   std::uint64_t infected = 0;

@@ -1,4 +1,5 @@
 // Runs the check on many states, several at a time, and groups the failures.
+// program_check.h explains "check", "state" and "promise".
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 
@@ -32,7 +33,8 @@ struct StateVerdicts {
 
 // Checks `crashes` in order until `is_over` returns true. A state that fails is
 // checked a second time. `crashes` were found in `recording`. `progress` is
-// called after each state. `is_over` and `progress` may be empty.
+// called after each state, unless its verdict was cached. `is_over` and
+// `progress` may be empty.
 absl::StatusOr<StateVerdicts> CheckStates(
     const Recording& recording, const std::vector<ProgramCrash>& crashes,
     const Promises& promises, Verifier* verifier,

@@ -1,5 +1,6 @@
 // The states that a power loss may leave while a recorded program runs, and the
-// order in which they are checked.
+// order in which they are checked. A *crash point* is a moment at which the
+// power is cut. program_check.h explains "state", "promise" and "piece".
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_CRASH_POINTS_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_CRASH_POINTS_H_
 
@@ -34,7 +35,9 @@ struct CrashPointOptions {
   std::vector<std::string> profiles;  // sim/disk/README.md
   std::uint32_t tear_bytes = 4096;
   std::size_t states_per_point = 64;
-  std::size_t states_max = 20'000;  // per file system, to limit memory
+  // Limits memory: after this many states of one file system, most of its
+  // remaining crash points are skipped.
+  std::size_t states_max = 20'000;
   // Limits the time for the search. Each state costs work for each of its pages
   // and files. After this much work (a few seconds), some crash points are
   // skipped and the others get only a few states. If 0, this happens only when

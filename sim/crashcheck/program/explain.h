@@ -17,7 +17,7 @@ struct LossStory {
   std::vector<std::string> kept;
 };
 
-// `units` are the pending units of the replay's disk, with `kept` already set.
+// `units` are the persist units of the replay's disk, with `kept` already set.
 LossStory TellLoss(const Recording& recording, Replay* replay,
                    const std::vector<CrashUnit>& units);
 

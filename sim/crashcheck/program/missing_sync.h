@@ -16,7 +16,8 @@ struct MissingSync {
   Recording recording;  // with this sync at all similar places
 };
 
-// Returns nullopt if no sync would help, because nothing was lost.
+// Returns nullopt if none of the lost operations changes the contents or the
+// name of a file or folder.
 std::optional<MissingSync> ProposeSync(const Recording& recording,
                                        const SmallestLoss& loss);
 

@@ -6,7 +6,10 @@
 //   absl::StatusOr<ProgramCheckResult> result = CheckProgram(options, {});
 //
 // A *promise* is a line that the program appends to the file $WRINGER_ACKS to
-// say what must not be lost. The *check* is the command `verify`.
+// say what must not be lost. If the program makes no promise, its successful
+// exit counts as the promise "done". The *check* is the command `verify`. A
+// *state* is the contents of the folder after a power loss. A *piece* is a
+// persist unit: one unsynced change, which the power loss keeps or loses.
 //
 // The program runs once, under a tracer. Its file operations are repeated on
 // the virtual disk, and the check runs on the folders that a power loss may
@@ -67,7 +70,9 @@ struct ProgramStep {
   bool lost = false;
 };
 
-// States that fail with the same message, and the smallest loss that causes it.
+// States that fail with the same kind of message (KindOfMessage). For at most
+// five findings, it also describes the smallest loss that was found to cause
+// the failure.
 struct ProgramFinding {
   std::string message;
   std::string during;  // names an extra test: "while it recovers from ..."
@@ -76,7 +81,8 @@ struct ProgramFinding {
   std::vector<std::size_t> by_profile;  // `states`, counted per file system
   std::string when;  // the last operation before the power loss
   std::vector<std::string> lost;
-  std::vector<std::string> kept;   // unsynced names that changed later
+  // See LossStory::kept.
+  std::vector<std::string> kept;
   std::vector<ProgramStep> steps;  // the last ones, and all that were lost
   // False: nothing was lost, so a process kill at this moment is enough.
   bool needs_power_loss = true;
@@ -106,6 +112,7 @@ struct ProgramCheckResult {
   std::size_t failed = 0;
   std::size_t flaky = 0;  // failed first, but passed the second check
   bool explains = false;  // checks are done; causes are being searched
+  // Actions of the program that could not be recorded or replayed exactly.
   std::vector<std::string> unfollowed;
   std::string outside;  // a file elsewhere that the program wrote; empty: none
   bool asynchronous = false;  // tried io_uring or io_submit (both are refused)
@@ -118,13 +125,14 @@ struct ProgramCheckResult {
   std::string not_repeated;        // why `run` cannot be repeated
   std::size_t failing_runs = 0;    // runs with failing writes or syncs
   std::size_t further_states = 0;  // checked in these extra runs
-  std::int64_t milliseconds = 0;   // real time spent on all checks
+  std::int64_t milliseconds = 0;   // real time for the `verified` states
 };
 
-// kInvalidArgument: an option is wrong. kFailedPrecondition: the program cannot
-// be tested, because a command fails without any crash, or because the program
-// changes nothing. kDataLoss: the replay differs from the real folder.
-// `progress` is called after each check and may be empty.
+// kInvalidArgument: `printed_acks` is invalid. kNotFound: a profile is unknown.
+// kFailedPrecondition: the test is impossible, for example because a command
+// fails without any crash, the program changes nothing, or this system does not
+// permit ptrace. kDataLoss: the replay differs from the real folder. `progress`
+// is called after each check and may be empty.
 absl::StatusOr<ProgramCheckResult> CheckProgram(
     const ProgramCheckOptions& options,
     const std::function<void(const ProgramCheckResult&)>& progress);

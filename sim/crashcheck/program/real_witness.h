@@ -28,10 +28,10 @@ struct RealCrash {
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
-// Runs `setup` and then `run`, whose folder must be empty.
-// Returns two states for each promise, at most 16 in total. If the program
-// makes no promises, its exit counts as one. Returns kFailedPrecondition
-// without root, loop devices or the program mkfs.
+// Runs `setup` and then `run`, whose folder must be empty. Returns two states
+// for each promise, at most 16 in total. If the program makes no promises, its
+// exit counts as one. Returns kFailedPrecondition if `setup` fails, or without
+// root, loop devices or the program mkfs.
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
     const std::string& file_system, const std::string& setup,
     const TraceOptions& run);

@@ -1,5 +1,6 @@
-// Finds the smallest set of changes that a power loss must lose for the check
-// of a program to fail.
+// Searches for the smallest set of changes that a power loss must lose for the
+// check of a program to fail. The search has a limit of checks and of time, so
+// a smaller set may exist.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
 

@@ -9,14 +9,15 @@
 
 namespace wringer::sim {
 
-// Creates the files of `state` in `folder`, with modes, owners and times. Holes
-// in sparse files are preserved. REQUIRES: `folder` contains exactly the files
-// of `before` (by default, none).
+// Creates the files of `state` in `folder`, with modes, owners and times.
+// Aligned 1 MiB blocks of zeros become holes. REQUIRES: `folder` contains
+// exactly the files of `before` (by default, none).
 absl::Status WriteState(const DurableImage& state, const std::string& folder,
                         const DurableImage& before = {});
 
-// Returns "" if `folder` has exactly the names, bytes, modes and links of
-// `state`. Otherwise describes the first difference.
+// Returns "" if `folder` has exactly the names of `state`, and each file has
+// the same type, bytes, mode and target (of a symbolic link). Otherwise
+// describes the first difference.
 std::string DifferenceFrom(const DurableImage& state,
                            const std::string& folder);
 

@@ -76,7 +76,8 @@ class Verifier {
     options_.seconds_max = std::max(options_.seconds_max, seconds);
   }
   int seconds_max() const { return options_.seconds_max; }
-  // Blocks until a check has ended. REQUIRES: running() > 0.
+  // Blocks until a check has ended or timed out. Returns the `id` that Start
+  // got, and the outcome. REQUIRES: running() > 0.
   std::pair<std::size_t, CheckOutcome> Wait();
   std::size_t running() const { return running_.size(); }
   // The maximum number of checks that may run at the same time.

@@ -21,10 +21,12 @@ struct TracedCall {
   std::array<std::uint64_t, 6> arguments{};
   SourcePlace place;
   // ---- filled in by Begin ----
-  MirrorFile* file = nullptr;  // set if the call takes a descriptor
-  bool acknowledges = false;   // the descriptor is the file of promises
-  std::size_t covers = 0;      // operations completed before the call
-  ByteRange synced;            // the range that msync syncs
+  // The file of the call's descriptor (for msync: of its address). Null if
+  // there is none, or if the file is outside the tested folder.
+  MirrorFile* file = nullptr;
+  bool acknowledges = false;  // the descriptor is the file of promises
+  std::size_t covers = 0;     // operations completed before the call
+  ByteRange synced;           // the range that msync syncs
 };
 
 class CallReader {
@@ -44,6 +46,7 @@ class CallReader {
   bool MayWait(const TracedCall& call);
   // True if the call makes bytes durable. This includes writes with O_SYNC.
   bool IsSync(const TracedCall& call);
+  // Like IsSync, but false for writes.
   static bool IsPlainSync(const TracedCall& call);
   // Whether the call fails on a full disk: it writes, makes a new file or
   // folder, or adds a name to a folder that has no room for it.
@@ -54,7 +57,7 @@ class CallReader {
   // Call it if the thread was killed during `call`. Any part of the call may
   // have taken effect.
   void EndOfKilled(const TracedCall& call);
-  // Reads the promises that were written since the last call.
+  // Reads the promises that were written since the last ReadAcks.
   void ReadAcks();
   std::size_t promises() const { return promises_; }
   // Call it after the last ReadAcks. Returns why promises were missed or seen

@@ -4,7 +4,8 @@
 // After a call that may have changed a file, the mirror reads the state of the
 // real file. Files are identified by device and inode number, not by path, and
 // the bytes of a write are read back from the file. The mirror keeps every file
-// open, so the kernel cannot reuse an inode number.
+// that it knows open, so the kernel cannot reuse its inode number. If more than
+// 500 files were removed, it forgets the oldest of them.
 //
 // A difference that no recorded call explains is a mistake of the tracer. It is
 // reported (`mismatch`), because results after it would be wrong.
@@ -44,9 +45,8 @@ struct MirrorFile {
   int descriptor = -1;
   FileAttributes attributes;
   PageTable bytes;
-  // True if the program can change bytes without a call that shows their
-  // position: through a mapping, or because several threads share a file
-  // offset.
+  // True if the program can change bytes without a system call, through a
+  // writable shared mapping (mmap).
   bool mapped = false;
   bool read_only_mapping = false;  // mprotect may make it writable
   bool changed = false;            // since the last comparison
@@ -57,7 +57,7 @@ struct MirrorFile {
   SourcePlace made_at;
   // ---- only for folders ----
   StringMap<MirrorFile*> entries;
-  std::uint64_t name_bytes = 0;  // as Inode::name_bytes
+  std::uint64_t name_bytes = 0;  // the sum of EntryBytes() of its entries
 };
 
 class FolderMirror {
@@ -84,8 +84,9 @@ class FolderMirror {
   void NoteName(MirrorFile& folder, const std::string& name);
   // Records a new file without a name. `link` is its path /proc/PID/fd/N.
   void NoteUnnamed(const std::string& link);
+  // Adds `path` to Recording::outside.
   void NoteOutside(const std::string& path);
-  // `to_folder` is null if the file left the folder.
+  // `to_folder` is null if the file left the traced folder.
   void NoteRename(MirrorFile& from_folder, const std::string& from,
                   MirrorFile* to_folder, const std::string& to, bool exchange);
   void NoteRemoval(MirrorFile& folder, const std::string& name);
@@ -118,8 +119,9 @@ class FolderMirror {
   // Rescans all names. Needed after a thread was killed during a call.
   void Rescan();
 
-  // Compares the file with the recorded bytes if it changed. Call it only while
-  // no other call changes the file.
+  // Compares the file with the recorded bytes if it changed, and sets
+  // mismatch() if they differ. Skips mapped files and files above 1 MiB. Call
+  // it only while no other call changes the file.
   void Compare(MirrorFile& file);
 
   // Sets the command (index in Recording::origins) of the following operations.

@@ -1,5 +1,5 @@
-// Remembers which files outside the folder have unsynced bytes, because the
-// program may move them into the folder later.
+// Remembers which files outside the traced folder have unsynced bytes, because
+// the program may move them into the folder later.
 #ifndef WR_SIM_CRASHCHECK_TRACER_OUTSIDE_FILES_H_
 #define WR_SIM_CRASHCHECK_TRACER_OUTSIDE_FILES_H_
 

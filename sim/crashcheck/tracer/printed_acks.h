@@ -28,7 +28,7 @@ class PrintedAcks {
   bool IsOutput(const struct stat& file) const {
     return file.st_ino == file_.st_ino && file.st_dev == file_.st_dev;
   }
-  // Copies the matching lines that were printed since the last call.
+  // Copies the matching lines that were printed since the last Copy.
   void Copy();
   // Call it after the output may have been truncated ("> /dev/stdout").
   void NoteSize();

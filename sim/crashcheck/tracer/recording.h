@@ -26,7 +26,8 @@ struct CodeAddress {
 // Where in the source a call came from, as far as that is known.
 struct SourcePlace {
   std::vector<CodeAddress> callers;  // the innermost first
-  std::string line;  // reported by a script: "save.py:9 in save"
+  // "save.py:9 in save". A script reports it, or FindSourceLines sets it.
+  std::string line;
 
   bool known() const { return !callers.empty() || !line.empty(); }
 };
@@ -110,7 +111,8 @@ struct Recording {
   // Descriptions of the actions that the tracer could not record. If there are
   // any, the check cannot pass.
   std::vector<std::string> unfollowed;
-  // Files outside the folder that the program opened for writing; at most 100.
+  // Files outside the folder that the program opened with O_CREAT or O_TRUNC,
+  // or with openat2; at most 100.
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;

@@ -20,7 +20,7 @@ struct ShellCommand {
   std::string command;  // for /bin/sh
   std::string folder;   // where it runs
   std::vector<std::pair<std::string, std::string>> environment;  // additions
-  bool host_network = false;
+  bool host_network = false;  // true: no network namespace of its own
 };
 
 struct SandboxOptions : ShellCommand {
@@ -53,7 +53,8 @@ bool HasNamespaces();
 // Returns the id of the sandbox's first process. When the command ends, all
 // other processes are killed, and the first process exits with the command's
 // exit code (128 + signal if a signal killed it). The caller must wait for this
-// process, and may kill it at any time.
+// process, and may kill it at any time; without namespaces, that does not end
+// the command.
 absl::StatusOr<pid_t> StartInSandbox(const SandboxOptions& options);
 
 }  // namespace wringer::sim

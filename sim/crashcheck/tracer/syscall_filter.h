@@ -1,6 +1,7 @@
-// The seccomp filter of a traced program. It stops the program only at calls
-// that can change files with the given arguments. All other calls run at full
-// speed.
+// The seccomp filter of a traced program: rules by which the kernel decides at
+// which system calls the program stops for the tracer. It stops at calls that
+// can change or sync files; for some calls, such as open, this depends on the
+// arguments. All other calls run at full speed.
 #ifndef WR_SIM_CRASHCHECK_TRACER_SYSCALL_FILTER_H_
 #define WR_SIM_CRASHCHECK_TRACER_SYSCALL_FILTER_H_
 

@@ -29,8 +29,8 @@ struct TraceOptions : ShellCommand {
 };
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not
-// permit ptrace or seccomp. kDataLoss: the recording does not match the folder,
-// so this program cannot be tested.
+// permit ptrace. kInvalidArgument: `printed_acks` is invalid. kDataLoss: the
+// recording does not match the folder, so this program cannot be tested.
 absl::Status TraceProgram(const TraceOptions& options, Recording* recording);
 
 }  // namespace wringer::sim

@@ -20,7 +20,7 @@
 namespace wringer::sim {
 
 enum class ShardStarter : std::uint8_t {
-  kLocal,     // this process, one shard after another
+  kLocal,     // child processes, one shard after another
   kSlurm,     // a Slurm job array
   kParallel,  // GNU parallel
 };
@@ -47,9 +47,10 @@ class ShardRunner {
   ShardRunner(ShardRunnerOptions options, Campaign* campaign,
               const ResultsDir* results);
 
-  // Blocks until all shards have ended or `keep_going` returns false.
-  // Returns kUnavailable on an I/O error, kFailedPrecondition if a shard was
-  // run by another build.
+  // Blocks until the programs that run the shards have ended, or `keep_going`
+  // returns false. A shard may have failed even if the result is OK: see
+  // Missing. Returns kUnavailable on an I/O error, and the errors of
+  // Campaign::Collect.
   absl::Status Run(const Campaign::OnRecord& on_record, const OnShards& tick,
                    const KeepGoing& keep_going);
 

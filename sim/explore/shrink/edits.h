@@ -16,12 +16,13 @@ namespace wringer::sim {
 // ---- faults ----
 
 // Keeps only the faults in `kept`, and removes references to the other faults
-// from heal faults.
+// from heal faults. A heal fault that then names none ends all faults.
 Scenario WithFaults(const Scenario& scenario, const Subset& kept);
 // Weaker or simpler forms of one fault, the greatest simplification first.
 std::vector<Scenario> WeakerFaults(const Scenario& scenario, std::size_t fault);
-// Replaces two faults of the same kind by one that covers both time spans or
-// both sets of target nodes.
+// One scenario for each pair of faults that have the same kind, a fixed time
+// and a duration. It replaces the pair by one fault that covers both time spans
+// and both sets of target nodes.
 std::vector<Scenario> MergedFaults(const Scenario& scenario);
 
 // ---- operations ----
@@ -56,7 +57,8 @@ std::vector<Nanos> MomentsOf(const Scenario& scenario);
 Scenario WithShift(const Scenario& scenario, Nanos from, Nanos by);
 // Moves the operations and faults at time `from` to time `to`.
 Scenario WithMoment(const Scenario& scenario, Nanos from, Nanos to);
-// The time of the last scheduled event, including the ends of faults.
+// The time of the last scripted operation, or of the last end of a fault with a
+// fixed time, whichever is later.
 Nanos LastMoment(const Scenario& scenario);
 
 }  // namespace wringer::sim

@@ -1,5 +1,5 @@
 // A Prober that runs proposed scenarios in parallel worker processes. A crash
-// of the engine counts as a normal result. No proposal runs twice.
+// of the engine counts as a normal result. Results are cached for later calls.
 //
 // The number of workers does not change which proposal is chosen: a failing
 // proposal (a "hit") is accepted only when all earlier proposals have results.

@@ -22,7 +22,9 @@ struct TimeRange {
 struct Tolerance {
   std::vector<TimeRange> faults;      // by index in the timeline
   std::vector<TimeRange> operations;  // by index in the script
-  std::vector<bool> any_value;        // by index in the script
+  // By index in the script: the write fails with every value size that was
+  // tried.
+  std::vector<bool> any_value;
   std::uint64_t seeds_tried = 0;
   std::uint64_t seeds_failing = 0;
   // Other storage engines with which the scenario fails as well.
@@ -30,7 +32,8 @@ struct Tolerance {
 };
 
 // Runs about twenty proposals for each fault and operation; they move its time
-// by up to one second. If the prober stops, returns what is known so far.
+// by up to one second, or to the end of the run. If the prober stops, returns
+// what is known so far.
 Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober);
 
 // Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".

@@ -1,7 +1,7 @@
 // Makes a failing scenario as small as possible while it still fails in the
 // same way, and reports which parts matter.
 //
-//   Shrinker shrinker(&prober, &log);
+//   Shrinker shrinker(&prober, options, listener);
 //   ShrinkResult result = shrinker.Run(Materialise(scenario, run));
 //
 // The order of the passes makes runs cheap early: faults, operations and their
@@ -11,8 +11,9 @@
 // keep the violation and the fingerprint, so the search cannot switch to
 // another bug.
 //
-// If the script is empty, operations are drawn at random and cannot be removed
-// one by one. The shrinker can then only use fewer clients and a shorter run.
+// If the scenario lists no operations (workload.script), they are drawn at
+// random and cannot be removed one by one. The shrinker then tries fewer
+// clients instead.
 //
 // Deterministic: with the same answers of the prober the result is the same,
 // however many proposals run in parallel. If the search stops early, the
@@ -38,9 +39,9 @@ struct ShrinkOptions {
   // answer. Such a failure depends on the waiting time (run.settle), so the
   // shrinker does not shorten this time.
   bool liveness = false;
-  // True if the failure is a missed expectation, such as a floor for the
-  // throughput. A smaller load or design would miss it for another reason, so
-  // the shrinker changes only the faults.
+  // True if the failure is a missed expectation, such as a minimum throughput.
+  // A smaller load or design would miss it for another reason, so the shrinker
+  // changes only the faults.
   bool faults_only = false;
 };
 

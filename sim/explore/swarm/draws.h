@@ -84,11 +84,11 @@ FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s);
 SwarmGroup GroupOf(const FaultSpec& fault);
 
 // Uses one group if the design has no shards, the WAL does not sync, or there
-// are fewer than three nodes. Otherwise adds groups until every node can hold a
-// replica.
+// are fewer than three nodes. If several groups remain, adds groups until every
+// node can hold a replica.
 void FitGroups(Scenario* scenario);
 // Makes the parts fit together, so that the scenario is valid and, unless
-// `beyond`, the design promises to survive all faults.
+// `options.beyond` is set, the design promises to survive all faults.
 void Reconcile(const SwarmOptions& options, Scenario* scenario);
 // The part of Reconcile that deals with faults.
 void ReconcileFaults(const SwarmOptions& options, Scenario* scenario);

@@ -53,16 +53,16 @@ struct SwarmOptions {
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
   std::optional<ReplicationModel> model;  // if set, always use this model
-  // Overrides drawn values before they are made to fit together. Unset:
-  // changes nothing.
+  // Overrides drawn values before they are made to fit together. It is called
+  // several times for one scenario. May be empty.
   std::function<void(Scenario*)> adjust;
 };
 
 // Draws the scenario of `seed`, with the seed set. Tables of `base` that differ
-// from the format's defaults stay as they are; all others are drawn. So an
-// empty base gives the full swarm, and a base that sets only its faults is run
-// with many designs. The script and the mutants of `base` stay, but its
-// expectations are cleared.
+// from the format's defaults are kept, although single values may be changed to
+// fit the drawn design; all other tables are drawn. So an empty base gives the
+// full swarm, and a base that sets only its faults is run with many designs.
+// The script and the mutants of `base` stay, but its expectations are cleared.
 Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                    const SwarmOptions& options = {});
 

@@ -38,7 +38,8 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   // A damaged disk may lose entries before a later wipe, so stop tracking the
   // node's log.
   void OnDiskDamaged(NodeId node) override { now_.erase(node); }
-  // An older disk may have replaced the one that recorded the loss.
+  // The node may now have an old copy of its disk, which shows no sign of the
+  // wipe. So stop checking its votes.
   void OnSilentLoss(NodeId node) override { lost_.erase(node); }
   void OnUnsyncedLoss() override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status*) override {

@@ -36,7 +36,8 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
   void OnUnsyncedLoss() override { holds_ = false; }
-  // The position of a change no longer tells which snapshots contain it.
+  // After a loss of entries, the oracle cannot tell which snapshots contain a
+  // membership change. So it stops checking if there has been such a change.
   void OnEntriesLost(Term) override { holds_ &= changes_.empty(); }
   void OnTermReused(Term) override { holds_ = false; }
   void AfterEvent(NodeId node, const replication::Status* status) override;

@@ -2,14 +2,16 @@
 // recovery cannot detect.
 //
 // Recovery detects damage to an entry only if a later record proves that the
-// entry was durable (LogStore::proven). Damage to later entries looks like a
-// write that a crash interrupted. The node then restarts with a shorter log,
-// and votes for candidates that lack the lost entries. No design with such a
-// log can prevent this, so the commit oracle does not count these votes.
+// entry was durable (LogStore::proven). Damage to entries without this proof
+// looks like a write that a crash interrupted. The node then restarts with a
+// shorter log, and votes for candidates that lack the lost entries. No design
+// with such a log can prevent this, so the commit oracle does not count these
+// votes.
 //
-// A loss counts as silent only if a fault damaged the disk, and no entry up to
-// LogStore::proven is missing. Every other loss is a bug, and the oracles
-// report it.
+// A loss counts as silent if a fault damaged the disk, and no entry up to
+// LogStore::proven is missing. It also counts if OnSilentLoss was called, and
+// the node restarts with a shorter log without knowing it. Every other loss is
+// a bug, and the oracles report it.
 #ifndef WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 #define WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 
@@ -24,7 +26,8 @@ namespace wringer::sim {
 
 class SilentLosses final : public Oracle {
  public:
-  // `on_loss` is called with the node for each loss, and must not be empty.
+  // `on_loss` is called with the node for each silent loss that this class
+  // finds without the help of OnSilentLoss. It must not be empty.
   SilentLosses(const ReplicaProbe* probe, std::function<void(NodeId)> on_loss)
       : probe_(probe), on_loss_(std::move(on_loss)) {}
 

@@ -4,9 +4,9 @@
 //             and its vote for that leader, so it cannot vote again in the term
 //   election  no node votes for two candidates in one term
 //
-// Such a bug leads to two leaders in one term only if a node crashes at the
-// wrong moment. This oracle needs no crash: in every election it finds a vote
-// that was counted too early or not stored durably.
+// Breaking these rules leads to two leaders in one term only if a node crashes
+// at the wrong moment. This oracle needs no crash: in every election it finds a
+// vote that was counted too early or not stored durably.
 #ifndef WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_VOTE_ORACLE_H_
 

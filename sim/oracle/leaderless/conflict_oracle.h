@@ -6,9 +6,10 @@
 // version vectors, engine/replication/dotted.h) list the writes that they have
 // seen. A write is lost if no value at the end of the run has seen it.
 //
-// If a value has dots, a store may replace it only by a value that has seen it,
-// even after a disk fault. The oracle checks this at each change, because a
-// later write of the same node would hide the loss from a check at the end.
+// If a value has dots, a store may replace it only by a value that has seen it.
+// Only stores whose own disk was damaged or wiped are exempt. The oracle checks
+// this at each change, because a later write of the same node would hide the
+// loss from a check at the end.
 //
 // The opposite is also an error. A write replaces the values that its
 // coordinator held at the call. If they have dots, they must not come back.

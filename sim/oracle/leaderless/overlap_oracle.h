@@ -2,7 +2,7 @@
 // really held. This rule holds for all sizes of quorums, wrong clocks and
 // faults.
 //
-//   overlap  if n - r + 1 of the n owners held a version during a read, the
+//   overlap  if n - r + 1 of the n owners held a version throughout a read, the
 //            read returns that version or a newer one, because it asks r
 //            owners and so reaches at least one of them
 //   store    a store never replaces a version by an older one, and removes only
@@ -74,12 +74,13 @@ class OverlapOracle final : public Oracle {
   void OnSilentLoss(NodeId node) override { Forget(node); }
   void OnClockStep(NodeId node) override { NoteClock(node); }
 
-  // Call these after the load, once for each answer. JudgeRead returns true if
-  // the check was strict enough to catch a read that misses an acknowledged
-  // write.
+  // Call these after the load, once for each answer. JudgeRead reports a read
+  // that breaks the rule "overlap". It returns true if this check would have
+  // caught a read that misses an acknowledged write.
   bool JudgeRead(const Answer& read);
   // True if the write is newer than all writes that were acknowledged before it
-  // was called, and some owner holds its version or a newer one.
+  // was called, and some owner holds its version or a newer one. The second
+  // condition is skipped if a tombstone of the key was ever removed.
   bool JudgeWrite(const Answer& write) const;
 
  private:

@@ -49,7 +49,7 @@ class StoreMirror final : public Oracle {
     const std::size_t* const keys = behind_.Find(node);
     return keys != nullptr ? *keys : 0;
   }
-  // How often an owner received a newer version of a key, all nodes added up.
+  // How often a node stored a newer version of a key, or found a key at a boot.
   // Grows while repair makes progress, and stops once the owners agree.
   std::uint64_t newer_versions() const { return newer_versions_; }
   // True if no remaining hint would change the data of its owner.

@@ -29,7 +29,7 @@ class VersionOracle final : public Oracle, public StatusWatcher {
 
  private:
   struct Clock {
-    // Greatest version known before the current event.
+    // Greatest version that the node stored or assigned before this event.
     std::uint64_t known = 0;
     std::uint64_t heard = 0;     // like `known`, including the current event
     std::uint64_t numbered = 0;  // last version assigned since the boot

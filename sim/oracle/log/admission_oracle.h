@@ -25,7 +25,8 @@ class AdmissionOracle final : public HeldLogs {
       : HeldLogs(std::move(replicas), probe), log_(log) {}
 
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
-  // The primary may lack the writes that were acknowledged until now.
+  // After a silent loss (oracle.h), even the primary may lack the writes that
+  // were acknowledged until now. So the oracle forgets them.
   void OnSilentLoss(NodeId) override { acknowledged_ = {}; }
   void OnView(const replica::ViewInstalled& installed) override;
 

@@ -1,14 +1,15 @@
 // Checks, for designs with a replicated log, that a reply to a write claims no
 // more durable copies than exist.
 //
-//   claim  when a write is acknowledged, at least as many replicas as its
-//          level names have held the log durably up to that write
+//   claim  if the level of an acknowledged write means n copies, then at least
+//          n replicas have held the log durably up to that write
 //
 // A replica counts if it ever held the entry (held_logs.h). A level that names
 // a number of copies is checked against that number. `quorum` follows from the
 // commit rule of Raft (majority_oracle.h). With Raft, `all` means all voters,
-// and is checked until the members of the group change. They also change when a
-// replica has lost its disk. With primary-backup, `all` means the in-sync set.
+// and the oracle checks it only until the members of the group change, as they
+// do, for example, after a replica has lost its disk. With primary-backup,
+// `all` means the in-sync set.
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 

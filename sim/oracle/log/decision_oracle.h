@@ -41,7 +41,9 @@ class DecisionOracle final : public Oracle {
   void CheckOnce(const replica::EntryApplied& applied,
                  const wire::CommandView& command);
 
-  bool final_ = true;  // an executed entry is never replaced by another one
+  // False after a loss of data: an executed entry may then be replaced, so both
+  // checks end.
+  bool final_ = true;
   FindingLog* const log_;
   // For each transaction, whether it was committed. Never iterated, because the
   // order of a hash table is undefined.

@@ -57,11 +57,11 @@ class HeldLogs : public Oracle {
  private:
   struct Copy {
     TermRuns log;                      // all entries, durable or not
-    std::map<Term, LogIndex> durable;  // last entry of older terms
+    std::map<Term, LogIndex> durable;  // durable end of each older term
     LogPosition newest;                // durable end of the newest term
-    LogIndex covered;                  // end of the last snapshot
+    LogIndex covered;                  // end of the snapshot or checkpoint
   };
-  // Null if the node is not a replica.
+  // Null if the node's number is greater than those of all replicas.
   Copy* Find(NodeId node) {
     return node.value() < copies_.size() ? &copies_[node.value()] : nullptr;
   }

@@ -26,7 +26,8 @@ namespace wringer::sim {
 
 class LineageOracle final : public Oracle {
  public:
-  // `witness` is ignored, because it executes entries without their contents.
+  // The oracle ignores the Raft witness `witness`, because that node executes
+  // entries without their contents.
   explicit LineageOracle(NodeId witness = {}) : witness_(witness) {}
 
   // Replicas, each with the last index that it has executed.
@@ -43,6 +44,7 @@ class LineageOracle final : public Oracle {
   absl::flat_hash_map<OpId, bool> Kept(const Survivors& survivors) const;
 
   // An operation in an entry that some replica has executed, but no survivor.
+  // The fork is where the entry's branch leaves that of the survivors.
   struct Dropped {
     OpId op;
     LogPosition entry;
@@ -77,8 +79,8 @@ class LineageOracle final : public Oracle {
     return before != kUnknown &&
            entries_[before].state_digest != entries_[place].state_digest;
   }
-  // Whether `later` was executed by a replica that had executed `earlier`.
-  // REQUIRES: both are known.
+  // Whether `earlier` is an ancestor of `later` in the tree. REQUIRES: both are
+  // known.
   bool Follows(Place later, Place earlier) const {
     return later != earlier && Ancestor(later, IndexOf(earlier)) == earlier;
   }
@@ -112,7 +114,8 @@ class LineageOracle final : public Oracle {
   std::vector<Place> ForksOf(const Line& line) const;
   // The terms of the kept entries.
   std::vector<Term> TermsOf(const Line& line) const;
-  // Returns the ancestor of `place` that has the log index `index`.
+  // Returns the ancestor of `place` (or `place` itself) that has the log index
+  // `index`; kUnknown if it is not known.
   Place Ancestor(Place place, std::uint64_t index) const;
   // The only entry that any replica executed at `index`; kUnknown if there are
   // none or several.

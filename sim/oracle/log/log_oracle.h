@@ -45,7 +45,7 @@ class LogOracle final : public Oracle {
 
   void Check(NodeId node, const replication::LogEntry& entry, Term before);
 
-  bool holds_;
+  bool holds_;  // false: the rule does not apply, so nothing is checked
   std::set<Term> reused_;  // the entries of these terms may differ
   const NodeId witness_;
   FindingLog* const log_;

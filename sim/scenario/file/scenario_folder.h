@@ -29,7 +29,8 @@ struct ScenarioEntry {
 };
 
 // Lists the scenarios below a directory, sorted by path, or the single file
-// `path`. kNotFound if `path` does not exist.
+// `path`. Fails with kNotFound if `path` is neither, and with kPermissionDenied
+// if a directory cannot be listed.
 absl::StatusOr<std::vector<ScenarioEntry>> ListScenarios(
     const std::string& path);
 

@@ -1,4 +1,5 @@
-// Codecs of values that have a small grammar of their own.
+// A codec reads and writes one type of value in a scenario file. These are the
+// codecs of values that have a small grammar of their own.
 #ifndef WR_SIM_SCENARIO_SCHEMA_CODECS_SPECIAL_H_
 #define WR_SIM_SCENARIO_SCHEMA_CODECS_SPECIAL_H_
 

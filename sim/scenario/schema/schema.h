@@ -1,5 +1,6 @@
-// The tables of scenario files. [storage], [wal] and [replication] are those of
-// engine/settings, which real nodes read as well.
+// The schema of scenario files: a Table describes the keys of one TOML table.
+// [storage], [wal] and [replication] are those of engine/settings, which real
+// nodes read as well.
 #ifndef WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 #define WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 
@@ -12,7 +13,7 @@
 
 namespace wringer::sim {
 
-// The whole file. Never changes.
+// The top-level table, which contains all others.
 const Table& ScenarioTable();
 
 // Tables of the parts, one function each (schema_*.cc).
