@@ -31,6 +31,8 @@ struct Version {
   OpIndex op = kNoOp;  // the write; kNoOp: the key was never written
   // The earliest event at which a write of a later version was answered.
   std::uint64_t replaced_by = kForEver;
+  // The earliest event at which this write or a later one was called.
+  std::uint64_t first_call = 0;
 };
 
 struct KeyFacts {
@@ -118,6 +120,7 @@ class ScanChecker {
                        std::tie(b.place.index, b.place.sub);
               });
     std::uint64_t earliest = kForEver;
+    std::uint64_t first_call = kForEver;
     for (std::size_t i = facts.versions.size(); i-- > 0;) {
       Version& version = facts.versions[i];
       version.replaced_by = earliest;
@@ -125,6 +128,7 @@ class ScanChecker {
       const Operation& op = history_.op(version.op);
       facts.disordered |= earliest < op.call_seq;
       earliest = std::min(earliest, op.return_seq);
+      version.first_call = first_call = std::min(first_call, op.call_seq);
     }
   }
 
@@ -301,9 +305,14 @@ class ScanChecker {
     for (const OpIndex write : facts.unplaced) {
       fit.any |= history_.op(write).call_seq <= scan.return_seq && seen(write);
     }
-    for (std::size_t i = 0; i < facts.versions.size() && !fit.any; ++i) {
+    const auto first =
+        absl::c_partition_point(facts.versions, [&](const Version& version) {
+          return fresh && version.replaced_by < scan.call_seq;
+        });
+    for (auto i = std::size_t(first - facts.versions.begin());
+         i < facts.versions.size() && !fit.any; ++i) {
       const Version& version = facts.versions[i];
-      if (fresh && version.replaced_by < scan.call_seq) continue;
+      if (version.first_call > scan.return_seq) break;
       const bool future = version.op != kNoOp &&
                           history_.op(version.op).call_seq > scan.return_seq;
       if (future || !seen(version.op)) continue;
