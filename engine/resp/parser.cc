@@ -101,6 +101,9 @@ void Parser::Forget() {
   skipped_for_.clear();
   inline_ = false;
   arguments_.clear();
+  if (arguments_.capacity() * sizeof(Span) > kKeptBytes) {
+    std::vector<Span>().swap(arguments_);
+  }
 }
 
 Parser::Result Parser::Fail(Slice what) {

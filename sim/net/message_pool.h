@@ -84,7 +84,7 @@ class MessagePool {
     --live_;
     // Do not keep the large buffer of a replica snapshot.
     if (message->bytes.capacity() > kMaxCapacity) [[unlikely]] {
-      message->bytes = std::string();
+      std::string().swap(message->bytes);
     }
     message->bytes.clear();
     message->next = free_;
