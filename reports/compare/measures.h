@@ -77,8 +77,8 @@ struct MeasureInfo {
   bool worst;
   // Differences up to this many per mille are within the error of the
   // simulator's model of processors and disks. They are ignored; 0: no such
-  // margin. For a time with `worst`, a difference is also ignored if both
-  // values are below 50 ms.
+  // margin. For outages and the time to settle, a difference is also ignored if
+  // both values are below 50 ms.
   std::int64_t blur;
 };
 

@@ -62,7 +62,9 @@ bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
   // An outage shorter than this is only a slow operation, so it is ignored.
   constexpr std::int64_t kShortestOutage = 50'000'000;
   const std::int64_t larger = std::max(std::abs(a), std::abs(b));
-  if (info.worst && info.unit == Unit::kTime && larger < kShortestOutage) {
+  const bool outage =
+      info.worst && info.unit == Unit::kTime && Slice(info.id) != "stale_age";
+  if (outage && larger < kShortestOutage) {
     return true;
   }
   return static_cast<__int128>(std::abs(a - b)) * 1'000 <=

@@ -203,9 +203,11 @@ bool ParseNodeEvent(Slice text, NodeEventKind* out) {
 }
 
 bool ParseWriteLevel(Slice text, WriteLevel* out, std::uint8_t* copies) {
-  if (absl::ConsumePrefix(&text, "k(") && absl::ConsumeSuffix(&text, ")")) {
+  if (absl::ConsumePrefix(&text, "k(")) {
     std::uint32_t n = 0;
-    if (!absl::SimpleAtoi(text, &n) || n > 255) return false;
+    if (!absl::ConsumeSuffix(&text, ")") || !absl::SimpleAtoi(text, &n) ||
+        n > 255)
+      return false;
     *out = WriteLevel::kCopies;
     *copies = static_cast<std::uint8_t>(n);
     return true;

@@ -328,9 +328,6 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
   json->End().List("pace", r.pace).Field("lag_unit", r.lag_unit);
   WriteNodeLines(r, "lag", &ReportNodeCurve::lag, json);
   WriteNodeLines(r, "disk_queue", &ReportNodeCurve::disk_queue, json);
-  json->Key("whole").Array();
-  for (const auto& [from, to] : r.whole) WriteSpan(from, to, json);
-  json->End();
 }
 
 // Writes the row count and column lengths of a table to `json`, and its columns

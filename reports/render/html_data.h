@@ -22,7 +22,6 @@
 //   pace: [percent, ..]   as in RunReport
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [value per bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many
-//   whole: [[from, to], ..]   times with all operations; empty: the whole run
 //   groups, shards: see WriteShards
 //   scene: [from, to]    unsure: as in Scene    sent: messages of the whole run
 //   ops, msgs, logs: {n, len}

@@ -40,23 +40,6 @@ std::int64_t Distance(const std::vector<Span>& spans, std::int64_t from,
   return least;
 }
 
-// Extends each span by `reach` on both sides, and merges overlapping spans.
-std::vector<Span> Widened(std::vector<Span> spans, std::int64_t reach,
-                          std::int64_t end) {
-  absl::c_sort(spans);
-  std::vector<Span> joined;
-  for (const auto& [from, to] : spans) {
-    const Span wide{std::max<std::int64_t>(0, from - reach),
-                    std::min(end, to + reach)};
-    if (!joined.empty() && joined.back().second >= wide.first) {
-      joined.back().second = std::max(joined.back().second, wide.second);
-    } else {
-      joined.push_back(wide);
-    }
-  }
-  return joined;
-}
-
 // For each operation, whether a story mentions it.
 std::vector<bool> MentionedIn(const RunReport& report) {
   std::vector<bool> mentioned(report.operations.size());
@@ -96,20 +79,23 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   const std::vector<bool> mentioned = MentionedIn(*report);
   std::vector<std::int32_t> places(report->operations.size(), kNoPlace);
   std::vector<ReportOperation> kept;
+  // If the failure itself spans too many operations, the last of them stay.
+  auto surplus =
+      absl::c_count(distances, 0) - static_cast<std::ptrdiff_t>(most);
   for (std::size_t i = 0; i < places.size(); ++i) {
-    if (distances[i] >= reach && !mentioned[i]) continue;
+    const bool near = distances[i] == 0 ? surplus-- <= 0 : distances[i] < reach;
+    if (!near && !mentioned[i]) continue;
     places[i] = static_cast<std::int32_t>(kept.size());
     kept.push_back(report->operations[i]);
   }
   absl::StrAppend(
       &report->left_out, report->left_out.empty() ? "" : " ",
       "To keep this file small, ", report->operations.size() - kept.size(),
-      " of ", report->operations.size(),
-      " operations are not in it: only those within ", DurationText(reach),
+      " of ", report->operations.size(), " operations are not in it: only ",
+      reach == 0 ? "the last ones" : "those within " + DurationText(reach),
       " of ", report->stories.empty() ? "a fault" : "the failure",
       " are drawn one by one.");
   report->operations = std::move(kept);
-  report->whole = Widened(spans, reach, report->end_ns);
   Move(places, report);
 }
 

@@ -344,9 +344,6 @@ struct RunReport {
   std::vector<ReportOperation> operations;  // sorted by call time
   std::vector<ReportCallText> call_texts;
   std::string left_out;  // says what the charts do not show; may be empty
-  // Set only if operations were removed to keep the file small: the intervals
-  // from which no operation was removed.
-  std::vector<std::pair<std::int64_t, std::int64_t>> whole;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;
   // The load in each bucket, in percent of the usual pace. Empty if the load

@@ -124,6 +124,13 @@ TEST(Page, TextsOfScansAreCutWithTheirRows) {
   EXPECT_LE(RunPage(report, limit).size(), limit);
 }
 
+TEST(Shorten, KeepsTheLastOperationsOfALongFailure) {
+  RunReport report = SampleReport(3'000);
+  report.stories[0].from_ns = 0;
+  report.stories[0].to_ns = report.end_ns;
+  EXPECT_GE(Shorten(report, 100, 0).operations.size(), 100u);
+}
+
 TEST(Shorten, KeepsWhatTheStoryRefersTo) {
   const RunReport report = SampleReport(3'000);
   const RunReport shorter = Shorten(report, 100, 0);
@@ -140,7 +147,6 @@ TEST(Shorten, KeepsWhatTheStoryRefersTo) {
     EXPECT_EQ(report.operations[static_cast<std::size_t>(before)].id,
               shorter.operations[static_cast<std::size_t>(after)].id);
   }
-  EXPECT_FALSE(shorter.whole.empty());
 }
 
 }  // namespace

@@ -49,7 +49,8 @@ export function spread(design: Design, measure: Measure): Spread | null {
 // count as equal, because they are only slow operations.
 function blurred(measure: Measure, a: number, b: number): boolean {
   const larger = Math.max(Math.abs(a), Math.abs(b));
-  return (measure.worst && measure.unit === 'ns' && larger < 50e6) || Math.abs(a - b) * 1000 <= larger * measure.blur;
+  const outage = measure.worst && measure.unit === 'ns' && measure.id !== 'stale_age';
+  return (outage && larger < 50e6) || Math.abs(a - b) * 1000 <= larger * measure.blur;
 }
 
 export interface Difference { median: number; low: number; high: number; clear: boolean }

@@ -41,7 +41,6 @@ export interface Document {
   lag_unit: string;
   lag: NodeLine[];
   disk_queue: NodeLine[];  // in thousandths
-  whole: [number, number][];
   scene: [number, number];  // the time range that can be played back
   unsure: boolean;  // nodes do not wait for syncs
   sent: number;             // messages in the whole run

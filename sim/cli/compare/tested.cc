@@ -134,6 +134,9 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
     if (fault.kind != sim::FaultKind::kHeal) ++kinds[fault.kind];
   }
   const bool random = cells[0].scenario.faults.random.has_value();
+  const bool same = absl::c_all_of(cells, [&](const DesignCell& cell) {
+    return cell.scenario.faults == cells[0].scenario.faults;
+  });
   const std::string nodes = value("cluster.nodes");
   std::vector<std::string> lines = {
       absl::StrCat("Workload: ", value("workload.clients"), " clients, pace ",
@@ -147,7 +150,9 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
                    ", one core a node."),
       absl::StrCat("Clocks: offset ", value("clocks.offset"), ", drift ",
                    value("clocks.drift"), "."),
-      absl::StrCat("Faults in each run: ", FaultsText(kinds, random), ".")};
+      absl::StrCat(same ? "Faults in each run: "
+                        : "Faults of the first column (the others differ): ",
+                   FaultsText(kinds, random), ".")};
   if (const sim::Topology* regions = sim::TopologyOf(cells[0].scenario)) {
     lines.push_back(absl::StrCat("Regions 1, 2 and 3: ", regions->places,
                                  ". Median round trips: ", RoundTrips(*regions),
