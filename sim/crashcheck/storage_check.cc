@@ -108,6 +108,7 @@ class Explorer {
   absl::flat_hash_map<std::uint64_t, Seen> seen_;
   Bounds bounds_;              // for the workload so far
   std::size_t operation_ = 0;  // number of the current operation
+  std::size_t deepest_ = 0;    // most power losses in a row so far
   StorageCheckResult result_;
 };
 
@@ -118,7 +119,7 @@ absl::StatusOr<StorageCheckResult> Explorer::Run() {
     RunWorkload(&life);
     NoteMutants(life);
   }
-  if (!options_.only.empty() && result_.count.states == 0) {
+  if (deepest_ < options_.only.size() && !result_.violation) {
     return absl::NotFoundError(
         absl::StrCat("there is no case ", ToText(options_.only)));
   }
@@ -207,6 +208,7 @@ std::uint64_t Explorer::Crash(EngineLife* life, const Bounds& bounds,
     if (!options_.only.empty() && !(options_.only[level] == step)) continue;
     KeepUnits(states.kept[i], &units);
     path_.push_back(step);
+    deepest_ = std::max(deepest_, path_.size());
     fewest = std::min(fewest, Visit(life->disk().ImageKeeping(units), bounds));
     path_.pop_back();
     if (!result_.violation) continue;

@@ -82,11 +82,16 @@ bool NeedsOldLeader(const FaultSpec& fault) {
 // - a role of the fault is still drawn at random, because the draw would then
 //   pick other nodes;
 // - the fault hits a config service other than raft, which has no named
-//   members.
+//   members;
+// - the fault waits for an election and hits "leader", because only then does
+//   it ignore the elections of other groups (FaultDriver::Occurred).
 bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
                  const LedgerEntry& entry) {
   const auto is_config = [](Role role) { return role == Role::kConfig; };
-  return entry.verdict() == FaultVerdict::kEffective &&
+  const bool after_election =
+      scenario.cluster.groups > 1 && WaitsForAnyElection(planned.trigger) &&
+      HasRole(planned, [](Role role) { return role == Role::kLeader; });
+  return entry.verdict() == FaultVerdict::kEffective && !after_election &&
          !HasRole(entry.fault, IsDrawn) &&
          (scenario.cluster.config_service == ConfigServiceKind::kRaft ||
           !HasRole(planned, is_config));

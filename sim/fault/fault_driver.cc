@@ -176,11 +176,7 @@ void FaultDriver::Occurred(std::size_t index, NodeId node) {
   if (!Matches(trigger, node)) return;
   // The target "leader" means the leader of the first group. So elections in
   // other groups do not trigger a fault with this target.
-  const bool elected = trigger.kind == FaultTrigger::Kind::kRole
-                           ? trigger.role == Role::kLeader
-                           : trigger.kind == FaultTrigger::Kind::kEvent &&
-                                 trigger.event == FaultEvent::kLeaderChanged;
-  if (elected && !trigger.node && AimsAt(kNoNode, fault.spec) &&
+  if (WaitsForAnyElection(trigger) && AimsAt(kNoNode, fault.spec) &&
       node != cluster_->Leader()) {
     return;
   }

@@ -55,6 +55,15 @@ struct FaultTrigger {
   bool operator==(const FaultTrigger&) const = default;
 };
 
+// True if the trigger waits for a new leader, on whichever node.
+inline bool WaitsForAnyElection(const FaultTrigger& trigger) {
+  if (trigger.node) return false;
+  return trigger.kind == FaultTrigger::Kind::kRole
+             ? trigger.role == Role::kLeader
+             : trigger.kind == FaultTrigger::Kind::kEvent &&
+                   trigger.event == FaultEvent::kLeaderChanged;
+}
+
 enum class PartitionShape : std::uint8_t {
   kSides,    // links between different `sides` are cut, both ways
   kIsolate,  // `isolate` is cut off from the other replicas and config nodes

@@ -79,7 +79,10 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
   if (const reports::Finding* finding = FindingOf(verdict, failure)) {
     at = finding->at_ns;
   } else if (!result.findings.empty()) {
-    at = result.findings[0].at;
+    const auto named = absl::c_find_if(result.findings, [&](const Finding& f) {
+      return absl::StrCat("safety/", f.rule) == failure.id;
+    });
+    at = (named != result.findings.end() ? *named : result.findings[0]).at;
   }
   return at >= result.load_ended ? -1 : std::max<Nanos>(0, at);
 }

@@ -9,10 +9,7 @@ namespace wringer::sim {
 
 Streams::Streams(const RunResult& result) {
   const reports::LoadSpan load{.from = 0, .to = result.load_ended};
-  const bool one_group =
-      result.shards.size() <= 1 &&
-      (result.shards.empty() || result.shards.front().table.rows().size() <= 1);
-  if (one_group) {
+  if (result.members.empty()) {  // there is only one group
     all_ = reports::MeasureService(result.history, load);
     return;
   }

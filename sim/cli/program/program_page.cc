@@ -104,7 +104,7 @@ std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
     test.failure_type = "power loss";
     test.failure_text = ProgramText({.ascii = true}, options, result, {});
   } else if (code != kHeld) {
-    test.skipped = "no verdict: something could not be followed";
+    test.skipped = "no verdict: the output of crashcheck says why";
   }
   suite.cases.push_back(std::move(test));
   return reports::JUnitXml(suite);

@@ -122,6 +122,8 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   const pid_t command = ::fork();
   if (command == 0) {
     ::setsid();
+    // Without namespaces, nothing else ends a command that has timed out.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     RunCommand(options);
   }
   int status = 0;

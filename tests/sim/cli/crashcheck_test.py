@@ -86,6 +86,7 @@ class Crashcheck(unittest.TestCase):
     def test_mistakes_are_refused(self):
         for words in (("--engine", "lsn"), ("--file-system", "ext5"),
                       ("--journal", "maybe"), ("--case", "x"),
+                      ("--case", "1.1/99999.1"),
                       ("--mutant", "none"), ("--states", "0"), ("--ops", "0"),
                       ("--set", "nonsense=1"), ("--runs", "5")):
             with self.subTest(words):
