@@ -1,7 +1,7 @@
 #include "engine/base/hash_long.h"
 
 // xxHash's dispatcher chooses AVX2 where the processor has it. That halves the
-// time for a page and does not change the result.
+// time to hash a page of data and does not change the result.
 #if __has_include(<xxh_x86dispatch.h>) && defined(__x86_64__)
 #include <xxh_x86dispatch.h>
 #endif

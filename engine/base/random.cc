@@ -66,7 +66,8 @@ constexpr std::uint64_t kLn2 = 2977044472;  // ln(2) * 2^32
 }  // namespace
 
 std::uint64_t ExponentialQuantile32(std::uint64_t bits) {
-  // With x = 1 - u uniform in (0, 1]: -ln(x) = octave * ln 2 - ln(mantissa).
+  // Let u = bits / 2^64 and x = 1 - u. Write x as mantissa / 2^octave, with the
+  // mantissa in [1/2, 1). Then -ln(x) = octave * ln 2 - ln(mantissa).
   const std::uint64_t x = ~bits;
   if (x == 0) return 64 * kLn2;
   const int octave = std::countl_zero(x);

@@ -16,10 +16,12 @@ using wire::Outcome;
 
 namespace {
 
-// Timer cookies are sequence numbers, which begin at 1.
+// Cookie of queue_timer_. All other timer cookies are sequence numbers of
+// requests, which begin at 1.
 constexpr std::uint64_t kQueueTimer = 0;
-// The first pause before a retry on a locked key; later pauses double, up to
-// backoff_max. Transactions hold their locks for about two round trips.
+// Limit of the first pause before a retry on a locked key. It doubles with each
+// retry, up to backoff_max. Transactions hold their locks for about two round
+// trips.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
 // Under load, some key of a range may always be locked. So a query waits for
 // locks only this many times. Then it starts again with a pin (query_runner.h).
@@ -207,7 +209,8 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request_.write_level = operation.write_level;
   request_.read_level = operation.read_level;
   // A shard may have left this group and come back. A replica that missed both
-  // moves would satisfy the token, but lacks the writes in between.
+  // moves would satisfy the token, but lacks the writes in between. So after a
+  // move, read at level `strong` until one such read has succeeded.
   if (operation.read_level.kind == wire::ReadLevelKind::kSession &&
       operation.since.value() > 1 && !moves_seen_.contains(operation.since)) {
     request_.read_level = {.kind = wire::ReadLevelKind::kStrong};
@@ -225,8 +228,8 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
                      .group = options_.group},
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
-  // A large write takes longer, and each retry would add it to the log again.
-  // But there must be time left to ask other nodes.
+  // Wait longer for a large write, because it is slower and each retry would
+  // add it to the log again. But leave time to ask other nodes.
   const Nanos usual = options_.attempt_timeout;
   const Nanos by_size = usual * Nanos(1 + operation.value.size() / (256 << 10));
   const Nanos wait = std::max(usual, std::min(by_size, options_.deadline / 3));
@@ -332,8 +335,9 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
       request.last_refusal != Outcome::kNoSpace) {
     request.last_refusal = outcome;
   }
-  // A write without a boot number is never executed. A write with an earlier
-  // boot number may have been executed before the node restarted.
+  // `never`: the refusal proves that this attempt will never be executed. For
+  // kOtherBoot, that holds only if the write carried no boot number. A write
+  // with an earlier number may have been executed before the node restarted.
   const bool never =
       outcome == Outcome::kOtherBoot
           ? request.boot == 0 && reply.attempt == request.attempts

@@ -113,8 +113,9 @@ void DirectoryClient::Write() {
 }
 
 void DirectoryClient::OnWritten(const Completion& completion) {
-  // If the outcome is unclear, read again. Unless the last change is ours,
-  // `edit` then runs again, perhaps on a directory that already has our change.
+  // After a conflict, a failure or an unknown outcome, read the directory
+  // again. Unless its last change is ours, `edit` then runs again, perhaps on a
+  // directory that already has our change.
   if (completion.fate == Fate::kOk) {
     const absl::StatusOr<txn::BatchResult> result = BatchResultOf(completion);
     if (!result.ok()) return EndChange(result.status());

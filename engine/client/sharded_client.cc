@@ -168,8 +168,9 @@ void ShardedClient::OnTimer(std::uint64_t cookie) {
 void ShardedClient::SendRefused() {
   const Nanos now = env_->clock->Monotonic();
   for (Completion& refused : std::exchange(refused_, {})) {
-    // The epoch of the table does not show whether the keys are still in one
-    // group, because two moves may end in any order.
+    // Return an operation on several keys to the caller, because its keys may
+    // now be in different groups. The epoch of the table cannot rule that out,
+    // because two moves may end in any order.
     const bool may_be_divided = refused.operation.several_keys;
     if (may_be_divided || now + PauseForMove(refused.attempts) >=
                               refused.called + options_.client.deadline) {

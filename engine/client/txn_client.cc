@@ -23,8 +23,9 @@ constexpr Nanos kForgetEvery = 100 * kMillisecond;
 // Limit of the first pause after a conflict. It doubles with each conflict.
 constexpr Nanos kConflictPause = 2 * kMillisecond;
 constexpr Nanos kLongestPause = 50 * kMillisecond;
-// After this many conflicts, the client asks the groups one at a time. Then one
-// of the conflicting transactions succeeds (engine/txn/coordinator.h).
+// After more than this many conflicts, the client asks the groups one at a
+// time. Then one of the conflicting transactions succeeds
+// (engine/txn/coordinator.h).
 constexpr std::uint32_t kConflictsAtOnce = 2;
 // Limit of the first pause before an unanswered request is sent again. It
 // doubles each time, so that retries do not add load to an overloaded group.
@@ -244,8 +245,9 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
       break;
   }
   Collect(run);
-  // If no expectation failed, a leader has ended the transaction, because it
-  // believed that this client was dead, or had reserved one of the keys.
+  // If no expectation failed, a group's leader has ended the transaction: it
+  // believed that this client was dead, or it had reserved one of the keys for
+  // a request that waits for a lock. Then try again.
   if (!run.result.batch.failed)
     return BeginAnew(id, run, Outcome::kUnavailable);
   Answer(run, Fate::kOk);

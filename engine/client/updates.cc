@@ -17,8 +17,9 @@ using wire::OpKind;
 using wire::Outcome;
 using wire::ReadLevelKind;
 
-// The first and the largest limit of the pause before a retry reads the keys
-// again.
+// Before a retry reads the keys again, it pauses for a random time. The limit
+// of that time is kReadAgainAfter, doubled for each attempt so far, but at most
+// kReadAgainWithin.
 constexpr Nanos kReadAgainAfter = 2 * kMillisecond;
 constexpr Nanos kReadAgainWithin = 50 * kMillisecond;
 

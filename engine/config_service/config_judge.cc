@@ -65,8 +65,9 @@ bool ConfigJudge::LeaseForbids(Nanos now, const View& view, NodeId primary,
         });
     if (forbids) {
       awaited_ = in_sync;
-      // Give the leaving members no new lease before the change is tried again.
-      // `2 * lease` could end before that, so wait at least `failover_after`.
+      // The leaving members must get no new lease before the change is tried
+      // again. `2 * lease` may be too short for that, so withhold their leases
+      // for at least `failover_after`.
       awaited_until_ =
           now + std::max(2 * options_.lease, options_.failover_after);
     }
@@ -233,7 +234,7 @@ bool ConfigJudge::Silent(Nanos now, Nanos heard_at,
 bool ConfigJudge::PrimarySilent(Nanos now) const {
   // If the network delay is longer than failover_after, no primary could ever
   // begin its epoch in time. So each newly appointed primary gets twice the
-  // time of the previous one that failed to begin.
+  // time of the previous one that failed to begin, up to a limit.
   constexpr int kDoublingsMost = 6;
   const Nanos grace = options_.failover_after
                       << std::min(unbegun_, kDoublingsMost);

@@ -29,7 +29,8 @@ class ClientServer::Link final : private posix::SocketUser,
   }
   std::size_t unread() const { return socket_.unsent(); }
   std::size_t held() const { return held_; }
-  // Closes the connection if the client has read nothing for too long.
+  // Closes the connection if replies have waited too long for the client to
+  // read.
   void CloseIfSlow(Nanos now) {
     if (closing_) return;
     const bool reads = unread() == 0 || socket_.sent() != sent_;
@@ -79,7 +80,9 @@ class ClientServer::Link final : private posix::SocketUser,
     if (closing_ || socket_.closed()) return;
     const ClientServerOptions& options = server_->options_;
     // Many clients send a whole pipeline before they read a reply. If the
-    // server stopped reading too, both sides would wait.
+    // server stopped reading too, both sides would wait. So accept more input
+    // from a client with many unread replies, as long as there is enough
+    // memory.
     const std::size_t most =
         full() && server_->held_bytes() < options.all_bytes / 2
             ? options.all_bytes / 8

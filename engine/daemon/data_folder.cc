@@ -105,7 +105,7 @@ absl::Status WriteNew(const std::string& path, Slice text) {
                                       : posix::ErrorOf(errno, path);
 }
 
-// The contents of a file of one line; empty if it cannot be read.
+// The first 128 bytes of a file of one line; empty if it cannot be read.
 std::string ReadLine(const std::string& path) {
   return posix::ReadFile(path, 128).value_or("");
 }

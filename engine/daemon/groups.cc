@@ -118,7 +118,8 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   resolver.nodes = first.replication.members;
   resolver.register_level = {wire::WriteLevelKind::kQuorum, 0};
   resolver.incarnation = incarnation;
-  // The resolver retries until a group answers.
+  // The TxnResolver, which ends abandoned transactions, must keep trying while
+  // a group is down. So its limits are high.
   resolver.deadline = 600 * kSecond;
   resolver.max_attempts = 10'000;
   options.transactions = {.client = ClientOf(resolver), .first_op = first_op};

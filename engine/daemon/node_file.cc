@@ -151,7 +151,7 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
     CheckRaft(replication.raft, diagnostics);
   } else if (model == "quorum") {
     const replication::QuorumOptions& quorum = replication.quorum;
-    CheckQuorum(quorum, quorum.n, diagnostics);  // the nodes are in `members`
+    CheckQuorum(quorum, quorum.n, diagnostics);  // SetQuorum checks n
     if (quorum.scope == replication::QuorumScope::kRegion) {
       diagnostics->Error("replication.quorum.scope",
                          "scope \"region\" runs in the simulator only: real "

@@ -30,8 +30,8 @@ constexpr Nanos kStuckAfter = 5 * kSecond;
 constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation id. It is random because a counter in the folder could
-// repeat after a restore from a backup. The probability that the ids of two
-// starts overlap is below 2^-26.
+// repeat after a restore from a backup. If two starts use 2^36 ids each, their
+// ids overlap with a probability of about 2^-26.
 OpId FirstOp() { return OpId{posix::Entropy() >> 1 | 1}; }
 
 std::string SecondsText(Nanos d) {
@@ -147,8 +147,8 @@ void Process::StartGateway() {
   client.leaderless = !capabilities.has_leader;
   client.sessions = capabilities.has_log;
   if (client.leaderless) {
-    // The coordinator answers after request_timeout, even if no replica
-    // replied.
+    // Wait longer than the coordinator does: it answers after request_timeout,
+    // even if no replica replied.
     client.attempt_timeout = 2 * quorum_.request_timeout;
     client.deadline = std::max(client.deadline, 2 * client.attempt_timeout);
   }

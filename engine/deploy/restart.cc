@@ -1,6 +1,6 @@
 // wringer deploy restart: restarts one node at a time, the leader last. A node
 // hands over its leadership before it stops, and must catch up before the next
-// node stops. So the cluster serves all the time.
+// node stops. So a cluster that can spare one node serves all the time.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"

@@ -71,7 +71,7 @@ absl::StatusOr<std::string> UnitOf(const std::string& folder) {
   return absl::UnavailableError("systemd does not run on this machine");
 }
 
-// The last lines that the node has logged.
+// The node's log file; under systemd, only the last line of its log.
 absl::StatusOr<std::string> EndOfLog(const Task& task) {
   if (task.Word(0) != "systemd") return posix::ReadFile(LogOf(task.folder));
   WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));

@@ -9,7 +9,8 @@ namespace wringer::failure_detector {
 namespace {
 
 // -1000 log10(Q(z)) for z = -4, -3.75 ... 12, rounded; Q is the upper tail of
-// the standard normal distribution, erfc(z / sqrt 2) / 2.
+// the standard normal distribution, erfc(z / sqrt 2) / 2. In the code, z is
+// given in thousandths.
 constexpr std::int64_t kFirstZ = -4000;
 constexpr std::int64_t kStepZ = 250;
 constexpr std::array<std::int64_t, 65> kTail = {

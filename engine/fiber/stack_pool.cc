@@ -49,7 +49,8 @@ void StackPool::AddSlab() {
 Stack StackPool::Carve() {
   if (carved_ == kStacksPerSlab) AddSlab();
   StackSlab& slab = slabs_.back();
-  // Starts at the top, because the kernel maps new slabs below older ones.
+  // Use the stacks of a slab from its highest address down, because the kernel
+  // maps new slabs below older ones.
   const std::size_t place = kStacksPerSlab - ++carved_;
   std::byte* low = slab.memory + place * options_.stack_bytes;
   const std::size_t guard = StackPageBytes();

@@ -47,8 +47,8 @@ std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
     }
     *bytes += size + kOpBytes;
   }
-  // Only writes have a size limit. A large read is split into steps: see
-  // run.cc.
+  // Only writes have a limit on their total size. A large read is split into
+  // steps: see run.cc.
   const bool writes =
       command.access == resp::Access::kWrite || IsUpdate(command.id);
   if (!writes || *bytes <= limits.command_bytes) return {};

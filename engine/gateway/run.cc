@@ -36,7 +36,8 @@ void Run::Add(int protocol, Request request) {
   writes |= request.writes();
   renames |= IsRename(request.command->id);
   // A write that returns a value may use up a batch's whole limit for returned
-  // bytes. So a run has at most one such write, and the value always fits.
+  // bytes. So such a write ends the run, and its value always fits. (MULTI
+  // ignores `complete`.)
   const bool returns =
       request.writes() && (request.ops.front().returns ||
                            request.ops.front().kind == Op::Kind::kGet);

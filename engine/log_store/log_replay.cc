@@ -96,7 +96,8 @@ void LogReplay::OnState(const LogRecord& record) {
 }
 
 // Applies the truncations whose records were lost in the damaged part before
-// `record`.
+// `record`. Its lineage counts all truncations so far, and names the last index
+// that the latest one kept.
 void LogReplay::CloseHole(const LogRecord& record) {
   if (!hole_) return;
   std::uint64_t expected = lineage_.truncations;

@@ -236,7 +236,8 @@ void LogStoreImpl::OnDurable(Lsn end) {
     reached = true;
   }
   if (!reached) return;
-  // Without syncs proven() never grows, and the queue would grow forever.
+  // Without syncs, wal_.proven() never advances, so `unproven_` would grow
+  // forever.
   if (options_.wal.sync != wal::SyncPolicy::kNone) {
     unproven_.push_back({.end = end, .log = durable_.log});
     TakeProven();

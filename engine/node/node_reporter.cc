@@ -86,7 +86,7 @@ void NodeReporter::Report() {
   for (const auto& replica : replicas_->all()) {
     if (!replica->leads()) continue;
     const replication::Status* const status = replica->status();
-    // During a change the voters are not certain yet.
+    // Do not report the voters while they are changing.
     if (!status->settled || !status->demoted.empty()) continue;
     reports.push_back({replica->group(), status->term, status->voters});
   }

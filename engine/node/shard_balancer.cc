@@ -47,8 +47,8 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
   if (completion.operation.cookie != term_.value()) return;
   --open_;
-  // A leader scans all its data for a survey. Delay the next survey, so that
-  // these scans take at most a quarter of the time.
+  // Each group's leader scans all its data for a survey. Delay the next survey,
+  // so that these scans take at most a quarter of the time.
   const Nanos took = completion.returned - completion.called;
   next_look_ = std::max(next_look_, completion.returned + 3 * took);
   if (completion.fate != client::Fate::kOk) return;

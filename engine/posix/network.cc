@@ -13,8 +13,9 @@ namespace {
 // How many buffers are kept for reuse, and the size of the largest one kept.
 constexpr std::size_t kBuffers = 256;
 constexpr std::size_t kBufferBytes = 64 << 10;
-// Limits for incoming connections that have not authenticated yet. The oldest
-// are closed if there are too many, or if authentication takes too long.
+// Limits for incoming connections that have not authenticated yet. Each new
+// connection closes the oldest ones if there are too many, and those that have
+// taken too long.
 constexpr std::size_t kUnprovenConnections = 64;
 constexpr Nanos kProofWithin = 10 * kSecond;
 

@@ -185,8 +185,8 @@ void Socket::Send() {
     }
     return;
   }
-  // Output is left only during the TLS handshake. It is sent after the
-  // handshake.
+  // Output can remain here only during the TLS handshake. Decrypt flushes it
+  // when the handshake is done.
   if (sent_ < output_.size() && !closing_) return;
   sent_before_ += std::exchange(sent_, 0);
   output_.clear();

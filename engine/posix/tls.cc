@@ -16,7 +16,8 @@ namespace {
 // The maximum size of a TLS record.
 constexpr std::size_t kRecordBytes = 16 << 10;
 
-// The error text of the last OpenSSL call. Clears this thread's error queue.
+// Returns the text of the oldest error in this thread's OpenSSL error queue,
+// and clears the queue.
 std::string WhyNot() {
   std::array<char, 256> text{};
   const unsigned long error = ::ERR_get_error();

@@ -11,7 +11,8 @@ namespace {
 
 using Kind = Condition::Kind;
 
-// Compares by value if both are numbers, otherwise by bytes.
+// Compares by value if both are numbers, otherwise by bytes. A literal in
+// quotes, such as '5', is not a number.
 int CompareWith(Slice seen, const Literal& literal) {
   if (literal.number) {
     if (const auto number = AsNumber(seen)) {

@@ -136,7 +136,7 @@ class Parser {
     struct Clause {
       Slice word;
       void (Parser::*read)();
-      int needs;  // 1: only for scan, 2: only for the other verbs
+      int needs;  // 0: any verb, 1: only scan, 2: only the other verbs
     };
     static constexpr Clause kClauses[] = {
         {"where", &Parser::ReadWhere, 0},
@@ -330,7 +330,7 @@ class Parser {
   std::vector<Token> tokens_;
   std::size_t place_ = 0;
   absl::Status mistake_;
-  std::array<bool, 9> seen_{};  // by clause
+  std::array<bool, 9> seen_{};  // which of kClauses were already read
   Query query_;
 };
 

@@ -32,8 +32,8 @@ Run::Run(const Query& query, const shard::Table& table, std::uint32_t examine)
       placement_(table.placement()) {
   if (query.explain) {
     plan_ = Explain(query, table);
-    // Without a condition, the plan is complete. Otherwise ask the groups,
-    // because only they know whether an index helps.
+    // Without a condition, the plan is complete. Otherwise ask the groups for a
+    // page of zero keys, because only they know whether an index helps.
     if (query.select.where == Condition{}) return;
     examine_ = 0;
   }

@@ -72,7 +72,7 @@ void Answers::FailAll() {
 }
 
 void Answers::OnAppended(Ticket ticket, LogIndex index) {
-  // The log has lost these entries.
+  // If `index` is used again, the log was truncated. Forget the lost entries.
   while (!appended_.empty() && appended_.back().first >= index) {
     appended_.pop_back();
   }

@@ -7,10 +7,12 @@
 namespace wringer::replica {
 namespace {
 
-// Most operations succeed before this attempt, and then abort no transaction.
+// An operation reserves its keys from this attempt on. Most operations succeed
+// earlier, and so abort no transaction.
 constexpr std::uint32_t kReserveFromAttempt = 3;
-// Longer than a client's longest pause between attempts, plus a round trip. If
-// the client has given up, it blocks transactions only for this time.
+// How long a reservation lasts: longer than a client's longest pause between
+// attempts, plus a round trip. A client that has given up blocks transactions
+// only for this time.
 constexpr Nanos kReserveFor = 500 * kMillisecond;
 
 std::vector<std::string> KeysIn(const txn::Batch& batch) {

@@ -73,8 +73,9 @@ void Maintenance::MakeRoom() {
       done = applier_->applied().index;
       room_due_ = true;
       work_.WakeOne();
-      // Wait until the work is done, unless it failed for lack of space: it may
-      // need the space that the next forced checkpoint frees.
+      // Wait for the checkpoint and for the engine's other work. Do not wait
+      // for work that failed on a full disk: it may need the space that the
+      // next forced checkpoint frees.
       while (!stopped_ && (room_due_ || (engine_->HasWork() && !no_space_))) {
         env_->fibers->Sleep(kRoomEvery / 10);
       }
@@ -221,7 +222,8 @@ void Maintenance::Report(std::uint64_t keep) {
   if (applier_ == nullptr) return;
   const LogIndex upto =
       DropLimit(applier_->IndexAt(engine_->durable_sequence()), keep);
-  // On a nearly full disk, the same position lets the model drop more.
+  // Report the same position again only if the disk is nearly full, because
+  // `at_least` then makes the model drop more entries.
   if (upto < reported_ || (upto == reported_ && !making_room_)) return;
   reported_ = upto;
   const Term term = log_->TermAt(upto);

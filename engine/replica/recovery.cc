@@ -79,9 +79,9 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   return absl::OkStatus();
 }
 
-// SQLite opens a database without its write-ahead log, and then lacks the
-// newest commits. The engine does not remove that log when it stops, so it must
-// exist if the header of the database says that there is one.
+// SQLite opens a database even if its write-ahead log is missing, and then
+// lacks the newest commits. The engine does not remove that log when it stops,
+// so the log must exist if the header of the database says that there is one.
 absl::Status CheckSqliteLogExists(env::FileSystem* files,
                                   const std::string& database) {
   constexpr std::uint64_t kFormatInHeader = 18;
@@ -160,8 +160,9 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;
   // Earlier replicas of this group may have run in this process with the same
-  // entropy, so add the number of those replicas. Multiply it by two, because
-  // models use the lowest bit to tell an empty disk from an old copy.
+  // random number (`entropy`), so add the count of those replicas. Double the
+  // count, because models use the lowest bit to tell an empty disk from an old
+  // copy of a disk.
   start.entropy = parts.env->entropy + 2 * std::uint64_t{parts.options.former};
   if (parts.env->trace->on(Component::kNode)) {
     parts.env->trace->Log(

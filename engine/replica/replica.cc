@@ -293,7 +293,8 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
     return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
   }
   if (!wire::IsRead(request.command.kind) && LacksSpace(request.command)) {
-    // Usually an executed write starts the work that frees space.
+    // Start the work that frees space. Usually an executed write starts it, but
+    // this write is refused.
     parts_.maintenance->Poke();
     HandOverFullDisk();
     return driver_->Refuse(from, request, wire::Outcome::kNoSpace);
@@ -379,7 +380,8 @@ bool Replica::LacksSpace(const wire::Command& command) {
     look_at_ = now + kLookEvery;
   }
   const std::uint64_t reserve = parts_.options.reserve_bytes();
-  // Sessions are small and limited in number, and reads need one too.
+  // A client may always open a session: sessions are small and limited in
+  // number, and a client usually needs one even to read.
   if (free_bytes_ >= reserve || command.kind == wire::OpKind::kRegisterSession)
     return false;
   // The directory is small, and a shard cannot move without writes to it.
@@ -388,9 +390,10 @@ bool Replica::LacksSpace(const wire::Command& command) {
   return !may || free_bytes_ < reserve / 4;
 }
 
-// Works only with Raft. With primary-backup, the config service appoints
-// another primary (ConfigLink::SendRequest). If the next voter's disk is also
-// full, that voter transfers leadership again, so each voter is tried.
+// Transfers leadership away from this node, whose disk is full. If the next
+// voter's disk is also full, that voter does the same, so each voter is tried.
+// Works only with Raft; with primary-backup, the config service appoints
+// another primary (ConfigLink::SendRequest).
 void Replica::HandOverFullDisk() {
   constexpr Nanos kHandOverEvery = 5 * kSecond;
   const Nanos now = parts_.env->clock->Monotonic();

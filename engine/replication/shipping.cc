@@ -106,8 +106,8 @@ bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
   LogPosition meet = hint;
   if (meet.index >= log.base().index) {
     meet = log.LastAtOrBelow(hint.term, hint.index);
-    // If the logs do not even agree at the base, step before the base, so that
-    // the follower gets a snapshot.
+    // If the logs differ even at the base (the last entry that this log has
+    // dropped), go back one more entry, so that the follower gets a snapshot.
     if (meet.term > hint.term) meet.index = meet.index.prev();
   }
   // If the follower had acknowledged this entry before, it has lost entries.

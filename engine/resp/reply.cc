@@ -27,7 +27,7 @@ absl::StatusOr<std::int64_t> SizeIn(Slice line) {
 
 absl::StatusOr<bool> TakeBulk(Slice line, Slice* rest, Reply* reply) {
   WR_ASSIGN_OR_RETURN(const std::int64_t size, SizeIn(line));
-  if (size < 0) return true;  // RESP2: no value
+  if (size < 0) return true;  // in version 2, length -1 means "no value"
   const auto bytes = std::size_t(size);
   if (rest->size() < bytes + kLineEnd.size()) return false;
   if (rest->substr(bytes, kLineEnd.size()) != kLineEnd) {

@@ -123,8 +123,8 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   return it->status();
 }
 
-// Returns false unless the record is a valid large result. Its session sorts
-// before it, and so is already loaded.
+// Loads the record and returns true if it is a valid large result. The record
+// of its session has a smaller key, and so is already loaded.
 bool SessionTable::LoadLarge(Slice key, Slice bytes) {
   if (key.size() != kRecordKeyBytes + sizeof(std::uint64_t)) return false;
   const RequestSeq seq{NumberAt(key, kRecordKeyBytes)};
@@ -180,9 +180,9 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   WR_CHECK(!session.evicted);
   WR_CHECK(seq > session.floor);
   Touch(session, result.position.index);
-  // A client never acknowledges a request that it still waits for. Limit the
-  // value anyway, so that a faulty client cannot drop the result of this
-  // request.
+  // A client never acknowledges a request that it still waits for. Limit
+  // `acknowledged` anyway, so that a faulty client cannot drop the result of
+  // this request.
   RaiseFloor(session, std::min(acknowledged, seq.prev()), batch);
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);

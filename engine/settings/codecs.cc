@@ -6,7 +6,7 @@
 namespace wringer::settings {
 namespace {
 
-// For longer lists of choices, an error shows only the most similar word.
+// An error lists all choices only if there are at most this many.
 constexpr std::size_t kLongestListing = 20;
 
 std::string Number(std::int64_t n, std::optional<Dimension> dimension) {

@@ -59,7 +59,7 @@ void RenderOne(const Diagnostic& d, const Paint& paint, std::string* out) {
   absl::StrAppend(out, error ? paint.error : paint.warning,
                   error ? "error" : "warning", paint.off, ": ", d.message,
                   "\n");
-  if (d.line == 0) {  // no line: the whole file cannot be read
+  if (d.line == 0) {  // the mistake concerns the whole file
     if (!d.help.empty()) {
       absl::StrAppend(out, "  ", paint.rule, "= ", paint.help,
                       "help: ", paint.off, d.help, "\n");

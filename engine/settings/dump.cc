@@ -13,10 +13,10 @@ bool IsSection(const Field& field) {
          field.table().style == TableStyle::kSection;
 }
 
-// Returns the text of a field of `object`, or nullopt if it is the same in
-// `standard`. Required keys are always written. If `standard` is null, all keys
-// are written. A list of rows is not compared: it is written unless it is
-// empty.
+// Returns the text of a field of `object`, or nullopt if it is unset or the
+// same in `standard`. Required keys and lists of rows are not compared; an
+// empty list is left out. If `standard` is null, only unset fields are left
+// out.
 std::optional<std::string> FieldText(const Field& field, const void* object,
                                      const void* standard);
 

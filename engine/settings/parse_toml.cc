@@ -42,7 +42,7 @@ void ConvertTable(const toml::table& table, std::uint32_t source,
                             SpanOf(key.source(), source),
                             Convert(value, source)});
   }
-  // toml++ sorts by key, but people read files by line.
+  // toml++ sorts the entries by key. Restore the order of the file.
   std::sort(out->entries.begin(), out->entries.end(),
             [](const DocEntry& a, const DocEntry& b) {
               return std::pair(a.span.line, a.span.column) <

@@ -15,8 +15,8 @@ namespace {
 
 // The loads of two groups may differ by 1/kTolerated of the greater load.
 constexpr std::uint64_t kTolerated = 5;
-// Two neighbouring shards are merged if their total size is below `split_above`
-// divided by kSmall.
+// Two neighbouring shards may be merged only if their total size is below
+// `split_above` divided by kSmall.
 constexpr std::uint64_t kSmall = 4;
 
 struct Total {
@@ -55,8 +55,8 @@ class Plan {
       const Load& load = loads_[i].load;
       if (loads_[i].resting) continue;
       const bool large = load.bytes > options_.split_above;
-      // A shard with more than half of a group's requests must be split: moving
-      // it whole would only make another group equally busy.
+      // A busy shard with more than half of its group's requests is split:
+      // moving it whole would only make another group equally busy.
       const std::uint64_t all = totals_.at(rows_[i].group).requests;
       const bool hot = load.requests > options_.hot && load.requests > all / 2;
       if (hot && load.middle_request > rows_[i].keys.begin) {
@@ -69,8 +69,9 @@ class Plan {
     return std::nullopt;
   }
 
-  // Moves a shard from the group with the highest `total` to the group with the
-  // lowest.
+  // Picks a shard to move from the group with the highest `total` to the group
+  // with the lowest, if their difference exceeds both `least` and the share
+  // that kTolerated allows.
   std::optional<Order> Move(std::uint64_t Total::* total,
                             std::uint64_t Load::* part,
                             std::uint64_t least) const {
@@ -82,8 +83,8 @@ class Plan {
     const std::uint64_t most = high->second.*total;
     const std::uint64_t gap = most - low->second.*total;
     if (gap <= least || gap <= most / kTolerated) return std::nullopt;
-    // The best shard is half as large as the gap. One as large as the gap would
-    // only exchange the loads of the two groups.
+    // The best shard has half of the difference (`gap`). Moving a shard that
+    // has all of it would only exchange the loads of the two groups.
     std::optional<std::size_t> best;
     std::uint64_t best_error = gap / 2;
     for (std::size_t i = 0; i < rows_.size(); ++i) {
@@ -102,8 +103,9 @@ class Plan {
                  .to = low->first};
   }
 
-  // False if the move would make the numbers of requests uneven: then the shard
-  // would have to move back.
+  // False if the move would increase the difference in requests between the
+  // busiest and the least busy group, to more than `hot`. Then the shard might
+  // have to move back.
   bool KeepsRequestsEven(std::size_t shard, GroupId to) const {
     const std::uint64_t requests = loads_[shard].load.requests;
     const auto gap = [&](std::uint64_t moved) {
@@ -180,7 +182,8 @@ class NodeChooser {
            });
   }
 
-  // The best node that can take the place of `old`; null if there is none.
+  // The living node outside the group that should replace `old`; null if there
+  // is none. Prefers a zone without another member, then fewer replicas.
   const NodeState* Best(const GroupMembers& group, NodeId old) const {
     const std::vector<NodeId>& target = group.Target();
     const auto rank = [&](const NodeState& node) {

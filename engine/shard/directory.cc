@@ -312,7 +312,8 @@ absl::StatusOr<bool> DirectoryRead::OnAnswer(
     const OpId known =
         part_ == Part::kHead ? directory_.version_ : next_->version_;
     if (tag == known) return part_ == Part::kHead ? true : Finish();
-    // Group 1 was restored from a backup that is older than the first change.
+    // No directory is stored any more: group 1 was restored from a backup that
+    // is older than the first change. Use the initial table again.
     if (tag == OpId()) {
       directory_ = Directory(*born_);
       return true;

@@ -104,7 +104,8 @@ absl::Status Journal::Append(const WriteBatch& batch, SequenceNumber seq,
   if (wal_ != nullptr) {
     if (!wal_->status().ok()) {
       wal_->Resume();
-      // On a full disk the WAL has discarded the drops, which may free space.
+      // On a full disk the WAL has discarded our requests to delete old
+      // segments. Ask again, because that may free space.
       DropBefore(covered_);
     }
     WR_RETURN_IF_ERROR(Error());
@@ -176,7 +177,7 @@ void Journal::OnWalError(const absl::Status& status) {
   const bool harmless =
       absl::IsResourceExhausted(status) && end_ <= wal_->written();
   if (!harmless) Latch(status);
-  NoteSynced();  // the WAL syncs when it removes an incomplete group
+  NoteSynced();  // the WAL syncs when it undoes a failed write
   moved_.WakeAll();
 }
 

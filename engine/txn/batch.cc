@@ -132,7 +132,8 @@ class Execution {
   }
 
  private:
-  // A decoded record takes up to 20 times the memory of its bytes.
+  // At most this many records stay decoded, because a decoded record takes up
+  // to 20 times the memory of its bytes.
   static constexpr std::size_t kMostDecoded = 64;
 
   struct Held {
@@ -140,8 +141,8 @@ class Execution {
     bool changed = false;
     bool kept = false;        // counted in `kept_`
     std::size_t written = 0;  // its share of `written_`
-    // A record stays decoded, because a batch may change it thousands
-    // of times. While `fields` is set, `now.value` may have old bytes.
+    // A record may stay decoded, because a batch may change it thousands of
+    // times. While `fields` is set, `now.value` may be out of date.
     std::optional<Fields> fields{};
     std::size_t record_bytes = 0;  // the encoded size of `fields`
     bool stays_decoded = false;
@@ -284,7 +285,8 @@ class Execution {
     return *held->fields;
   }
 
-  // Makes all changes, or none if the record would get too large.
+  // Makes all changes, or none if the record would get too large. Deletes the
+  // key if no field is left.
   static void ChangeFields(Held* held, const Op& op,
                            const FieldChanges& changes, OpResult* result) {
     Fields& fields = FieldsOf(held);
@@ -411,7 +413,7 @@ class Execution {
   const Read read_;
   const std::int64_t now_;
   StringMap<Held> keys_;
-  Held stored_;  // only for the planted bug
+  Held stored_;  // only for the mutant in Seen
   std::size_t returned_ = 0;
   std::size_t decoded_ = 0;  // records that were decoded
   bool overfull_ = false;    // a value did not fit into the answer

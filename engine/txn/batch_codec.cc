@@ -25,7 +25,8 @@ Op::Kind LastOf(Format format) {
   return format == kFirstFormat ? Op::Kind::kEnd : Op::Kind::kSetNewFields;
 }
 
-// Stored in the bits of Op::when, because a blind operation has no condition.
+// Marks a blind put (Op::blind), which does not read the old value. The mark
+// uses the bits of Op::when, because a blind put has no condition.
 constexpr std::uint8_t kBlind = 3;
 constexpr std::uint8_t kBlindPut =
     std::uint8_t(std::uint8_t(Op::Kind::kPut) | kBlind << 4);

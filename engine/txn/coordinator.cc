@@ -104,8 +104,9 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     group->was_silent = true;
     return;
   }
-  // A group that voted no before it executed its part has recorded the abort.
-  // The part has arrived now, so the group may forget that record.
+  // If a group votes no although no expectation failed, it may have recorded
+  // the abort before its part arrived. The part has arrived now, so the group
+  // needs no decision and may forget that record.
   const bool recorded = way_ == Way::kPrepare && fate == Fate::kAnswered &&
                         result.vote == StepResult::Vote::kNo &&
                         !result.result.failed.has_value();

@@ -10,7 +10,8 @@ namespace {
 
 using Scaled = __int128;
 
-// Numbers are multiples of 10^-17.
+// Digits kept after the point; further digits are dropped. A Scaled is the
+// number times 10^kDigits.
 constexpr int kDigits = 17;
 constexpr int kMostWhole = 20;  // digits before the point
 

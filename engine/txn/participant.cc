@@ -123,8 +123,8 @@ absl::StatusOr<StepResult> Participant::Prepare(
 bool Participant::Decide(const Step& step, Changes* changes) const {
   const auto known = records_.find(step.txn());
   if (known == records_.end()) {
-    // The transaction was committed and forgotten, or its part has not arrived.
-    // In the second case, record the abort so that the part is refused later.
+    // The group has forgotten the transaction, has refused its part, or has not
+    // received the part yet. Record an abort, so that a late part is refused.
     if (!step.commit) {
       changes->records[step.txn()] = TxnRecord{.state = State::kAborted};
     }

@@ -12,7 +12,8 @@ Pin::Pin(OpId txn, std::vector<GroupId> groups)
       groups_(std::move(groups)),
       state_(groups_.size() > 1 ? State::kProbing : State::kAsking),
       asks_left_(kAsksPerGroup * groups_.size()) {
-  // The groups have no record of the pin yet, so kForget has no effect.
+  // kForget is the probe that tests whether all groups answer. It changes
+  // nothing, because the groups have no record of the pin yet.
   Send(state_ == State::kProbing ? Forget() : Prepare());
 }
 

@@ -25,7 +25,7 @@ void GroupQueue::Restart(WalId wal, SegmentNumber segment, std::uint64_t offset,
 }
 
 bool GroupQueue::NeedsRoll(std::uint64_t payload) const {
-  // A record larger than a segment gets one of its own.
+  // An empty segment accepts any record, even one above the size limit.
   return offset_ > kSegmentHeaderBytes &&
          offset_ + kRecordHeaderBytes + payload > options_.segment;
 }

@@ -20,7 +20,9 @@ struct Candidate {
   std::optional<SegmentHeader> header;
 };
 
-// The state of one recovery. Each method is one step.
+// The state of one recovery. The "watermark" is W of recovery.h: the highest
+// LSN that is known to have been synced. A "gap" is a range of bytes without a
+// valid record.
 class Recoverer {
  public:
   Recoverer(env::FileSystem* files, Slice directory,
@@ -43,7 +45,7 @@ class Recoverer {
   void OnHole(Lsn begin, Lsn end, DamageKind kind, bool promised);
   void CutAt(std::size_t i, std::uint64_t offset);
 
-  // Also sets unreadable_ and intact_.
+  // Reads the file of candidate i, and sets unreadable_ and intact_.
   absl::StatusOr<std::string> ReadAll(std::size_t i);
   absl::Status ReadGapsAgain(std::size_t i, env::File* file,
                              std::string* bytes);
@@ -55,7 +57,8 @@ class Recoverer {
   }
   // The next candidate with a readable header, or null.
   const Candidate* NextReadable(std::size_t i) const;
-  // File offset after the last record byte of candidate i.
+  // The file offset at which the LSNs of the next readable segment would begin
+  // in candidate i. The file size if there is no such segment.
   std::uint64_t LimitOf(std::size_t i) const;
   static Lsn LsnAt(const Candidate& c, std::uint64_t offset) {
     return c.header->start + (offset - kSegmentHeaderBytes);
@@ -129,9 +132,9 @@ absl::Status Recoverer::LoadHeaders() {
   return absl::OkStatus();
 }
 
-// Removes unreadable segments at the end that are no larger than a header. They
-// were being created when the node crashed. They hold no records, because a
-// segment is used only after its header is durable.
+// Lists for removal the unreadable segments at the end that are no larger than
+// a header. They were being created when the node crashed. They hold no
+// records, because a segment is used only after its header is durable.
 void Recoverer::DiscardUnfinished() {
   while (!candidates_.empty()) {
     const Candidate& last = candidates_.back();
@@ -323,10 +326,10 @@ absl::StatusOr<std::string> Recoverer::ReadAll(std::size_t i) {
   return bytes;
 }
 
-// Reads the gaps again, because a disk may return wrong bytes once. At the end
-// of the WAL, wrong bytes would look like a torn tail, and good records would
-// be truncated. The valid records are not read again, because they may exist
-// only in the page cache.
+// Drops the file from the page cache and reads the gaps again, because a disk
+// may return wrong bytes once. At the end of the WAL, wrong bytes would look
+// like a torn tail, and good records would be truncated. Valid records are not
+// read again, because they may have existed only in the page cache.
 absl::Status Recoverer::ReadGapsAgain(std::size_t i, env::File* file,
                                       std::string* bytes) {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;

@@ -59,7 +59,8 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
       Recovered found,
       RecoverWal(env_->files, directory_, expected,
                  keeps_promises ? Tail::kRewrite : Tail::kLeave, sink));
-  // Create no segment: the next start would find it, and not notice the loss.
+  // The WAL is lost. Fail before a segment is created, because the next boot
+  // would find that segment and not notice the loss.
   if (expected.has_value() && found.segments.empty() && found.damage.empty()) {
     return absl::DataLossError(
         absl::StrCat("the WAL in ", directory_, " is missing"));
@@ -314,9 +315,10 @@ absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
   return absl::OkStatus();
 }
 
-// Advances proving_. The durable LSN stored in a record cannot reveal the loss
-// of records in the same sector, because they are lost together. So it counts
-// only for records that end at least one sector before the group.
+// Advances proving_, the LSN before which recovery can detect a loss once
+// `group` is synced. The proof is the durable LSN that the group stores. It
+// counts only for records that end at least one sector before the group,
+// because records in the same sector are lost together with the proof.
 void WalWriter::Prove(const WorkItem& group) {
   const Lsn reach(std::min(group.begin.value(), kSectorReach));
   const Lsn clear(group.begin.value() - reach.value());
@@ -446,8 +448,9 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   }
 }
 
-// Starts the marker timer unless it is running. If records arrive before it
-// fires, OnTimer starts it again.
+// Starts the timer for a marker record (log_format.h), if no record shows yet
+// that the synced data is durable. If records arrive before the timer fires,
+// OnTimer calls this again.
 void WalWriter::ArmMarker() {
   synced_data_ = std::min(synced_, data_end_);
   if (stamped_ >= synced_data_) return;

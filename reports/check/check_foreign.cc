@@ -144,7 +144,8 @@ bool TellsState(const ForeignOp& op) {
       op.txn, [](const MicroOp& micro) { return !micro.write && micro.known; });
 }
 
-// Groups the operations by key. The key with the most operations comes first.
+// Groups the operations by key; a multi-register is one group. The largest
+// group comes first.
 std::vector<std::vector<OpIndex>> Partition(const ForeignHistory& history) {
   const bool one = history.model == ForeignModel::kMultiRegister;
   const std::size_t keys =
@@ -293,8 +294,8 @@ class ForeignChecker {
   }
 
  private:
-  // Reports "not applicable" if no object was both changed and read, because
-  // then every history is legal.
+  // Turns "holds" into "not applicable" if no object was both changed and read,
+  // because then the order of the operations was not tested.
   void LookForTest(const std::vector<std::vector<OpIndex>>& parts) {
     if (history_.model == ForeignModel::kMutex) return LookForTwoLocks(parts);
     bool any_changed = false;
@@ -477,9 +478,9 @@ void HintAtTimes(const ForeignHistory& history, CheckResult* result) {
   }
 }
 
-// If the first read returned a value that was never written, the register
-// probably did not start with the usual value of its model. Tries other
-// initial values and adds a note if one fits.
+// If the first finding is about a value that was never written, the register
+// probably did not start with the usual value of its model. Checks again with
+// that value as the initial one, and adds a note if no violation is left.
 void HintAtInitialValue(const ForeignHistory& history, CheckResult* result) {
   constexpr std::size_t kCopiedMost = 100'000;
   constexpr SearchBudget kToTry{.steps = 1'000'000};

@@ -183,7 +183,8 @@ class Explainer {
     c->b_write = index_.WriterOf(finding_.key, b);
     c->a_late = EarliestAfter(a, c->b_first);
     c->b_late = EarliestAfter(b, c->a_first);
-    // Swap A and B if necessary, so that A is the version seen too late.
+    // A and B are the two versions of the conflict (the fields a_* and b_*).
+    // Swap them if necessary, so that A is the version seen too late.
     const bool b_is_late =
         c->a_late != kNoOp && c->b_late != kNoOp && c->a_first != kNoOp &&
         history_.op(c->b_late).Observes() &&

@@ -20,7 +20,7 @@ struct Acked {
   std::uint64_t call = 0;
   std::uint64_t ret = 0;
   OpIndex op = kNoOp;
-  std::uint64_t last_met = 0;  // latest return of an operation that saw it
+  std::uint64_t last_met = 0;  // last return of an op that saw or replaced it
   bool lost = false;
 };
 
@@ -154,9 +154,9 @@ class LostAckChecker {
     return static_cast<std::size_t>(at - acked_.begin());
   }
 
-  // Records the losses that operation `i` proves. It saw version `tag`, so it
-  // missed every write that began after the write of `tag` returned, and that
-  // ended before `i` was called.
+  // Records the losses that operation `i` proves. It saw or replaced version
+  // `tag`, so it missed every write that began after the write of `tag`
+  // returned, and that ended before `i` was called.
   void Passed(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;
@@ -323,8 +323,8 @@ class LostAckChecker {
   const bool weak_quorums_;
   const FinalReplica* leader_ = nullptr;
   const FinalReplica* authority_ = nullptr;  // for the current key
-  bool judged_end_ = false;  // an authority existed for some key
-  bool tested_ = false;      // some loss would have been detectable
+  bool judged_end_ = false;                  // authority_ was set for some key
+  bool tested_ = false;  // some loss would have been detectable
   CheckResult result_;
   std::uint64_t acked_count_ = 0;
   std::vector<Acked> acked_;  // of the current key, in order of call

@@ -29,9 +29,9 @@ constexpr char kFreshRule[] =
 struct Version {
   Witness place;
   OpIndex op = kNoOp;  // the write; kNoOp: the key was never written
-  // The earliest event at which a write of a later version was answered.
+  // The lowest return_seq among the writes of later versions.
   std::uint64_t replaced_by = kForEver;
-  // The earliest event at which this write or a later one was called.
+  // The lowest call_seq among this write and the writes of later versions.
   std::uint64_t first_call = 0;
 };
 
@@ -237,9 +237,10 @@ class ScanChecker {
   }
 
   // True if the state after entry `at` can explain that the key was counted (or
-  // was not, if `counted` is false). Unless `fresh`, also tries the epochs
-  // before `since` (see FitsBeforeMove). `epochs_` has only epochs with writes,
-  // so the epoch after each of them is tried too.
+  // was not, if `counted` is false). The group has owned the key since epoch
+  // `since`. If stale data is allowed (not `fresh`), also tries earlier epochs
+  // (see FitsBeforeMove). `epochs_` has only epochs with writes, so the epoch
+  // after each of them is tried too.
   bool MayBe(bool counted, const Scan& scan, KeyId key, std::uint64_t since,
              std::uint64_t at, bool fresh) const {
     const auto fits = [&](std::uint64_t epoch) {
@@ -497,7 +498,7 @@ class ScanChecker {
   std::vector<KeyFacts> facts_;           // by key
   std::set<std::uint64_t> epochs_ = {0};  // of acknowledged writes
   std::uint64_t rows_ = 0;
-  bool tested_ = false;  // some scanned key had a value at some time
+  bool tested_ = false;  // some scanned key had an acknowledged write
   CheckResult result_;
 };
 

@@ -104,7 +104,7 @@ class SessionChecker {
   }
 
   // Numbers the clients and finds those that never have two operations open at
-  // once.
+  // once. Operations of unknown outcome do not count as open.
   void Sessions() {
     session_of_.resize(history_.size());
     std::vector<std::uint64_t> busy_until;
@@ -219,7 +219,7 @@ class SessionChecker {
     return nullptr;
   }
 
-  // Compares the read with the session's own earlier steps on the key.
+  // Compares the read with the session's own last step on the key.
   void Own(Guarantee g, const StepMap& steps, OpIndex read, OpIndex seen) {
     const Operation& op = history_.op(read);
     const Step* step =
@@ -277,8 +277,8 @@ class SessionChecker {
     });
   }
 
-  // Compares the read with the steps of session `t` on the key whose number is
-  // below `limit`. The reader's session must already see these steps.
+  // Compares the read with the last step of session `t` on the key whose
+  // `place` is below `limit`. The reader's session must already see that step.
   void Others(Guarantee g, const StepMap& steps, std::uint32_t t,
               std::uint32_t limit, OpIndex read, OpIndex seen) {
     if (limit == 0) return;
@@ -367,7 +367,8 @@ class SessionChecker {
   std::vector<bool> sequential_;           // by session
   std::vector<OpIndex> by_return_;
   std::vector<Places> before_;  // by operation: its session's steps before it
-  std::vector<std::vector<Places>> seen_of_;  // [observer][observed]
+  // [s][t]: how many writes and reads of session t session s must see.
+  std::vector<std::vector<Places>> seen_of_;
   StepMap writes_;
   StepMap reads_;
   StepMap scanned_;  // the rows of scans

@@ -86,8 +86,9 @@ void ZoneChecker::AddReaders(OpSpan ops) {
   }
 }
 
-// True if the read belongs to the cluster: it returned the right bytes, and
-// not before the write was called.
+// True if the read belongs to the cluster. Else records a conflict: the read
+// returned wrong bytes, is a compare-and-set that was wrongly refused, or
+// returned before the write was called.
 bool ZoneChecker::Admit(OpIndex reader, ClusterId id) {
   const Operation& op = history_.op(reader);
   const OpIndex writer = clusters_[id].writer;
@@ -220,7 +221,8 @@ void ZoneChecker::CompareZones() {
   }
   for (const Zone& zone : zones_) {
     if (zone.first < zone.last) continue;
-    // The last forward zone that begins before this zone.
+    // Only a forward zone that begins before this backward zone can contain it.
+    // Test the one of them that ends last.
     const auto after = absl::c_partition_point(
         forward, [&](std::size_t i) { return zones_[i].first < zone.last; });
     if (after == forward.begin()) continue;

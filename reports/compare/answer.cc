@@ -205,8 +205,8 @@ Wins WinsOf(const Comparison& comparison) {
     winners.push_back(comparison.cells[choice.cell]);
   }
   // Several designs may be equally good in a measure. The first of them still
-  // wins that measure if it is clearly better in it than another design of the
-  // front, and than all winners of other measures.
+  // wins that measure if it is clearly better in it than another of the best
+  // trade-offs (Front), and than all winners of other measures.
   Comparison front;
   front.best = comparison.best;
   for (const std::size_t i : Front(comparison)) {
@@ -283,8 +283,8 @@ std::vector<Answer> ChangesOf(const Comparison& comparison) {
   return answers;
 }
 
-// Returns the answers under each load. If there is only one design, returns how
-// its measures change with the load.
+// Returns the answers under each load. If some load has only one design,
+// returns instead how the measures change with the load.
 std::vector<Answer> AnswersByLoad(const Comparison& comparison) {
   std::vector<Answer> answers;
   for (const Comparison& load : UnderEachLoad(comparison)) {

@@ -70,8 +70,8 @@ void FillStaleness(const History& history, std::int64_t from_ns,
   (*values)[std::size_t(Measure::kStaleAge)] = reads == 0 ? kNoValue : oldest;
 }
 
-// The median latencies of the clients of each region. If no write of a region
-// succeeded, the slowest region counts as waiting for the whole time.
+// The median latencies of the clients of each region. If a region tried to
+// write and never succeeded, its latency for kSlowestRegion is the whole time.
 void FillRegions(const History& history, std::int64_t from_ns,
                  std::int64_t to_ns, std::size_t regions,
                  MeasuredValues* values) {

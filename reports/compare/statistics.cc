@@ -49,8 +49,8 @@ std::size_t CoinsBelow(std::size_t n) {
   return k;
 }
 
-// The figure of the measure, negated if more is better, so that a lower cost is
-// always better.
+// The value of the cell's median or worst run (Spread::figure), negated if more
+// is better, so that a lower cost is always better.
 std::int64_t Cost(const ComparedCell& cell, Measure measure) {
   const Spread spread = SpreadOf(cell, measure);
   if (spread.runs == 0) return kNoCost;
@@ -185,8 +185,9 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
       });
     };
   };
-  // Dominates ignores small differences, which can add up along a chain of
-  // cells. So only a cell that stays in the front may remove another one.
+  // The "front" is the set of cells that no other cell beats. Dominates ignores
+  // small differences, which can add up along a chain of cells. So only a cell
+  // that stays in the front may remove another one.
   std::vector<std::size_t> front = SafestCells(comparison);
   for (;;) {
     std::vector<std::size_t> unbeaten = front;

@@ -348,7 +348,7 @@ class EdnStream::Parser {
   const bool json_;
   std::size_t at_ = 0;
   std::uint32_t line_ = 1;
-  std::size_t values_ = 0;  // values in the current top-level form
+  std::size_t values_ = 0;  // values in the current event or form
   char close_ = 0;          // closing bracket of the event list; 0: none
   std::uint32_t opened_ = 0;
   bool first_ = true;
@@ -382,7 +382,7 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
 std::string NumberText(Slice text) {
   text = absl::StripSuffix(absl::StripPrefix(text, "+"), "N");
   double number = 0;
-  // A double would round a longer number, and so make different values equal.
+  // A double may round more than 15 digits, and so make different values equal.
   const bool fits = absl::c_count_if(text.substr(0, text.find_first_of("eE")),
                                      absl::ascii_isdigit) <= 15;
   if (!fits || text.find_first_of(".eE") == Slice::npos ||

@@ -1,7 +1,7 @@
 // Imports Jepsen's histories, as EDN or JSON. The rules are those of Knossos
 // (Jepsen's checker): failed operations are dropped, operations that end in
 // :info may have taken effect or not, and a read of nil may have seen any
-// value.
+// value (unless it has `:found false`, or `nil_read_is_absent` is set).
 //
 // Events are read one at a time, so that memory holds the operations and never
 // the whole file as a tree.
@@ -138,7 +138,7 @@ class EdnImporter {
     const bool asks = type == EventType::kInvoke;
     const bool answers = type == EventType::kOk && Answers(op.kind);
     bool known = true;
-    // The value of a failed or unknown completion may be an error text.
+    // Parse no other values: after :fail or :info, :value may be an error text.
     if (asks || answers) {
       if (Slice problem = Arguments(event, asks, &op, &known);
           !problem.empty()) {
@@ -263,7 +263,8 @@ class EdnImporter {
     return "";
   }
 
-  // Sets `*known` to false if the txn has only reads and all returned nil.
+  // Sets `*known` to false if the txn has only reads and none has a known
+  // result. A read of nil is known only with `nil_read_is_absent`.
   Slice Txn(const JepsenEvent& event, bool asks, ForeignOp* op, bool* known) {
     const Edn* value = event.value;
     // Each :key has its own registers, so the :key becomes part of their names.
@@ -307,7 +308,8 @@ class EdnImporter {
     return "";
   }
 
-  // Like EdnText, but makes no copy if the value already has its text.
+  // Like EdnText, but makes no copy of a plain positive integer. The next call
+  // may invalidate the result.
   Slice Text(const Edn& value) {
     const std::string& text = value.text;
     const bool plain = value.type == Edn::Type::kInteger && text[0] >= '1' &&

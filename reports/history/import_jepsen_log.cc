@@ -148,7 +148,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
   }
   LogImporter importer(options);
   std::uint32_t number = 0;
-  std::uint32_t last_event = 0;  // its line
+  std::uint32_t last_event = 0;  // line number of the last event
   for (Slice line : absl::StrSplit(text, '\n')) {
     ++number;
     const auto at = line.find(kPrefix);

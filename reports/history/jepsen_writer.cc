@@ -87,9 +87,9 @@ class Writer {
     return events;
   }
 
-  // The number of a version is its tag. If the system under test returns no
-  // tags, the number is the digest of the value. Its highest bit is cleared,
-  // because Jepsen's numbers are signed.
+  // The number of a version is its tag. If any answer lacks a tag, all numbers
+  // are digests of the values instead. Their highest bit is cleared, because
+  // Jepsen's numbers are signed.
   std::string Version(Tag tag, bool found, std::uint64_t digest) const {
     if (!found) return "nil";
     return absl::StrCat(versions_ ? tag : digest & kLargest);

@@ -23,7 +23,7 @@ constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 // Minimum scales of the lag and disk curves. They keep a curve flat for normal
 // values, such as a few entries in flight or a disk that is rarely busy.
 constexpr std::int64_t kLagOfNote = 30;
-constexpr std::int64_t kQueueOfNote = 1000;
+constexpr std::int64_t kQueueOfNote = 1000;  // thousandths of a request
 
 using Values = std::vector<std::int64_t>;
 
@@ -139,7 +139,7 @@ std::string LeadersText(absl::Span<const ReportLeader> leaders,
                       leaders.back().term, "\n");
 }
 
-// A line for each group whose leader changed.
+// A line for each group whose leader changed, up to kLeaderLines lines.
 std::string AllLeadersText(const std::vector<ReportLeader>& leaders,
                            std::int64_t length_ns, const Style& style) {
   std::string text;

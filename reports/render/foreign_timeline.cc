@@ -28,8 +28,8 @@ struct Stretch {
   char fill = '-';
 };
 
-// The :f of the event that ends the fault started by the event `name`. Empty if
-// `name` starts no fault.
+// Returns the name (:f) of the event that ends the fault which the event `name`
+// starts. Empty if no such name is known.
 std::string EndOf(const std::string& name) {
   constexpr std::array<std::pair<const char*, const char*>, 3> kPairs = {
       {{"start", "stop"}, {"kill", "start"}, {"pause", "resume"}}};
@@ -153,7 +153,7 @@ class Drawing {
 
   const std::vector<Stretch> lanes_;
   const Style& style_;
-  std::vector<std::uint32_t> ticks_;  // lines where a lane begins or ends
+  std::vector<std::uint32_t> ticks_;  // lines where a Stretch begins or ends
   std::size_t room_ = 0;
   std::size_t step_ = 0;  // columns from one tick to the next
 };

@@ -14,7 +14,8 @@ namespace {
 
 using Span = std::pair<std::int64_t, std::int64_t>;
 
-// Returns the time spans of the stories or, without stories, of the faults.
+// Returns the time spans of the stories or, without stories, the moments at
+// which faults fired.
 std::vector<Span> SpansThatMatter(const RunReport& report) {
   std::vector<Span> spans;
   for (const ReportStory& story : report.stories) {
@@ -99,7 +100,7 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   Move(places, report);
 }
 
-// Keeps the last messages, because the failure is at the end of the playback.
+// Keeps the last messages, because they are the closest to the failure.
 void ShortenMessages(std::size_t most, RunReport* report) {
   std::vector<SceneMessage>& messages = report->scene.messages;
   if (messages.size() <= most) return;

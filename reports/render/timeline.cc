@@ -78,7 +78,8 @@ class Timeline {
       end_ = std::max({end_, op.call_ns, EndNs(op)});
     }
     const std::int64_t air = std::max<std::int64_t>(1, (end_ - start_) / 40);
-    // Only operations of the preload have negative times.
+    // Do not begin before time 0, unless an operation does. Only the writes of
+    // the initial data have negative times.
     start_ -= start_ < 0 ? air : std::min(start_, air);
     end_ += air;
   }
@@ -175,8 +176,8 @@ class Timeline {
     lanes->back().Write(at, text);
   }
 
-  // Returns the nodes that answered an operation of the finding, and the nodes
-  // that had an event in the time range.
+  // Returns up to kNodesMost nodes: those that answered an operation of the
+  // finding, and those that had an event in the time range.
   std::vector<NameId> ShownNodes() const {
     std::vector<NameId> nodes;
     const auto add = [&nodes](NameId node) {

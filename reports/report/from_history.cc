@@ -190,7 +190,7 @@ bool IsRole(NodeEventKind kind) { return kind >= NodeEventKind::kLeader; }
 struct RoleEvent {
   std::int64_t ns;
   NameId node;
-  std::uint32_t group;  // 0: the cluster has one group
+  std::uint32_t group;  // 0: the event names no group
   NodeEventKind kind;
   std::uint64_t term;
 };
@@ -390,7 +390,7 @@ Buckets BucketsOf(const History& history, std::int64_t end_ns,
   // `call` is an operation, a scan or a transaction.
   const auto add = [&](const auto& call, bool reads) {
     const std::int64_t ended = EndOf(call, end_ns);
-    // Preload operations ended before time 0.
+    // Skip the writes of the initial data, which ended before time 0.
     if (ended < 0 || call.client > last_client) return;
     const auto at = static_cast<std::size_t>(ended / result.length_ns);
     if (at >= count) return;

@@ -154,7 +154,7 @@ class Describer {
   }
 
   // Adds a step for each scan or transaction of the finding. No step is earlier
-  // than the one before it, so that T1 stays in front of T2.
+  // than the one before it, so the steps keep the order of the explanation.
   void Calls() {
     std::int64_t at_ns = 0;
     for (std::size_t i = 0; i < finding_.calls.size(); ++i) {
@@ -172,8 +172,8 @@ class Describer {
     }
   }
 
-  // Adds the last step if no client saw the error, and only the final state of
-  // the replicas shows it.
+  // Ends the story of a finding in which no single-key operation shows the
+  // error, for example because only the final state of the replicas shows it.
   void TheEnd() {
     ReportStep step;
     step.at_ns = std::max(finding_.at_ns, to_);
@@ -193,8 +193,8 @@ class Describer {
     story_.steps.push_back(std::move(step));
   }
 
-  // Adds the nodes that became leader after the write and before the error was
-  // seen.
+  // Adds the last kLeadersTold changes of the leader between the write that the
+  // story is about and the moment at which the error was seen.
   void Leaders() {
     std::vector<std::int32_t> places;
     for (std::size_t i = 0; i < report_.roles.size(); ++i) {
@@ -285,16 +285,16 @@ class Describer {
   std::int64_t subject_ns_ = 0;
 };
 
-// Returns why the node of `copy` did not have the write at `at_ns`. The caller
-// puts the node's name in front of the text.
+// Returns why the node of `copy` did not have the write at `at_ns`, or "" if it
+// had the write. The caller puts the node's name in front of the text.
 std::string LackOf(const ReportCopy& copy, std::int64_t at_ns) {
   if (copy.from_ns < 0) return "had never received the write";
   if (copy.end.empty() || copy.to_ns > at_ns) return "";
   return absl::StrCat("had lost the write at ", MomentText(copy.to_ns));
 }
 
-// Returns the last fault before `at_ns` that affected the node which had
-// acknowledged the write.
+// Among the faults of the story up to `at_ns`, returns the last one that hit
+// the node which had acknowledged the write. Returns null if there is none.
 const ReportFault* FaultBehind(const ReportStory& story,
                                const RunReport& report, std::int64_t at_ns) {
   if (story.subject == kNoPlace) return nullptr;

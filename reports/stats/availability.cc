@@ -87,8 +87,8 @@ void Service::AddOutagesOf(const Service& reads) {
     const std::int64_t to = std::min(outage.to_ns, asked_.to_ns);
     const std::int64_t known = UnservedUntil(to) - UnservedUntil(from);
     if (to - from - known <= patience_) continue;
-    // A success at the very end does not count: after a recovery, a write may
-    // be answered before the first read.
+    // Ignore writes that succeeded in the last `patience_` of the outage: after
+    // a recovery, a write may be answered before the first read.
     const std::int64_t until = to - patience_;
     auto call = absl::c_partition_point(
         calls_, [from](const ClientCall& one) { return one.call_ns < from; });

@@ -295,10 +295,10 @@ class CollectionChecker {
 
   struct Element {
     std::size_t tried = 0;
-    std::size_t enqueued = 0;  // before the last drain began
+    std::size_t enqueued = 0;  // acknowledged before the last drain began
     std::size_t dequeued = 0;
-    std::uint64_t first_in = ForeignCall::kNever;   // call of an enqueue
-    std::uint64_t first_out = ForeignCall::kNever;  // return of a dequeue
+    std::uint64_t first_in = ForeignCall::kNever;   // earliest enqueue call
+    std::uint64_t first_out = ForeignCall::kNever;  // earliest dequeue return
   };
   using Elements = std::map<std::string, Element>;
 
@@ -413,7 +413,8 @@ void Merge(Slice key, CheckResult one, CheckResult* all) {
                      absl::c_find(kWorstFirst, all->status);
   if (worse) all->status = one.status;
   if (one.status == CheckStatus::kNotApplicable) one.notes = {one.summary};
-  // The first note says why a check is inconclusive.
+  // The first note is shown as the reason for an inconclusive check. So the
+  // notes of the worst key go to the front.
   auto at = worse ? all->notes.begin() : all->notes.end();
   for (const std::string& note : one.notes) {
     at = 1 + all->notes.insert(

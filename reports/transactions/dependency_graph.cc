@@ -277,7 +277,8 @@ Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
       {Anomaly::kGNonadjacent, Anomaly::kGNonadjacentProcess,
        Anomaly::kGNonadjacentRealtime},
       {Anomaly::kG2, Anomaly::kG2Process, Anomaly::kG2Realtime}};
-  // A lost update: both transactions read the version that the first replaced.
+  // A lost update: one transaction read a key, the other replaced that version,
+  // and the first then wrote the key too.
   const bool lost = rw > 0 && steps.size() == 2 && !wr && one_key &&
                     variant == Variant::kPlain;
   return lost ? Anomaly::kLostUpdate : kNames[kind][std::size_t(variant)];
@@ -324,8 +325,8 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
     }
   }
   // Cycles without process or real-time edges come first, because they violate
-  // even weaker levels. Cycles with a ww edge inferred from real time come
-  // last, because a stale read is easier to understand than two swapped writes.
+  // more levels. Cycles with a ww edge inferred from real time come last,
+  // because a stale read is easier to understand than two swapped writes.
   const auto place = [](const Cycle& cycle) {
     const bool writes = absl::c_any_of(cycle.steps, [](const CycleStep& step) {
       return step.by_time && step.kind == EdgeKind::kWw;

@@ -85,7 +85,7 @@ class ForeignTxnChecker {
   struct Read {
     std::uint32_t txn = 0;
     std::uint32_t key = 0;
-    std::uint32_t value = 0;  // the value or last list element; 0: none
+    std::uint32_t value = 0;  // value or last list element; 0: initial state
     std::uint32_t first = 0;  // for lists: index in ForeignTxns::elements
     std::uint32_t count = 0;
     // True if the read contradicts an earlier step of its transaction. That
@@ -307,6 +307,8 @@ class ForeignTxnChecker {
   }
 
   // Reports an anomaly if the read `step` was not allowed to see `value`.
+  // `newest` is false for a list element that others follow, not counting the
+  // reader's own appends.
   void CheckSource(std::uint32_t txn, const TxnStep& step, std::uint32_t value,
                    bool newest) {
     const Writer writer = WriterOf(step.key, value);
@@ -497,8 +499,8 @@ class ForeignTxnChecker {
     absl::flat_hash_map<std::uint64_t, std::vector<std::uint32_t>> after;
     std::vector<WritesInTime> in_time(history_.keys.size());
     const std::vector<std::uint64_t> done = DoneTimes();
-    absl::flat_hash_map<std::uint64_t, std::uint32_t> read_by;  // txn, key
-    absl::flat_hash_set<std::uint64_t> written;                 // txn, key
+    absl::flat_hash_map<std::uint64_t, std::uint32_t> read_by;  // by (txn, key)
+    absl::flat_hash_set<std::uint64_t> written;                 // (txn, key)
     for (const Read& read : reads_) {
       if (!read.internal) read_by[PairOf(read.txn, read.key)] = read.value;
     }
@@ -565,8 +567,8 @@ class ForeignTxnChecker {
     }
   }
 
-  // Returns for each transaction the earliest time at which it, or a reader of
-  // its writes, returned.
+  // Returns for each transaction when it was "done": the earliest time at which
+  // it, or a reader of its writes, returned.
   std::vector<std::uint64_t> DoneTimes() const {
     std::vector<std::uint64_t> done;
     for (const ForeignTxn& txn : history_.txns) done.push_back(txn.ret);
@@ -787,7 +789,7 @@ class ForeignTxnChecker {
     if (undecided.empty()) return;
     notes.push_back(
         absl::StrCat("levels not decided: ", absl::StrJoin(undecided, ", ")));
-    // The first note says why.
+    // The first note is shown as the reason for an inconclusive check.
     notes.emplace(notes.begin(),
                   doubt_ ? doubt_->why
                          : "not proven: the search for an order of the writes "

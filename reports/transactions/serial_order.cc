@@ -55,8 +55,9 @@ class Search {
     AddVersions();
   }
 
-  // Places the transactions in the order of their returns. If one has to wait,
-  // first places those that it waits for.
+  // Places the transactions, that is, appends them to `order_`. Tries them in
+  // the order of their returns. If a transaction has to wait, first places
+  // those that it waits for.
   SerialOrder Run(std::uint64_t budget) {
     while (order_.size() < nodes_.size()) {
       if (steps_ > budget || dead_ends_.size() > kMostDeadEnds) {
@@ -100,7 +101,7 @@ class Search {
     std::vector<std::uint32_t> earlier{};  // they come before it in every order
     std::vector<std::uint32_t> reads{};    // indexes in `versions_`
     std::vector<Write> writes{};
-    std::vector<std::uint32_t> dead_ends{};  // dead ends with it as a cause
+    std::vector<std::uint32_t> dead_ends{};  // those that this node causes
     std::uint32_t rank = 0;                  // index in `by_return_`
     bool placed = false;
     bool on_path = false;
@@ -287,9 +288,9 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
 }
 
 // Most databases commit writes in real-time order, even if their reads are
-// stale. Such an order is much easier to find, so the first searches try only
-// such orders. The clocks of clients differ, so each further search treats the
-// calls as if they were `slack` more lines earlier in the file.
+// stale. Such an order is much easier to find, so the first three searches try
+// only such orders. The recorded times may be inexact, so each search moves the
+// calls `slack` more events earlier. The last search ignores real time.
 SerialOrder SearchNearTimeFirst(std::vector<RegisterTxn> txns, std::size_t keys,
                                 TxnLevel level, std::uint64_t budget) {
   for (RegisterTxn& txn : txns) {

@@ -267,7 +267,8 @@ class TransactionChecker {
         finding.at_ns = std::max(finding.at_ns, txn.return_ns);
       }
     }
-    // ExplainCycle calls this once for each of its first sentences.
+    // The explanation begins with one sentence for each transaction shown, and
+    // ExplainCycle calls this for each. So `calls[i]` belongs to sentence i.
     const auto describe = [&](std::uint32_t number) {
       const Transaction& txn = txns_[numbers_[number]];
       finding.calls.push_back(txn.op_id);
@@ -301,8 +302,8 @@ class TransactionChecker {
   const TxnLevel level_;
   // Hash tables are never iterated, so their order cannot change the output.
   absl::flat_hash_map<KeyTag, std::uint32_t> writers_;  // index in txns_
-  absl::flat_hash_set<Tag> recorded_;     // transactions whose writes are known
-  absl::flat_hash_set<Tag> running_;      // they may have written any key
+  absl::flat_hash_set<Tag> recorded_;  // transactions whose writes are known
+  absl::flat_hash_set<Tag> running_;   // unfinished; may have written any key
   std::vector<std::uint32_t> number_of_;  // graph node, by index in txns_
   std::vector<std::uint32_t> numbers_;    // index in txns_, by graph node
   std::vector<TxnTimes> times_;

@@ -64,8 +64,8 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
     if (const auto seed = ParseSeed(given)) return *seed;
   }
   if (scenario.seed) return *scenario.seed;
-  // This is the only use of real randomness. The seed is printed before the run
-  // starts.
+  // This is the only real randomness in a simulated run. The commands print the
+  // seed, so that the run can be repeated.
   std::random_device device;
   const std::uint64_t high = device();
   return (high << 32) | device();

@@ -20,7 +20,8 @@ std::string& Program() {
 }  // namespace
 
 void SetProgramName(std::string argv0) {
-  // The start script passes the name under which it was called.
+  // scripts/wringer passes its own name, so that printed commands use the
+  // script.
   const char* given = std::getenv("WRINGER_ARGV0");
   Program() = given != nullptr && *given != '\0' ? given : std::move(argv0);
 }

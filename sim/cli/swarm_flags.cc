@@ -72,8 +72,9 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
 
 std::vector<std::string> ChangedBySwarm(
     const std::vector<std::string>& settings, const sim::Scenario& drawn) {
-  // A setting holds if applying it again changes nothing. The later settings
-  // are applied too, because they may replace its value.
+  // The swarm has kept a setting if applying that setting again changes
+  // nothing. The later settings are applied too, because they may replace its
+  // value.
   std::vector<std::string> changed;
   sim::Scenario without = drawn;
   for (auto setting = settings.end(); setting != settings.begin();) {

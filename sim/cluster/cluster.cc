@@ -63,7 +63,8 @@ bool RefusesDisk(NodeId node, const DurableImage& own,
 constexpr std::uint32_t kPatientAttempts = 20;
 
 // Returns the number of clients that are not part of the workload: one for
-// preloading and final reads, and one for the ShardOperator.
+// preloading and final reads, and, with several groups, one for the
+// ShardOperator.
 std::uint32_t ExtraClients(const Scenario& scenario) {
   return scenario.cluster.groups > 1 ? 2 : 1;
 }

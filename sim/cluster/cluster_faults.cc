@@ -54,7 +54,8 @@ Group Changed(const replication::Status& now, MembershipAction action,
   return group;
 }
 
-// `process` is null for a scripted config service.
+// Tells `watch` the current state of the replica in `process`. `process` is
+// null for a scripted config service, which has no replica.
 void ShowState(const SimNode* process, GroupWatch* watch) {
   if (process == nullptr) return;
   const replica::Replica* const replica = process->Find(watch->group());
@@ -167,9 +168,10 @@ void Cluster::TellDamage(NodeId node) {
 }
 
 void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
-  // Report only damage in LSM tables without direct I/O, because there every
-  // byte matters. In other files, some damage is harmless: in the zero padding
-  // of direct I/O, or in the second header of a B-tree.
+  // Tell the oracles when a scrub reads damaged bytes. Do so only for LSM
+  // tables without direct I/O, because there every byte matters. In other
+  // files, some damage is harmless: in the zero padding of direct I/O, or in
+  // the second header of a B-tree.
   const bool matters =
       absl::StrContains(path, "/table-") && !scenario_.storage.lsm.direct_io;
   if (!matters) return;

@@ -64,7 +64,8 @@ void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
   if (at == shown_) Publish();
 }
 
-// The group may use the number of the term again.
+// Forgets the data of `term`, because the group may write different entries
+// with the same term number.
 void DirectoryMirror::OnEntriesLost(Term term) {
   std::erase_if(items_,
                 [term](const auto& one) { return one.first.term == term; });

@@ -66,15 +66,16 @@ void GroupWatch::NoteState(const replica::ReplicaView& view) {
 bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
                                 const std::vector<NodeId>& members) {
   replaced_[node] = old_copy;
-  // The copy may bring back the old entries of these terms.
+  // An old copy of a disk may bring back the old entries of a term that began
+  // twice.
   for (const Term term : begun_twice_) {
     if (!old_copy) break;
     for (Oracle* oracle : observers_) oracle->OnTermReused(term);
   }
   bool has_copy = false;
   std::size_t count = 0;
-  LogPosition executed;  // by a member whose disk was replaced
-  LogPosition kept;      // by the others
+  LogPosition executed;  // newest entry that the replaced disks had applied
+  LogPosition kept;      // newest entry that the other disks have stored
   for (const NodeId member : members) {
     if (!replaced_.contains(member)) {
       kept = std::max(kept, longest_[member]);

@@ -48,8 +48,8 @@ std::optional<EventWindow> FirstDifference(const DigestTrail& left,
   if (left.events_run == right.events_run && left.digest == right.digest) {
     return std::nullopt;
   }
-  // One run may be much longer than the other. The first event that only the
-  // longer run has is the difference.
+  // One run may be much longer than the other. They differ at the latest in the
+  // first event that only the longer run has.
   const std::uint64_t shorter = std::min(left.events_run, right.events_run);
   const std::uint64_t longer = std::max(left.events_run, right.events_run);
   return EventWindow{after, std::min(longer, shorter + 1)};

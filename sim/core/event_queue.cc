@@ -143,7 +143,8 @@ EventIndex EventQueue::SpreadAndPop(unsigned position, Nanos limit) {
 }
 
 // Pops the earliest event of a slot and distributes the others, in order, over
-// the lower levels, which are all empty.
+// the lower levels, which are all empty. Returns 0 and pops nothing if that
+// event is later than `limit`.
 template <typename Fetch>
 EventIndex EventQueue::SpreadAndPopBy(unsigned position, Nanos limit) {
   const EventIndex first = slots_[position].first;

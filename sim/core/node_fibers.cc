@@ -80,7 +80,7 @@ void NodeFibers::UnwindAll() {
   for (const Slot& entry : slots_) {
     if (entry.fiber != nullptr) fibers.push_back(entry.fiber);
   }
-  // Oldest first: the upper bits of a tag are the fiber's ordinal.
+  // Oldest first: tag() is the FiberId, whose upper bits grow with each Spawn.
   std::sort(fibers.begin(), fibers.end(),
             [](const fiber::Fiber* a, const fiber::Fiber* b) {
               return a->tag() < b->tag();

@@ -52,7 +52,8 @@ void NodeTimers::Reschedule() {
   std::vector<EventIndex> armed;
   queue->ForEach([&](EventIndex index) {
     const Event& event = queue->at(index);
-    // A timer that is due and waits at the node's gate stays there.
+    // Do not move a timer that is already due and only waits because the node
+    // is paused or busy (gate.h).
     if (event.is_timer && event.node == node_->id_ &&
         event.state == EventState::kQueued) {
       armed.push_back(index);

@@ -38,8 +38,8 @@ struct Bounds {
   std::uint64_t applied = 0;  // batches that may be there
 };
 
-// The contents after a recovery and one more batch. Earlier batches come from
-// `before`, or from the workload.
+// The expected contents after the batch that WriteOne writes after a recovery.
+// For the contents after earlier batches, see `before` or the workload.
 struct Continued {
   const Continued* before = nullptr;  // an earlier recovery
   std::uint64_t sequence = 0;         // of the batch

@@ -273,9 +273,9 @@ Design::Expectations SyncRows(const Scenario& s) {
 // ---- when the cluster must recover ------------------------------------------
 
 // Explains why the config service cannot appoint a primary, or returns "" if it
-// can. If `forgetful` is true, members that run but may not vote count as lost.
-// WhyNoService passes false, because the current primary can serve without
-// their votes.
+// can. If `forgetful` is true, a member also counts as lost if it runs but may
+// not vote because it lost data. WhyNoService passes false, because the current
+// primary can serve without the votes of such members.
 std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;
@@ -361,7 +361,8 @@ std::string WhyNoneTakesOver(const ClusterState& state) {
                       ", so no replica makes itself primary");
 }
 
-// With failover scripted or none, only an operator replaces the primary.
+// Explains why there is no primary and none will come, or returns "". With
+// failover "scripted" or "none", only an operator replaces the primary.
 // REQUIRES: the failover is not fenced.
 std::string WhyNobodyLeads(const PrimaryBackupOptions& pb,
                            const ClusterState& state) {

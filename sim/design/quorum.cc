@@ -87,7 +87,8 @@ std::uint32_t CopiesOfAWrite(const Scenario& s) {
   }
 }
 
-// True if a read may ask only nodes that do not have the last write.
+// True if it can happen that none of the nodes that a read asks has the last
+// write.
 bool QuorumsMayMiss(const Scenario& s) {
   const QuorumOptions& q = s.replication.quorum;
   if (q.scope == QuorumScope::kRegion) return true;
@@ -199,8 +200,8 @@ Mistake CheckStrongReads(const QuorumOptions& q) {
           absl::StrCat("use w + r > ", q.n, ", or read = \"quorum\"")};
 }
 
-// Scales a quorum of `x` out of `n` owners to `fewer` owners. A majority
-// remains a majority.
+// Scales a quorum of `x` out of `n` owners to `fewer` owners. The smallest
+// majority remains the smallest majority; other sizes are rounded down.
 std::uint32_t Scaled(std::uint32_t x, std::uint32_t n, std::uint32_t fewer) {
   if (x == n / 2 + 1) return fewer / 2 + 1;
   return std::max(1u, x * fewer / n);

@@ -348,7 +348,8 @@ class Raft final : public Design {
     s->replication.raft.witness &= MayHaveWitness(*s);
   }
 
-  // At least three voters must be left after one is removed.
+  // The swarm changes the members only if at least three voters are left after
+  // one is removed.
   bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
     if (order.kind != FaultKind::kMembership) return false;
     const std::uint32_t voters = VotersOf(s);

@@ -172,9 +172,9 @@ void SimDisk::UndoAll(const Inode& file, PageTable* bytes) {
 
 namespace {
 
-// Undoes the lost units of one file. Sizes are applied forwards, bytes are
-// undone backwards. Bytes that a surviving truncation removed are never
-// restored, even if earlier units survive.
+// Undoes the lost units of one file. The last size change that survives decides
+// the size. Lost writes are undone from the newest to the oldest. Bytes that a
+// surviving truncation removed are never restored.
 class FileCrash {
  public:
   using UndoFn = void (*)(const FileUnit&, std::uint64_t, std::uint64_t,
@@ -292,9 +292,10 @@ CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
   return report;
 }
 
-// Damages the surviving data, if the options ask for it. Puts garbage into
-// sectors that were being written and into their neighbours. Puts stale bytes
-// at the end of files whose new size survived without its data.
+// Adds the damage of a power loss that the options or the profile ask for. Puts
+// garbage into sectors that were being written, kept or not, and into their
+// neighbours. Also puts garbage ("stale bytes") at the end of files whose new
+// size survived without its data.
 void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
                            CrashReport* report) {
   const bool knobs = options_.torn_garbage_ppm > 0 || options_.neighbour_damage;

@@ -46,12 +46,13 @@ bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
 
 // The state of one file during the forward pass.
 struct FileState {
-  // Units at or beyond this offset need a truncation that was dropped.
+  // A truncation to this size was dropped. Later size changes, and later writes
+  // that end beyond this offset, must be dropped too.
   std::uint64_t blocked_from = std::numeric_limits<std::uint64_t>::max();
   bool any_dropped = false;
   bool size_dropped = false;
-  bool growth_dropped = false;  // extending data was dropped, never truncated
-  UnitSeq growth_dropped_until = 0;  // same, but truncated by this seq
+  bool growth_dropped = false;  // an append was dropped; no truncation cuts it
+  UnitSeq growth_dropped_until = 0;  // last truncation of a dropped append
 };
 
 struct SectorState {
@@ -68,9 +69,9 @@ void ForEachSector(const CrashUnit& u, Visit visit) {
   }
 }
 
-// Closes the set in one forward pass. Every predecessor of a unit comes before
-// it, except the rewritten data of a replaced file, which is decided together
-// with its truncation.
+// Drops each kept unit that needs a dropped unit. One forward pass is enough,
+// because a unit needs only earlier units. The exception is a truncation to
+// zero that needs the writes after it; FindBrokenRewrites checks these first.
 class Closer {
  public:
   Closer(const DiskProfile& profile, std::vector<CrashUnit>* units)

@@ -105,9 +105,9 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
     if (damage.offset >= high || damage.offset + damage.length <= low) continue;
     const bool unreadable = damage.kind == MediaDamage::Kind::kUnreadable;
     const bool reported = unreadable || options_.profile.checksummed;
-    if (unreadable && !from_device) damage.seen = false;  // the cache had it
-    // Unreadable sectors are reported when the device is read. Wrong bytes are
-    // also returned by later reads from the cache.
+    if (unreadable && !from_device) damage.seen = false;  // the read succeeds
+    // Damage that causes an error counts when the device is read. Other damage
+    // counts whenever the bytes are returned to the caller.
     if (reported != from_device) continue;
     // If the range has pending writes, the cache holds good bytes.
     if (HasUnits(file, damage.offset, damage.offset + damage.length)) continue;
@@ -126,8 +126,9 @@ void SimDisk::ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high) {
   std::erase_if(file.damages, [&](MediaDamage& damage) {
     if (damage.offset >= high || damage.offset + damage.length <= low)
       return false;
-    // The damage ends only when all wrong bytes are replaced. A write to
-    // another part of the sector stores them again unchanged.
+    // Flipped or misplaced bytes stay wrong until all of them are replaced,
+    // because a write to another part of the sector stores them again. Other
+    // damage has no such bytes, so any overlapping write ends it.
     if (low <= damage.wrong_low) {
       damage.wrong_low = std::max(damage.wrong_low, high);
     } else if (high >= damage.wrong_high) {
@@ -142,7 +143,8 @@ MediaReport SimDisk::Damage(Inode& file, std::uint64_t low, std::uint64_t high,
   MediaReport report;
   report.path = file.path;
   report.offset = low;
-  // Damage has no effect if pending writes will soon replace the sector.
+  // Damage has no effect beyond the durable size, or if pending writes will
+  // soon replace the sector.
   const std::uint64_t sector = options_.device.logical_sector;
   const std::uint64_t first = low / sector * sector;
   const std::uint64_t end = ((high - 1) / sector + 1) * sector;

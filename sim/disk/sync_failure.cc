@@ -70,8 +70,9 @@ void SimDisk::SplitByPage(Inode& file) {
   file.units = std::move(pieces);
 }
 
-// Each covered page is lost with the given probability; the others are written.
-// The new size stays and is committed later without its data (data_err=ignore).
+// Each page of the failed request is lost with probability `lose_ppm`; the
+// others are written. The new size stays and is committed later without its
+// data, as in ext4 with the option data_err=ignore.
 void SimDisk::LoseUnits(Inode& file, const InFlight& request) {
   SplitByPage(file);
   const Random draws(options_.seed, Purpose("disk.sync_loss"), options_.disk,
@@ -224,7 +225,8 @@ void SimDisk::ShowStale(Inode& file, std::uint64_t low, std::uint64_t high) {
   }
 }
 
-// A truncation became durable, so the lost bytes beyond `size` do not matter.
+// The file ends at `size` on the media now, so lost or wrong bytes beyond
+// `size` do not matter.
 void SimDisk::ClipStale(Inode& file, std::uint64_t size) {
   for (MediaDamage& damage : file.damages) {
     damage.wrong_high = std::min(damage.wrong_high, size);

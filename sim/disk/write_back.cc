@@ -23,8 +23,9 @@ constexpr std::uint64_t kBlockingPercent = 20;
 
 }  // namespace
 
-// Whole pages are written. Contiguous ranges (`runs`) are counted in program
-// order; the count is exact for appends and an upper bound for other writes.
+// Measures the pages that a write-back of [low, high) has to write. Contiguous
+// ranges (`runs`) are counted in program order; the count is exact for appends
+// and an upper bound for other writes.
 SimDisk::DirtyExtent SimDisk::CachedExtent(const Inode& file, std::uint64_t low,
                                            std::uint64_t high) const {
   DirtyExtent extent;
@@ -92,7 +93,8 @@ void SimDisk::DecideFate(const Inode& file, DiskOp op, bool has_data,
   }
 }
 
-// True for growth that is not in the journal yet (delayed allocation).
+// True if the unit makes the file longer and is not in the journal yet. With
+// `delayed_size`, a new size enters the journal only after its data is written.
 bool SimDisk::Floats(const FileUnit& unit) const {
   return unit.kind == FileUnit::Kind::kExtend &&
          options_.profile.delayed_size && !unit.journaled;

@@ -37,8 +37,8 @@ std::string CrashRule(Slice last_words) {
   constexpr Slice kFailed = ": check failed: ";
   const std::size_t at = last_words.find(kFailed);
   if (at == Slice::npos) {
-    // The message comes from a sanitizer or a signal. Use it without its
-    // digits.
+    // The message does not come from a failed check. Remove its digits, because
+    // addresses and process ids differ between runs.
     std::string rule;
     for (const char c : last_words.substr(0, 80)) {
       const bool digit = std::isdigit(static_cast<unsigned char>(c)) != 0;

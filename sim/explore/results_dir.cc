@@ -183,7 +183,7 @@ std::string ResolvedResults(const std::string& path) {
          (!link.has_filename() || link.filename() == ".")) {
     link = link.parent_path();
   }
-  // A link without a target may be part of a loop.
+  // Follow only links whose target exists, because links may form a loop.
   if (!fs::is_symlink(link, error) || !fs::exists(link, error)) return path;
   return ResolvedResults(
       (link.parent_path() / fs::read_symlink(link, error)).string());
@@ -197,7 +197,8 @@ absl::StatusOr<std::string> FindResults(const std::string& path) {
   if (fs::is_directory(fs::path(real) / "shards", error)) return real;
   std::string message =
       absl::StrCat("\"", path, "\" holds no results of a campaign");
-  // A single run that fails moves "latest", too.
+  // "latest" may point to the folder of a single failed run, so tell the user
+  // where the newest campaign is.
   for (const std::string& other : ListResults(fs::path(real).parent_path())) {
     if (!fs::is_directory(fs::path(other) / "shards", error)) continue;
     absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");

@@ -16,7 +16,8 @@ using reports::JsonWriter;
 
 constexpr char kRecordFormat[] = "wringer-record-1";
 constexpr char kCrcField[] = ",\"crc\":\"";
-constexpr std::size_t kCrcTail = sizeof(kCrcField) - 1 + 8 + 2;  // 8 hex, "}
+// The end of a line: kCrcField, 8 hex digits, a quote and a brace.
+constexpr std::size_t kCrcTail = sizeof(kCrcField) - 1 + 8 + 2;
 
 void WriteCounts(const NamedCounts& counts, JsonWriter* json) {
   json->Object();

@@ -20,14 +20,14 @@ namespace {
 
 constexpr std::size_t kMaxErrorText = 64 << 10;
 constexpr int kTickMillis = 100;
-// A worker that runs, or waits for a processor, for less than 1/kStarvedShare
-// of the time is considered blocked.
+// Once its time limit has passed, a worker counts as hanging if it ran, or
+// waited for a CPU, for at most 1/kStarvedShare of the time.
 constexpr std::int64_t kStarvedShare = 20;
 // A worker that is blocked at least half of the time counts as hanging after
 // kPatience times its time limit.
 constexpr std::int64_t kPatience = 10;
 // If this process did not run for this long, the workers probably did not
-// either.
+// either, so the time does not count against their limits.
 constexpr std::int64_t kStall = 500'000'000;
 
 // Returns false if the reader has closed the pipe.
@@ -102,7 +102,8 @@ std::int64_t QueuedNanos(pid_t pid) {
   return ReadCounters(pid, "schedstat").second;
 }
 
-// Appends the available bytes without waiting; false at the end of the stream.
+// Appends the available bytes without waiting, and keeps the last `most` bytes
+// of `*out`. False at the end of the stream or after an error.
 bool Drain(int fd, std::string* out, std::size_t most) {
   char buffer[16 << 10];
   for (;;) {

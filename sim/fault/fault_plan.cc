@@ -13,7 +13,7 @@ namespace wringer::sim {
 
 namespace {
 
-// "blip", "blip.2", "blip.3"
+// The id of one repetition ("strike") of a fault: "blip", "blip.2", "blip.3".
 std::string IdOf(const std::string& id, std::uint32_t strike) {
   return strike == 1 ? id : absl::StrCat(id, ".", strike);
 }

@@ -146,7 +146,8 @@ DiskLosses NodeDisk::WithSeenLosses(DiskLosses taken) {
 
 DiskLosses NodeDisk::NoteMisread(const SeenLoss& place) {
   damaged_ = true;
-  // Recovery and engines retry a bad read. For these rules the retry succeeds.
+  // Recovery and engines retry a bad read. If the fault hits only one read, the
+  // retry succeeds.
   if (single_.contains(place.fault)) return {.places = 1};
   // The page counts twice: it may hold a record and also the later record that
   // proves the first one durable.

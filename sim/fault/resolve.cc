@@ -125,7 +125,7 @@ class Resolver {
       case Role::kLeaders:
         return cluster_.Leaders();
       case Role::kOthers:
-        break;  // ResolveOthers
+        break;  // ResolveOthers handles this role
     }
     return {};
   }
@@ -324,7 +324,8 @@ ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
     PartitionLinks(pinned.partition, cluster, &result.links);
     result.target = DescribePartition(pinned.partition);
   } else if (HasEnds(fault.link) && !HasEnds(pinned.link)) {
-    // Keep the roles, because a link fault without ends means every link.
+    // No node has the roles in `from` and `to`. Keep the roles, because two
+    // empty lists would mean every link between replicas.
     pinned.link = fault.link;
     result.target = "no node";
   } else if (pinned.kind == FaultKind::kLink) {

@@ -79,7 +79,7 @@ void SimNetwork::Reset(std::uint32_t index, LinkFaultEffect* effect) {
 void SimNetwork::Hold(Message* message) {
   Link& link = links_[message->link];
   message->event = EventId();
-  // Keep the remaining travel time.
+  // While the message is held, `arrives` stores its remaining travel time.
   const Nanos from = std::max(message->departs, world_->now());
   message->arrives = std::max<Nanos>(message->arrives - from, 0);
   message->departs = 0;

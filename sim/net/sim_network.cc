@@ -13,7 +13,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::uint64_t kLinkPurpose = Purpose("net.link");
-// A message from a node to itself takes this long and is never lost.
+// A message from a node to itself takes this long. Link faults do not hit it.
 constexpr Nanos kLoopback = 1 * kMicrosecond;
 
 }  // namespace

@@ -7,9 +7,9 @@
 namespace wringer::sim {
 namespace {
 
-// Findings whose texts begin with the same kAlike characters count as one
-// kind. Only a few of each kind are kept, so that a frequent kind leaves room
-// for the others.
+// Findings of the same rule whose texts begin with the same kAlike characters
+// count as one kind. Only a few of each kind are kept, so that a frequent kind
+// leaves room for the others.
 constexpr std::ptrdiff_t kKeptAlike = 8;
 constexpr std::size_t kAlike = 21;
 

@@ -25,8 +25,9 @@ void PromiseOracle::OnInstalling(
   Ledger& ledger = ledgers_[installing.node];
   ledger.installing = installing.position;
   ledger.installing_term = ledger.term;
-  // After a silent loss, a primary may lead its term again with a shorter log.
-  // Its snapshot then replaces entries that were promised in the same term.
+  // After a disk has lost synced data without any sign, a primary may lead its
+  // term again with a shorter log. Its snapshot then replaces entries that were
+  // promised in the same term.
   if (silent_loss_) {
     ledger.log = std::min(ledger.log, installing.position);
     ledger.written = std::min(ledger.written, installing.position);

@@ -40,7 +40,9 @@ bool CanSpare(const Scenario& scenario, const Cluster& cluster,
   });
 }
 
-// How a node fails permanently.
+// How a node fails permanently. kDeaf: it receives nothing from other nodes.
+// kMute: they receive nothing from it. kAsIs: it gets no new fault, but keeps
+// the faults of its process, clock and disk.
 enum class Fate : std::uint8_t { kDown, kCutOff, kPaused, kDeaf, kMute, kAsIs };
 
 Fate DrawFate(const Scenario& scenario, NodeId node, std::uint64_t seed,

@@ -38,8 +38,8 @@ constexpr std::uint64_t kEventsBetweenTimeChecks = 4096;
 constexpr int kLooksBetweenTimeChecks = 16;
 constexpr Nanos kBootLimit = 1 * kSecond;
 constexpr Nanos kPreloadLimit = 60 * kSecond;
-// The maximum number of settling periods for a cluster that still makes
-// progress.
+// Settle waits in periods of run.settle or longer. While the cluster makes
+// progress, it waits for at most this many periods.
 constexpr int kSettlesMost = 10;
 // How long disk calls may still fail after the faults ended.
 constexpr Nanos kLastFailures = 2 * kSecond;
@@ -133,7 +133,7 @@ class Runner {
                : moment;
   }
   // Runs until `done` returns true or until `deadline`. Returns true if done.
-  // Ends early if no event is left.
+  // Ends early if no event is left, or at the limit of events or of real time.
   template <typename Done>
   bool RunUntil(Nanos deadline, Done done, Nanos look_every = kLookEvery);
   bool OutOfTime();
@@ -438,7 +438,8 @@ void Runner::Settle() {
     agreed = RunUntil(NotBeyondUntil(deadline), settled);
   }
   const Nanos agreed_at = world_.scenario_now();
-  // The checks that follow need every link.
+  // The checks that follow send messages, so wait until no delayed message
+  // blocks a link.
   if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));
   if (agreed && !result_.lost.empty()) {
     agreed = GroupsWithoutWrites(/*all=*/false).empty();
@@ -503,8 +504,8 @@ void Runner::AwaitDetectors() {
 }
 
 // Replicas that agree may still refuse requests, so this sends a test write to
-// each shard. It uses several clients in turn, because each client gives up
-// after its retries.
+// each shard that has a key of the workload. It uses several clients in turn,
+// because each client gives up after its retries.
 std::set<GroupId> Runner::GroupsWithoutWrites(bool all) {
   std::set<GroupId> groups;
   const shard::Table table = cluster_->table();  // a copy; it may change

@@ -19,8 +19,8 @@ namespace {
 constexpr OraclePromises kGroupPromises = {.synced = true,
                                            .applied_is_final = true};
 
-// How long tombstones are kept; 0: forever. If versions do not come from a
-// clock (ABD), the age of a tombstone is unknown, so it is kept forever.
+// How long tombstones are kept; 0: forever. If versions are counters and not
+// times of a clock, the age of a tombstone is unknown, so it is kept forever.
 Nanos KeepsTombstones(const Scenario& s) {
   const bool by_clock = DesignOf(s).PromisesOfCopies(s).clock_versions;
   return by_clock ? s.replication.quorum.gc_grace : 0;

@@ -224,8 +224,8 @@ constexpr Slice kOfOracles[] = {
 };
 // These concern the run as a whole.
 constexpr Slice kOfRuns[] = {
-    "engine/defect",        // a call by a node after its death
-    "engine/crash",         // an assertion of the engine
+    "engine/defect",        // a call by a dead node, or a lowered read level
+    "engine/crash",         // a failed assertion, or another crash
     "engine/hang",          // a run that does not end
     "engine/memory",        // a run that grows without bounds
     "liveness/no-answer",   // no operation was ever answered

@@ -29,7 +29,7 @@ std::vector<Target> PartiesOf(const Scenario& s, std::size_t region) {
 }
 
 // Half of the round trip. The published data (see Topologies) has only medians,
-// so the tail is a guess.
+// so the random variation of the delay is a guess.
 Delay OneWay(Nanos round_trip) {
   return {round_trip / 2, round_trip / 2 + round_trip / 50, round_trip / 100};
 }

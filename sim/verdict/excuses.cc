@@ -114,7 +114,8 @@ bool ForksExplain(const RunResult& result) {
   };
   const auto& faults = result.ledger.entries();
   for (const LedgerEntry& one : faults) {
-    // True if `other` copied a disk while `one` waited to restore its own copy.
+    // True if `other` copied a disk, or wiped the same nodes, after `one` took
+    // its copy and before `one` restored it.
     const auto overlaps = [&](const LedgerEntry& other) {
       const bool wiped = other.fault.kind == FaultKind::kWipe &&
                          other.nodes == one.nodes && other.effect.count > 0;

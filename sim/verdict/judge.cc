@@ -43,7 +43,8 @@ std::string WithoutText(const RunResult& result) {
 
 // Whether scans and transactions must be right. A weaker `consistency` applies
 // only to single keys, so it does not cancel what the design promises for scans
-// and transactions.
+// and transactions; only "none" does. Here and below, `may` holds the Hazard
+// bits: what the design is allowed to violate.
 bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
   return expect.consistency == Consistency::kLinearizable ||
          (expect.consistency != Consistency::kNone && (may & kLin) == 0);
@@ -258,7 +259,8 @@ class Judgement {
 
  private:
   // Checks all answers that no fault excuses against the promises that the
-  // design makes without faults.
+  // design makes without faults. `always`, here and below, holds the Hazard
+  // bits that the design may violate even without faults.
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
     if (expect.violation) return;
@@ -291,7 +293,8 @@ class Judgement {
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
-  // If replicas differ, one may execute a write that the leader has refused.
+  // If a term began twice, replicas may have different entries at one position.
+  // One of them may then execute a write that the leader has refused.
   void ExcusePhantoms() {
     for (CheckResult& check : verdict_.checks) {
       const bool violated = check.status == CheckStatus::kViolated;
@@ -575,12 +578,10 @@ class Judgement {
   }
 
   // Reports a violation and returns true if convergence took longer than the
-  // scenario allows.
+  // scenario allows, unless the convergence check has already reported that.
   bool JudgeConvergence(Nanos took, std::string* text) {
     const auto limit = scenario_.expect.converges;
     if (!limit || took <= *limit) return false;
-    // Do not report the delay twice: the convergence check may have reported
-    // it.
     const bool reported =
         absl::c_any_of(verdict_.violations, [this](const Violation& v) {
           return v.id == "safety/late-convergence" &&
@@ -697,8 +698,9 @@ class Judgement {
          ""});
   }
 
-  // Reports write conflicts. Losses are excused if a disk failed, because
-  // writes that a region had not replicated yet are lost with its disk.
+  // Reports write conflicts. Lost writes are excused if a disk failed, because
+  // writes that a region had not replicated yet are lost with its disk. Values
+  // that a store dropped (`conflicts.dropped`) are not excused by that.
   void TellConflicts() {
     if (!result_.conflicts) return;
     const WriteConflicts& conflicts = *result_.conflicts;

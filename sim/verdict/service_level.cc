@@ -196,7 +196,8 @@ Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
 }
 
 // Clients start when the cluster is ready, so they do not see an earlier
-// outage. This matters only for expectations that include the times of faults.
+// outage. The run is then inconclusive, if an expectation includes the times of
+// faults.
 void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
                       Verdict* verdict) {
   const LatencySpec& latency = expect.latency;

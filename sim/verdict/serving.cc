@@ -24,7 +24,8 @@ using reports::ServedStream;
 using reports::ShortDuration;
 using reports::Tally;
 
-// Minimum sample sizes for HardlyAny, if none or if some operations succeeded.
+// HardlyAny decides that a stream was not served only from at least this many
+// operations; the number depends on whether none or some of them succeeded.
 // With fewer operations, one fault may have hit them all.
 constexpr std::uint64_t kEnoughIfNone = 5;
 constexpr std::uint64_t kEnoughIfSome = 20;
@@ -39,7 +40,8 @@ struct Quiet {
   // When the first of the earlier faults began, and the last one ended; unset
   // if there were none, or if the cluster has served since then.
   std::optional<Interval> faults;
-  // The design's repair time has not passed when `time` begins.
+  // `time` begins before the repair time has passed: the time that the design
+  // may need to recover from a fault (Design::RepairTime).
   bool early = false;
   // `faults` ends with a burst of load, which counts as a fault here.
   bool after_burst = false;
@@ -97,9 +99,9 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
   return times;
 }
 
-// Returns the quiet times, the latest first. Each begins after the repair time.
-// If the latest is too short to judge, appends an `early` quiet time, which
-// begins as soon as the last fault ends.
+// Returns the quiet times, the latest first. A quiet time begins `repair` after
+// the earlier faults have ended. If the latest is too short to judge, appends
+// an `early` quiet time, which begins as soon as the last fault ends.
 std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
                               Nanos repair) {
   const Nanos end = result.load_ended;

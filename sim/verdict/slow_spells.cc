@@ -18,17 +18,19 @@ using reports::Interval;
 using reports::ServedStream;
 
 constexpr std::size_t kSpellsMost = 8;
-// The cause is searched for at most this many delays, because each search reads
-// the whole history.
+// A delay is one outage or one slow part of the load; a spell is made of delays
+// with the same cause. The cause is searched for at most this many delays,
+// because each search reads the whole history.
 constexpr std::size_t kExplainedMost = 100;
 // Delays with a longer gap between them are separate spells.
 constexpr Nanos kGapMost = kSecond;
-// A part of the load is slow if its 99th percentile is at least kTimesUsual
-// times that of a fast part, and at least kNoticed. The median part is not used
-// for this, because it is slow too if a fault lasts for most of the run.
+// The load is divided into equal parts. A part is slow if the 99th percentile
+// of its latency is at least kNoticed, and at least kTimesUsual times that of a
+// fast part (a tenth of the parts are faster). The median part is not used for
+// this, because it is slow too if a fault lasts for most of the run.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
-// One call makes a part slow if it also takes at least this long.
+// A single call makes a part slow if it reaches the limit above and this one.
 constexpr Nanos kLongCall = 500 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;
 

@@ -34,7 +34,8 @@ constexpr std::uint64_t kLongDiskQueue = 8'000;
 // request at a time keeps the disk busy without building a queue.
 constexpr std::uint64_t kDiskNeverIdle = 950;
 
-// A stream was served well if no call failed or waited long for this time.
+// A stream was served well in a period of this length if it had calls, and none
+// of them failed or waited long.
 constexpr Nanos kServedWell = 250 * kMillisecond;
 
 // Sums up the parts of `time` in which some condition was true.
@@ -69,7 +70,7 @@ struct Failures {
   }
 };
 
-// The interval to explain, and the calls of the stream that waited in it.
+// The interval to explain, and the calls of the stream.
 struct Wait {
   Interval time;
   std::vector<StreamCall> calls;  // of the whole load
@@ -92,7 +93,8 @@ struct Wait {
     return absl::c_any_of(well, [](const auto& part) { return part.second; });
   }
 
-  // A wait can last much longer than its cause, so its first tenth matters.
+  // The first tenth of the wait. A wait can last much longer than its cause, so
+  // the cause may be visible only there.
   Interval start() const {
     return {time.from_ns, time.from_ns + time.length() / 10};
   }
@@ -121,7 +123,7 @@ Failures FailuresOf(const RunResult& result, const Wait& wait) {
   return failures;
 }
 
-// The members of the group at time `at`; every replica if there is one group.
+// The members of the group at time `at`. Group 0 stands for the whole cluster.
 std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
                               std::uint32_t group, Nanos at) {
   std::vector<NodeId> members;
@@ -225,7 +227,7 @@ std::string SplitText(const LedgerEntry& partition) {
 // The partitions that stopped messages for more than half of an interval. Both
 // texts are like "the network was split, n1 | n2 | n3", or empty.
 struct Splits {
-  std::string major;  // it hit the leader, or at least half of the members
+  std::string major;  // a bridge, or it hit the leader or half the members
   std::string any;
 };
 
@@ -318,7 +320,7 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
 
 // Adds the causes that are not faults, but part of the workload or the network.
 // These causes are always present. They get the span of the first fault, so
-// that Told does not rank them below that fault.
+// that the function Told trusts them as much as that fault.
 void AddConditions(const Scenario& scenario, const RunResult& result,
                    const ServedStream& stream, const Wait& wait,
                    std::vector<Suspect>* suspects) {
@@ -607,7 +609,8 @@ struct Symptom {
   bool vague = false;
 };
 
-// Returns nothing unless a queue was long or a group had no leader.
+// Returns nothing unless a queue was long, a group had no leader, or writes
+// waited for a storage engine.
 std::optional<Symptom> StrongSymptom(const Scenario& scenario,
                                      const RunResult& result,
                                      const std::set<std::uint32_t>& groups,

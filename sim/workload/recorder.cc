@@ -197,8 +197,8 @@ void Recorder::FillReply(const client::Completion& completion,
 }
 
 // After a tombstone is removed, a read returns kInitialTag, as if the key had
-// never been written. Uses only half of tombstones_last_, to allow for clock
-// differences.
+// never been written. This is assumed to be possible after half of the time for
+// which replicas keep tombstones, because clocks differ.
 bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
   if (op.kind != reports::OpKind::kGet || op.found ||
       op.observed_tag != reports::kInitialTag) {
@@ -332,8 +332,9 @@ void Recorder::ScanCalled(std::uint32_t client, const PlannedOp& op,
   ++counts_.called;
 }
 
-// If the scan ended at its limit of rows, the answer says nothing about the
-// keys after the last row. So these keys are left out.
+// If the scan stopped before the end of its range, the answer says nothing
+// about the keys beyond `answer.next`. So these keys are left out of the
+// request.
 void Recorder::FillAnswer(const query::Answer& answer, reports::Scan* scan) {
   reports::ScanRequest& request = *scan->request;
   scan->has_cursor = answer.next.has_value();

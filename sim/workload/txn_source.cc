@@ -55,9 +55,10 @@ PlannedTxn TxnSource::MakeAudit() const {
 PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   RandomDraw draw(RandomKey(seed_, Purpose("workload.txn")), id.value());
   PlannedTxn planned{.kind = kind};
-  // `newest` lets writes use kPutPart. Do not use it under read committed: a
-  // value may grow after it was read, and kPutPart would then overwrite only a
-  // part of it.
+  // With `newest`, writes use kPutPart, which overwrites bytes within a value
+  // and exists only in the newest log format. Do not use it under read
+  // committed: a value may grow after it was read, and kPutPart would then
+  // overwrite only a part of it.
   planned.newest =
       spec_.newest && spec_.levels.isolation != txn::Isolation::kReadCommitted;
   if (kind == ScriptKind::kPair) {

@@ -2,7 +2,8 @@
 // see one shard with all slots, whose master is the leader.
 //
 // Every node serves every command, so clients may use any node. With the option
-// `redirect`, a node that is not the leader redirects clients to the leader.
+// `redirect`, a node that is not the leader redirects commands on keys to the
+// leader, except reads of a connection that has chosen another read level.
 #include <algorithm>
 #include <string>
 #include <vector>

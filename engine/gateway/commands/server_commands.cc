@@ -57,8 +57,9 @@ void UnknownSubcommand(Slice command, Slice word, Writer& out) {
                          "' of ", command));
 }
 
-// ACL SETUSER and CONFIG SET requirepass are refused. They are listed here
-// because a client may still send them, with a password.
+// True if the arguments may contain a password, which SLOWLOG must not show.
+// ACL SETUSER and CONFIG SET requirepass are refused, but a client may still
+// send them.
 bool MayHavePassword(resp::CommandId id) {
   return id == resp::CommandId::kAuth || id == resp::CommandId::kHello ||
          id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;

@@ -110,7 +110,8 @@ void ConfigLink::FollowRedirect(NodeId leader) {
 Nanos ConfigLink::LeaseUntil(const LeaseGrant& lease) const {
   if (lease.incarnation != outbox_->incarnation()) return 0;
   // Count the lease from when the request was sent, which is before the service
-  // granted it (Gray, Cheriton 1989). Subtract the maximum clock drift.
+  // granted it (Gray, Cheriton 1989). Subtract twice the maximum clock drift,
+  // because the clocks of both sides may drift.
   Nanos from = lease.from;
   if (WR_MUTANT(kLeaseFromReceipt)) from = LeaseClock();
   const Nanos margin = lease.length / 1'000'000 * 2 *

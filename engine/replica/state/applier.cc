@@ -277,7 +277,8 @@ absl::Status Applier::TakeFormat(Slice number) {
   return absl::OkStatus();
 }
 
-// Updates `new_end_`. Only the commands checked below can set an expiry time.
+// Sets `new_end_` to the earliest expiry time that this entry writes. Only the
+// commands checked below can write one.
 void Applier::NoteEnds(const wire::CommandView& command) {
   const bool may = command.time.has_value() || command.kind == OpKind::kTxn ||
                    command.kind == OpKind::kShard;

@@ -105,7 +105,8 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
   return absl::OkStatus();
 }
 
-// One build step: indexes the next kIndexedAtOnce records.
+// One build step: reads the next kIndexedAtOnce keys, and indexes those that
+// the index covers.
 absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
                                storage::WriteBatch* effects, Index* index) {
   if (index->complete != LogIndex{}) return absl::OkStatus();

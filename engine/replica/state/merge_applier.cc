@@ -102,7 +102,7 @@ void MergeApplier::RunWriter() {
     EndGroup(status.ok());
     // On a full disk nothing was applied. The acknowledgements of the merges
     // are dropped, so no coordinator counts this replica. After other errors
-    // the outcome is unknown.
+    // the outcome is unknown, so the replica halts.
     if (absl::IsResourceExhausted(status)) {
       for (const Merge& merge : group) host_->OnMergeFailed(merge.op);
       continue;

@@ -89,8 +89,9 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
   return result;
 }
 
-// Reads a range that moves to another group. Counts all its records, but
-// returns only those written after the log index `moving_after`.
+// Reads the next part of a range that moves to another group. Counts all
+// records of the part, but returns only those written after the log index
+// `moving_after`.
 absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
                                            storage::StorageEngine* engine,
                                            const storage::ReadView& view,

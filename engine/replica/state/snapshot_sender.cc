@@ -15,7 +15,8 @@ namespace {
 using replication::SnapshotPart;
 using replication::SnapshotRead;
 
-// Longer than any model's timeout for requesting a part again.
+// How long an unused read view is kept: longer than any model's timeout for
+// requesting a part again.
 constexpr Nanos kKeptUnasked = 60 * kSecond;
 
 }  // namespace

@@ -26,7 +26,8 @@ void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   round_seen_ = std::max(round_seen_, append.round);
   const LogIndex held = std::min(durable_, agreed_);
   Promise promise = MetaPromise();
-  // Answer a new read round at once, without waiting for the disk.
+  // Answer a heartbeat or a new read round (reads.cc) at once, without waiting
+  // for the disk.
   if (append.entries.empty() || new_round) {
     Acknowledge(from, held, held, promise, ready);
   }
@@ -103,7 +104,7 @@ bool PrimaryBackup::Accept(NodeId from, const Append& append, Ready& ready) {
       WR_CHECK(ready.append.empty());
       ready.truncate_after = entry.index.prev();
     }
-    if (entry.term < log_.last().term) return false;  // not a valid log
+    if (entry.term < log_.last().term) return false;  // invalid message
     // After damage the log may end before the last executed entry. The log then
     // cannot show a conflict, so compare with the term of that executed entry.
     const bool differs = entry.index == applied_ ? entry.term != applied_term_
@@ -134,8 +135,8 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
       !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
     return;
   }
-  // This node has lost its epoch too, so it may follow a deposed primary until
-  // the config service has told it the epoch.
+  // A node that has lost its disk has also lost its epoch. It may be following
+  // a replaced primary until the config service has told it the epoch.
   if (TakesEpochs(pb_) && !got_view_) return;
   WR_MARK(kPrimaryBackupRebuilt);
   SetForgot(false, ready);
@@ -223,9 +224,9 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
                                 Ready& ready) {
   intake_.Reset();
   if (!installed.ok) {
-    // The snapshot was damaged, or it is older than the state here and comes
-    // from a primary that was replaced since. In both cases ask for a newer
-    // one.
+    // The replica refused the snapshot, for example because it was damaged, the
+    // disk is full, or the state here is newer. Ask for a new one, unless the
+    // epoch has changed and this backup has not found that it needs one.
     const bool current = install_epoch_ == view_.epoch;
     const bool asks = current || wants_snapshot_;
     if (!leads() && view_.primary != kNoNode && asks) {

@@ -137,7 +137,8 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       self.OnInstalled(in, ready);
     }
     void operator()(const Checkpointed& in) const {
-      // The snapshot may end before this checkpoint, if the log has diverged.
+      // Drop no entries while a snapshot is being installed: if this log has
+      // diverged, the snapshot may end before this checkpoint.
       if (self.intake_.installing()) return;
       const std::uint64_t at = in.upto.index.value();
       const LogIndex index =
@@ -347,8 +348,8 @@ void PrimaryBackup::OnSilence(Ready& ready) {
     BecomeBackup(ready);
     return;
   }
-  // Wait longer if the detector says that the primary is alive. But a live node
-  // may no longer lead, so wait only kPatience times.
+  // Wait longer if the failure detector says that the primary is alive. But a
+  // live node may no longer lead, so wait for at most kPatience timeouts.
   constexpr std::uint32_t kPatience = 4;
   const bool lives = view_.primary != kNoNode &&
                      view_.primary != options_.self &&

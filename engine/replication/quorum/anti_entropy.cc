@@ -1,7 +1,8 @@
 // Anti-entropy: two owners compare the leaves of their Merkle trees and
-// exchange the items of the leaves that differ (Dynamo, section 4.7). The
+// exchange the items of the leaves that differ (Dynamo, section 4.7). An item
+// is a key with its value; a leaf is a hash of a subset of the items. The
 // initiator sends its leaves. The peer builds its own tree, answers with the
-// differing leaves and sends its items of them. Then the initiator sends its
+// differing leaves and sends its items in them. Then the initiator sends its
 // items. Both merge what they receive.
 //
 // Flow control: after kWindowBytes, a node sends one item as a WriteRequest and
@@ -245,8 +246,9 @@ void QuorumReplicator::OnItems(Items items, Ready& ready) {
 
 bool QuorumReplicator::MayCollect(const Item& item) const {
   // As in Cassandra, a tombstone is dropped once it is older than the grace
-  // period by the node's clock. An owner that was down for longer brings the
-  // deleted value back. With gc_grace = 0, tombstones are kept forever.
+  // period by the node's clock. An owner that was down for longer may bring the
+  // deleted value back. With gc_grace = 0 or versions = abd, tombstones are
+  // kept forever.
   if (!item.second.tombstone || q_.gc_grace == 0 || abd()) return false;
   if (!OtherValues(item.second).empty()) return false;
   const auto written = static_cast<Nanos>(item.second.version.time);

@@ -11,8 +11,8 @@
 namespace wringer::replication::quorum {
 
 namespace {
-// How far the durable bound is set ahead of the clock. It is written to the
-// meta cell again when half of this time has passed.
+// How far the upper bound of the clock (rule 3 in quorum_replicator.h) is set
+// ahead. A new bound is stored when a write finds less than half of this left.
 constexpr std::uint64_t kBoundStep = 1 * kSecond;
 }  // namespace
 

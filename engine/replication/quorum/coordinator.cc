@@ -377,8 +377,9 @@ void QuorumReplicator::SetDeadline(std::uint64_t id, Operation* op) {
 }
 
 void QuorumReplicator::Expire(Ready& ready) {
-  // Every operation ends at its deadline. A write first stores hints for the
-  // owners that did not answer, and its deadline may then be extended once.
+  // Every operation, even an answered one, is removed at its deadline. A write
+  // first stores hints, if they are enabled, for the owners that did not
+  // answer; its deadline may then be extended once.
   std::vector<std::uint64_t> due;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now_.monotonic) {
     due.push_back(deadlines_.begin()->second);

@@ -135,8 +135,8 @@ void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
   }
   if (rebuilding()) {
     status_.forgot = true;
-    // Numbers the requests so that answers to those from before the restart are
-    // ignored.
+    // Put the incarnation into the ids of the requests, so that answers to
+    // requests from before the restart are ignored.
     rebuild_->rounds = std::uint64_t{start.incarnation.value()} << 32;
     AskForRebuild(ready);
   }
@@ -232,8 +232,9 @@ void QuorumReplicator::OnMerged(const Merged& merged, Ready& ready) {
       }
       break;
     default:
-      // A write for another node: its ack is already queued, and is sent when
-      // the merge is durable (Promise::merge).
+      // Nothing waits here for other merges. If another node needs an ack, it
+      // is already queued, and is sent when the merge is durable
+      // (Promise::merge).
       break;
   }
 }

@@ -67,8 +67,7 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
 // has to update the owner. The age counts from the first attempt since this
 // node booted, on its own clock.
 void QuorumReplicator::HandOver(NodeId owner, const Item& item, Ready& ready) {
-  // Restart the age if another coordinator has replaced the hint by a newer
-  // version.
+  // Restart the age if a later write has replaced the hint by a newer version.
   HintAge& age = hints_tried_[{owner, item.first}];
   if (age.version != item.second.version) {
     age = {item.second.version, now_.monotonic};
@@ -156,7 +155,8 @@ void QuorumReplicator::OnRebuildReply(NodeId from, RebuildReply reply,
 void QuorumReplicator::MaybeRebuilt(Ready& ready) {
   if (!rebuilding() || rebuild_->merging > 0) return;
   if (rebuild_->again) {
-    // The timer sends the next request.
+    // An item could not be stored, so start again. The timer sends the
+    // requests.
     rebuild_->again = false;
     ++rebuild_->rounds;
     rebuild_->next.clear();

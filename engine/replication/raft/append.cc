@@ -68,8 +68,9 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
   ShipLimits limits{raft_.max_inflight, raft_.max_batch,
                     raft_.max_batch_entries};
   if (to == witness_) {
-    // A heartbeat is always sent. Call NeedsWitness for it too, because that
-    // call reaches the mark kRaftWitnessNeeded.
+    // Between heartbeats, send to the witness only if it is needed. Call
+    // NeedsWitness for heartbeats too, because it reaches the mark
+    // kRaftWitnessNeeded.
     const bool needed = NeedsWitness();
     if (!needed && !probe) return;
     limits.last = WitnessEnd();

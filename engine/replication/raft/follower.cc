@@ -66,12 +66,14 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
   return false;
 }
 
-// A contradiction is possible only if a disk loses synced data. After that the
-// two logs never agree again, so the replica needs a new copy of the state.
+// True if the leader's log differs from an entry that is committed here. That
+// is possible only if a disk loses synced data. The two logs then never agree
+// again, so the replica needs a new copy of the state.
 bool Raft::Contradicts(const Append& append) const {
   const LogIndex executed = std::min(commit_, log_.last().index);
   const auto differs = [&](LogPosition at) {
-    // Terms never decrease along a log, so no entry before the base is newer.
+    // Terms never decrease along a log, so no entry before the base can have a
+    // greater term than the base.
     if (at.index < log_.base().index) return at.term > log_.base().term;
     return at.index <= executed && log_.TermAt(at.index) != at.term;
   };
@@ -96,10 +98,10 @@ void Raft::Accept(const Append& append, Ready& ready) {
       // added. Only a conflicting entry truncates the log (Figure 2,
       // AppendEntries rule 3).
       if (log_.TermAt(entry.index) == entry.term) continue;
-      if (entry.index <= commit_) return;  // not a valid log
+      if (entry.index <= commit_) return;  // invalid message
       TruncateAfter(entry.index.prev(), ready);
     }
-    if (entry.term < log_.last().term) return;  // not a valid log
+    if (entry.term < log_.last().term) return;  // invalid message
     ready.append.push_back(entry);
     log_.Append(entry);
     Membership membership;

@@ -171,8 +171,9 @@ void Raft::RecoverMeta(const Start& start) {
   vote_version_ = meta_version_;
 }
 
-// Draws a new `forgot_` even if one is set: the group may already have handled
-// the old number.
+// Rule 9: the disk is an old copy. Draws a new `forgot_` even if one is set,
+// because the group may already have handled the old number. The number is even
+// (see IsOldCopy), unless the copy itself records a lost disk.
 void Raft::RecoverOldCopy(std::uint64_t entropy) {
   WR_MARK(kRaftForgot);
   const bool empty = forgot_ != 0 && !IsOldCopy(forgot_);
@@ -225,8 +226,7 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
     WR_MARK(kRaftForgot);
     forgot_ = start.entropy | 1;
   }
-  // If the stored state covers all damaged entries, nothing needs to be
-  // removed.
+  // If only the end of the log is lost, there is no entry to remove.
   if (start.log.damaged.empty()) return;
   const LogIndex good = start.log.damaged.front().prev();
   if (!careless) {
@@ -338,11 +338,13 @@ bool Raft::SettleTerm(NodeId from, const Message& message, Ready& ready) {
     return false;
   }
   if (message.term == term_) return true;
-  // A pre-vote and its granted answer name a term that may never begin.
+  // A pre-vote only asks whether the sender could win an election. It and its
+  // granted answer name a term that may never begin, so keep our term.
   if (request != nullptr && request->pre) return true;
   if (reply != nullptr && reply->pre && reply->granted) return true;
   // A node that recently got a message from a leader ignores vote requests
-  // (rule 4). Leases depend on this, too.
+  // (rule 4), unless the leader itself has asked for the election (`transfer`).
+  // Leases depend on this, too.
   if (request != nullptr && !request->transfer && HeardLeaderRecently()) {
     return false;
   }
@@ -520,7 +522,7 @@ void Raft::Refuse(Ticket ticket, Outcome outcome, Ready& ready) const {
 }
 
 void Raft::FailPending(Ready& ready) {
-  // Entries of a deposed leader may still commit, so the outcome is unknown.
+  // The next leader may still commit these entries, so the outcome is unknown.
   for (const PendingWrite& write : writes_) {
     Refuse(write.ticket, Outcome::kUnknown, ready);
   }

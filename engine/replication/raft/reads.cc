@@ -47,12 +47,12 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
         Refuse(ticket, Outcome::kNotLeader, ready);
         return;
       }
-      // A new leader does not know yet how far the log is committed (section
-      // 8). Until then use a round, which waits for the first commit of the
-      // term.
+      // A new leader does not know yet how far the log is committed (Raft
+      // paper, section 8). So use a round, which waits for the first commit of
+      // the term.
       if (!CommittedInTerm()) break;
-      // After a transfer of leadership, another node may lead without any
-      // fault.
+      // This leader has asked another node to take over. That node may lead
+      // already, even if no fault has happened, so use a round.
       if (handed_over_in_ == term_) break;
       ready.reads.push_back({ticket, commit_, level, false});
       return;
@@ -107,8 +107,8 @@ void Raft::RenewLease(std::uint64_t answered) {
   const auto it = round_sent_at_.find(answered);
   if (it == round_sent_at_.end()) return;
   // The lease counts from the sending of the round (Gray, Cheriton 1989),
-  // because the voters promise only from then on to elect no other leader. It
-  // is shortened by the drift of both clocks.
+  // because the voters promise only from then on to elect no other leader. The
+  // lease is shortened, because the clocks may run at different speeds.
   Nanos from = it->second;
   if (WR_MUTANT(kLeaseFromReceipt)) from = now_.monotonic;
   if (WR_MUTANT(kLeaseOnWallClock)) from = now_.wall;

@@ -94,8 +94,8 @@ void Raft::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
       ready);
   if (!next) return TellStored(from, chunk.at, ready);
   if (!intake_.installing()) return;
-  // Store the membership of the snapshot before the log with other memberships
-  // is dropped.
+  // Installing the snapshot drops the log, which records the membership
+  // changes. So store the snapshot's membership first.
   install_members_ = std::move(membership);
   PersistMeta(ready);
 }

@@ -1,4 +1,4 @@
-// The leader's side of rule 11: which voters get each entry at once.
+// The leader's side of rule 11 in raft.h: which voters get each entry at once.
 #include <algorithm>
 #include <set>
 #include <vector>

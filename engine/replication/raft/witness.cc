@@ -1,4 +1,4 @@
-// The leader's side of rule 10: when the witness gets an entry.
+// The leader's side of rule 10 in raft.h: when the witness gets an entry.
 #include <algorithm>
 
 #include "engine/base/check.h"

@@ -156,7 +156,8 @@ absl::Status BtreeEngine::FreeStep() {
   return absl::OkStatus();
 }
 
-// Reads a leaf only if some of its values are stored in separate pages.
+// Releases the pages of the subtree's root and queues its children. Reads a
+// leaf only if some of its values are stored in separate pages.
 absl::Status BtreeEngine::FreeTree(const Pointer& tree) {
   if (tree.level > 0 || tree.values) {
     WR_ASSIGN_OR_RETURN(const NodeRef node, store_->Load(tree));

@@ -237,7 +237,8 @@ absl::StatusOr<bool> BtreeEngine::ReadTree(Pointer at, std::uint64_t version,
   return false;
 }
 
-// Pins the version, because a newer one may replace it during the disk read.
+// A newer version of the tree may replace `version` during the disk read. So
+// `pin` keeps the pages of `version` from being reused.
 absl::StatusOr<bool> BtreeEngine::ReadTreeFromFile(Pointer at,
                                                    std::uint64_t version,
                                                    Slice key,

@@ -47,8 +47,8 @@ Changes::Item* Changes::NewItem(Slice key, Slice value, bool put,
   return item;
 }
 
-// A Bloom filter with two bits per key. It saves most searches for keys that
-// did not change.
+// False only if the list has no item for `key`; this saves most searches. It is
+// a Bloom filter: each key sets two bits, chosen by its hash.
 bool Changes::MayHold(Slice key) const {
   const std::uint64_t hash = Hash64(key);
   const std::uint64_t bits =

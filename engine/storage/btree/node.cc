@@ -94,7 +94,7 @@ bool Node::CheckCells(std::size_t used) const {
   const std::size_t begin = kNodeHeaderBytes + prefix_bytes_ +
                             size_ * (level_ == 0 ? 8 : 8 + kPointerBytes);
   const char* const end = image_ + used;
-  // The first child has an empty key, so the order begins with the second.
+  // In an inner node the first key is empty, so the order begins at the second.
   const std::size_t first = level_ == 0 ? 0 : 1;
   Slice last;
   std::uint32_t last_head = 0;

@@ -93,7 +93,7 @@ void NodeCache::Recycle(Frame* frame) {
 }
 
 void NodeCache::Shrink() {
-  // At most two turns of the hand: the first clears `used`, the second evicts.
+  // Visit each frame about twice: the first visit may only clear `used`.
   for (std::size_t steps = 2 * clock_.size(); bytes_ > budget_ && steps > 0;
        --steps) {
     if (hand_ >= clock_.size()) hand_ = 0;

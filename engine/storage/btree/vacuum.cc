@@ -64,8 +64,8 @@ absl::StatusOr<Pointer> VacuumStep::VisitValues(const Pointer& leaf) {
   return image.empty() ? Move(leaf) : Rewrite(leaf, std::move(image));
 }
 
-// Copies a node unchanged if it ends after page `limit_` and there are free
-// pages nearer to the start of the file.
+// If the node ends after page `limit_`, copies it to free pages before that
+// page. Returns `tree` if the node need not or cannot move.
 absl::StatusOr<Pointer> VacuumStep::Move(const Pointer& tree) {
   if (!TooFar(tree.extent())) return tree;
   WR_ASSIGN_OR_RETURN(const NodeRef node, store_->Load(tree));

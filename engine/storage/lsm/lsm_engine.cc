@@ -79,9 +79,10 @@ absl::Status LsmEngine::LoadTables() {
         "the manifest is missing, but tables or a journal exist");
   }
   WR_RETURN_IF_ERROR(FindUnknownTables(names));
-  // A torn end may be damage that hides an edit. So change no file until the
-  // next edit: a good copy of the manifest can then still repair the engine.
-  // The edits before a torn end were synced.
+  // What looks like a torn write at the end of the manifest may be damage that
+  // hides an edit. So change no file until the next edit: until then, a good
+  // copy of the manifest can still repair the engine. The earlier edits were
+  // synced.
   if (manifest.has_value() && manifest->torn_bytes > 0) return absl::OkStatus();
   // The manifest that was read may be in the page cache only. Make it durable
   // before removing the files that it does not list.
@@ -95,8 +96,8 @@ absl::Status LsmEngine::LoadTables() {
   return absl::OkStatus();
 }
 
-// Adds the tables that the manifest does not list to `doubtful_`. A crash left
-// them behind.
+// Adds the table files that the manifest does not list to `doubtful_`; usually
+// a crash left them behind. Fails if a listed table has no file.
 absl::Status LsmEngine::FindUnknownTables(
     const std::vector<std::string>& names) {
   absl::flat_hash_set<std::uint64_t> known;

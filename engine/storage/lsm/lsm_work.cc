@@ -129,10 +129,9 @@ bool LsmEngine::HasWork() const {
          compaction_due_ || !to_reclaim_.empty();
 }
 
-// Regular compactions may never free the space of deleted data: a replica
-// stores a user's deletion as a short value
-// (engine/replica/state/stored_value.h), so the levels hardly grow. This queues
-// every table for PlanReclaim.
+// Queues every table for PlanReclaim. Regular compactions might never free the
+// space of deleted data: a replica stores a user's deletion as a short value
+// (engine/replica/state/stored_value.h), so the levels hardly grow.
 void LsmEngine::Reclaim() {
   if (!to_reclaim_.empty()) return;
   for (const PlacedTable& table : state_->tables->All()) {
@@ -203,8 +202,8 @@ absl::Status LsmEngine::FinishFlush() {
   const Frozen frozen = frozen_.front();
   const std::uint64_t bytes = flush_->bytes();
   WR_ASSIGN_OR_RETURN(auto tables, flush_->Finish());
-  // No barrier is needed at boot: these batches come from the journal, so they
-  // are durable already.
+  // `barrier_` waits until the replicated log is durable up to these batches.
+  // At boot they come from the journal, so they are durable already.
   if (barrier_ && opened_) barrier_(frozen.last);
   const wal::WalId wal = journal_.id();
   Edit edit{.base = {.generation = journal_.generation(),
@@ -232,7 +231,8 @@ absl::Status LsmEngine::FinishFlush() {
 // ---- compaction ----
 
 // Chooses the next plan: a regular compaction, or a rewrite of a table from
-// `to_reclaim_`. Leaves `plan_` empty if that table needs no rewrite.
+// `to_reclaim_`. Leaves `plan_` empty if PlanReclaim has no plan for that
+// table.
 absl::Status LsmEngine::BeginCompaction() {
   // Rewrites and regular compactions take turns. While the regular compaction
   // waits for disk space, rewrites come first, because they free space.

@@ -130,8 +130,8 @@ absl::Status MemoryEngine::LoadCheckpoint() {
                        put));
     table_->Apply(batch, checkpoint_.sequence);
     last_ = checkpoint_.sequence;
-    // The name of the new file may not be durable yet. Sync the directory
-    // before older files are removed.
+    // The name of the newest checkpoint may not be durable yet. Sync the
+    // directory before older files are removed.
     WR_RETURN_IF_ERROR(env_->files->SyncDirectory(options_.directory));
   }
   for (const std::string& name : names) {

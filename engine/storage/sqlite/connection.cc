@@ -86,8 +86,8 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(
   const int code =
       sqlite3_open_v2(path.c_str(), &connection->db_, flags, vfs->name());
   if (code != SQLITE_OK) return connection->Error(code);
-  // Otherwise a failed start would delete the write-ahead log when it closes
-  // the connection, and the next start would report that file as lost.
+  // Make no checkpoint on close. It would delete the write-ahead log after a
+  // failed start, and the next start would report that file as lost.
   sqlite3_db_config(connection->db_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1,
                     nullptr);
   WR_RETURN_IF_ERROR(connection->Configure());
@@ -352,7 +352,8 @@ absl::Status Connection::CopyLogBack() {
   int copied = 0;
   int code = sqlite3_wal_checkpoint_v2(db_, nullptr, SQLITE_CHECKPOINT_PASSIVE,
                                        &frames, &copied);
-  // SQLite does not sync the log if an old reader prevents all copying.
+  // SQLite does not sync the log if an old reader prevents all copying, so sync
+  // it here.
   const bool syncs = options_.synchronous != Synchronous::kOff;
   if (code == SQLITE_OK && copied < frames && syncs) {
     sqlite3_file* log = nullptr;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kSealBytes = kLogSaltBytes + 8 + 4;
 
-// The lowest bit is set if the words for the checksum are big-endian.
+// The first word of a log. A log with big-endian checksums has kMagic + 1.
 constexpr std::uint32_t kMagic = 0x377f0682;
 
 absl::Status Damaged(const std::string& path, std::uint64_t offset) {

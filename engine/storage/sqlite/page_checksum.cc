@@ -81,8 +81,9 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes) {
       absl::StrCat("the page at ", offset, " has a wrong checksum"));
 }
 
-// Headers begin at sector boundaries, and a record is a 4-byte number, the
-// page, and a 4-byte checksum. So only a page begins at offset % 8 == 4.
+// In a rollback journal, headers begin at sector boundaries, and a record is a
+// 4-byte number, the page, and a 4-byte checksum. So only a page begins at
+// offset % 8 == 4.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes) {
   return offset % 8 == 4 && bytes >= kSmallestPage &&
          std::has_single_bit(bytes);

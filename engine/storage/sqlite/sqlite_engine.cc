@@ -308,8 +308,8 @@ absl::StatusOr<std::optional<Slice>> SqliteEngine::Find(Slice key,
   const absl::Status read =
       Run([&] { return writer_->Get(key, buffer, &found); });
   if (!read.ok()) {
-    // SQLite has rolled the transaction back. The next call executes its
-    // batches again.
+    // SQLite may have rolled the transaction back, so start again: the next
+    // call executes its batches once more.
     Rollback();
     return read;
   }
@@ -343,10 +343,11 @@ absl::Status SqliteEngine::EnsurePinned(Snapshot* snapshot) {
   return Pin(snapshot);
 }
 
-// The writer's state is not ahead of an unpinned snapshot, because later
-// batches are executed only after the snapshot is pinned. A snapshot after
-// last_ is excluded: its last batch may still fail, and the snapshot then shows
-// the state before that batch.
+// True if the snapshot (the state of a read view) may be read through the
+// writer's connection. Later batches are executed only after Pin has given the
+// snapshot its own connection, so until then the writer is not ahead of it. A
+// snapshot after last_ is excluded: its last batch may still fail, and the
+// snapshot then shows the state before that batch.
 bool SqliteEngine::WriterShows(const Snapshot& snapshot) const {
   return snapshots_.copies() && snapshot.reader == nullptr &&
          snapshot.sequence <= last_;

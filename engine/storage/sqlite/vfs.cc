@@ -69,7 +69,8 @@ class VfsFile {
   LockHolder* locks() { return locks_.get(); }
   env::DeviceInfo Device() const { return vfs_->env_->files->Device(); }
   bool AppendsJournalsSafely() const {
-    // A power loss must not leave garbage in the appended bytes either.
+    // If this is true, SQLite assumes that a power loss leaves no garbage in
+    // appended bytes.
     const env::DeviceInfo device = Device();
     return vfs_->appends_journals_ && device.safe_append &&
            device.power_safe_overwrite;
@@ -84,8 +85,8 @@ class VfsFile {
   LogSeal* seal_ = nullptr;            // only for a write-ahead log
   bool name_matters_;
   bool seals_journal_ = false;
-  // The data of the last 4-byte read or write. In a journal, it is the number
-  // of the page that follows.
+  // Only for a rollback journal: the data of the last 4-byte read or write.
+  // Just before a page is read or written, this is the number of that page.
   std::string number_;
   std::string buffer_;
 };
@@ -116,9 +117,9 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
     return CheckJournalPage(number_, buffer_);
   }
   if (HasChecksums() && offset == 0 && !BeginsLikeADatabase(buffer_)) {
-    // This is not an error: a crash can leave such a file, and SQLite repairs
-    // it from its journal. But read again, in case the disk returned wrong
-    // bytes.
+    // A wrong header is not an error: a crash can leave one, and SQLite repairs
+    // the file from its journal. But read again, in case the disk returned
+    // wrong bytes.
     file_->Advise(env::Advice::kDontNeed);
     WR_RETURN_IF_ERROR(file_->ReadAt(offset, n, &buffer_));
   }
@@ -325,7 +326,7 @@ struct VfsCalls {
     const absl::Status status = vfs->Outside([&] {
       const auto stat = vfs->env_->files->Stat(path);
       if (absl::IsNotFound(stat.status())) return absl::OkStatus();
-      // An empty journal counts as absent, as it does on Unix.
+      // An empty file counts as absent, as in SQLite's VFS for Unix.
       if (stat.ok() && (stat->is_directory || stat->size > 0)) *result = 1;
       return stat.status();
     });

@@ -56,7 +56,8 @@ std::string TwoLeaders(const History& history, std::int64_t ns) {
 bool SplitBrain(const History& history, const Operation& reader,
                 const Operation& victim, std::string* leaders) {
   if (reader.node == 0 || reader.node == victim.node) return false;
-  // Either the old leader answered the read, or it accepted the write.
+  // A replaced leader may have answered the read or accepted the write. So look
+  // for two leaders at the times of both operations.
   for (const std::int64_t ns :
        {reader.call_ns, victim.call_ns, EndNs(victim)}) {
     *leaders = TwoLeaders(history, ns);

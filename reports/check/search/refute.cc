@@ -102,8 +102,8 @@ class Refuter {
 
  private:
   // Among the writes that were called before `op` returned and produce the
-  // state that `op` saw, finds the one that returned last. Null if there is
-  // none.
+  // state that `op` saw, finds the one called last. Its field `last` is the one
+  // that returned last. Null if there is none.
   const Maker* LastMaker(const SearchOp& op) const {
     const auto key = std::tuple(model_.Needs(op.action), After(op.ret));
     const auto after = absl::c_upper_bound(
@@ -171,7 +171,7 @@ class StringRefuter {
   }
 
   // Finds the earliest-returning read that lacks a write. Sets `*reader` to the
-  // read and `*missing` to the write.
+  // read and `*missing` to the write. Gives up after kMostSteps.
   bool Run(const SearchOp** reader, const SearchOp** missing) {
     const std::uint64_t most = steps_ + kMostSteps;
     for (const SearchOp* read : reads_) {

@@ -34,7 +34,8 @@ class Shrinker {
   }
 
   // Replaces the operations before some moment by the states that they may have
-  // produced. Chooses that moment as late as possible.
+  // produced. Tries the call of the failing operation first, and then goes back
+  // in steps that double, until the rest is still illegal.
   void CutPast() {
     std::vector<std::uint64_t> calls;
     for (const SearchOp& op : out_.ops) {
@@ -152,8 +153,8 @@ class Shrinker {
     for (const SearchOp* op : last) states->push_back(model_.Makes(op->action));
     absl::c_sort(*states);
     states->erase(std::unique(states->begin(), states->end()), states->end());
-    // Writes that had returned are removed from the result, so report them in
-    // `makers` as the origin of the states.
+    // CutAt removes the writes that had returned. Put the last two of them into
+    // `makers`, so that the report can show where the states came from.
     std::erase_if(last, [moment](const SearchOp* op) {
       return op->optional || op->ret >= moment;
     });

@@ -49,8 +49,8 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
     auto scenario = LoadOrComplain(common, entry.path, {});
     if (!scenario) return false;
     // A scenario that expects its own bug passes while the bug exists, so
-    // refuse it. With the tag "regression", the design allows the expected
-    // violation.
+    // refuse it. The tag "regression" makes an exception: it says that the
+    // expected violation is allowed by the design and is not the bug.
     if (scenario->expect.violation &&
         !absl::c_linear_search(scenario->tags, "regression")) {
       Complain(
@@ -67,7 +67,8 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   return true;
 }
 
-// Returns nullopt if the scenario no longer exists or rejects the seed's flags.
+// Returns nullopt if the scenario is missing or has errors, or if the seed's
+// flags are invalid.
 std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
   SeedSource source;
   if (!ReadRunWords(seed.flags, &source.swarm, &source.settings)) {

@@ -40,8 +40,8 @@ constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 // swarm changed a value given with --set.
 constexpr std::size_t kSampledRuns = 500;
 
-// Errors in the arguments are reported as wrong usage, all others as failures
-// of the tool.
+// Prints the error and returns its exit code: wrong usage, a mismatch with the
+// resumed sweep that --force overrides, or a failure of the tool.
 int ExitCodeOf(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kNotFound:
@@ -272,7 +272,8 @@ class Sweep {
         options_.worker_bytes.value_or(kDefaultWorkerBytes);
     limits.pool.job_real_ns = 0;
     for (const sim::PlannedScenario& planned : plan_->scenarios()) {
-      // With --swarm, --set is applied only to the drawn scenario.
+      // Read the time limit from a drawn scenario, because with --swarm only
+      // drawn scenarios have the values of --set.
       const sim::Scenario drawn =
           ScenarioOfSeed(options_.swarm, planned.scenario, options_.settings,
                          options_.first_seed);
@@ -288,7 +289,8 @@ class Sweep {
     return limits;
   }
 
-  // Returns the average number of runs that executed in parallel.
+  // Returns the number of workers. With shards that number is not known, so
+  // returns how many runs executed in parallel on average.
   int UsedWorkers(std::int64_t real_ns) const {
     if (options_.shards.shards == 0) return Workers();
     return static_cast<int>(std::max<std::int64_t>(
@@ -406,7 +408,8 @@ class Sweep {
         outcome->baseline_asked ? baseline_ : FormerSweep(outcome->folder);
     outcome->baseline = baseline.place;
     outcome->kinds = sim::CompareKinds(outcome->tally->kinds, baseline.kinds);
-    // A kind is not gone if the runs that would show it were not made.
+    // A kind of failure is "gone" if only the baseline has it. An incomplete
+    // sweep reports no kind as gone, because a missing run might show it.
     const bool complete = !outcome->interrupted && missing_.empty() &&
                           outcome->lost.empty() && outcome->NeverRan() == 0;
     std::erase_if(outcome->kinds, [&](const sim::ComparedKind& listed) {

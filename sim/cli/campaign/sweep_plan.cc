@@ -147,8 +147,9 @@ bool Seed(const Json* text, std::uint64_t* seed) {
   return parsed.has_value();
 }
 
-// The results may have been copied to another machine since the first start.
-// Warns if the file of an input, or the folder of an output, is missing.
+// Warns and returns false if the file of an input, or the folder of an output,
+// is missing. The results may have been copied to another machine since the
+// sweep began.
 bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
   std::error_code error;
   if (path.empty() ||
@@ -246,7 +247,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   };
   fill("model", &options->swarm.model);
   fill("corpus", &options->corpus);
-  // A shard writes no summary.
+  // The remaining options are for the summary, which a shard does not write.
   if (!options->shards.shard.empty()) return absl::OkStatus();
   for (const auto& [name, file] : {std::pair("baseline", &options->baseline),
                                    std::pair("junit", &options->junit),

@@ -235,7 +235,8 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   std::vector<Slice> used = {"--model", "--level", "--budget"};
   if (model != ForeignModel::kMutex) {
     used.push_back("--initial");
-    // In the other formats and in kv, nil always means that there was no value.
+    // A read of nil can mean "unknown value" only in jepsen-edn and
+    // jepsen-json, and not in the model kv. Elsewhere it means "no value".
     const bool may_be_unknown = events && model != ForeignModel::kKv;
     if (may_be_unknown || options.nil_reads == "absent")
       used.push_back("--nil-reads");
@@ -257,7 +258,8 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   reports::SearchBudget budget;
   if (options.budget > 0) budget.steps = options.budget;
   CheckResult result = reports::JudgeForeign(*history, budget);
-  // `left_out` does not count the reads of nil inside of transactions.
+  // A multi-register history has its reads inside of transactions, where
+  // `left_out` does not count the reads of nil. So assume that it has some.
   const bool nil_reads =
       history->left_out.nil_reads > 0 || model == ForeignModel::kMultiRegister;
   if (nil_reads && options.nil_reads.empty() && result.findings.empty()) {

@@ -17,7 +17,8 @@ using Axis = sim::MatrixSpec::Axis;
 // A comparison of more designs would be too large to read.
 constexpr std::size_t kCellsMost = 200;
 
-// Adds quotes to plain words. All other values are valid TOML already.
+// Adds quotes, unless `word` is a boolean, has only digits and underscores, or
+// begins like a TOML string, array or table.
 std::string AsToml(Slice word) {
   word = absl::StripAsciiWhitespace(word);
   if (word.empty()) return "\"\"";

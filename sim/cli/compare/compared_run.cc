@@ -130,7 +130,8 @@ void CountFaults(const sim::Ledger& ledger, ComparedRun* run) {
   run->faults_hash = Hash64(hits);
 }
 
-// Returns a failure that is a bug in every design, or "" if there is none.
+// Returns a failure that rules out any design, such as a finding of an oracle
+// or a run that exceeded its event limit. Returns "" if there is none.
 std::string DefectOf(const sim::Scenario& scenario,
                      const sim::RunResult& result) {
   if (!result.defects.empty()) return result.defects[0];

@@ -77,10 +77,9 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
-// The fault classes that the scenario does not contain. A class counts as tried
-// only if the scenario has a fault that the text of the class describes. For
-// example, a slow disk is not "a wrong clock". Skips kConfig, because an
-// operator's commands are not accidental faults.
+// Names the common accidents that the scenario does not try: crash, power loss,
+// partition, wrong clock and lost disk. Only the kinds listed below count as a
+// try; for example, a slow disk does not count as "a wrong clock".
 std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
   using enum sim::FaultKind;
   if (faults.random) {

@@ -59,7 +59,8 @@ int ExitCodeOf(deploy::Outcome outcome) {
 }
 
 // The node settings for the scenario's design. Storage and WAL options that the
-// scenario leaves at the simulator's default get the default of a real server.
+// scenario leaves at the simulator's default get the default of a real server,
+// except for `engine`, `gather` and `delay`, which are always copied.
 daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
   daemon::NodeFile file;
   settings::CopyChanges(settings::StorageTable(), &scenario.storage,
@@ -198,7 +199,8 @@ int CarryOutTask(const DeployOptions& options) {
   return result.ok() ? kHeld : kFinding;
 }
 
-// Returns false if another `deploy` command holds the lock.
+// Locks the deployment, unless the verb only reads. Returns false if another
+// `deploy` command holds the lock.
 bool Lock(const Verb& verb, const std::string& folder) {
   if (verb.name == "plan" || verb.name == "status") return true;
   // A backup may take hours. So it has its own lock, and blocks only backups.

@@ -35,8 +35,8 @@ constexpr Slice kForPrograms[] = {
 // version, as in "python3".
 struct Interpreter {
   Slice name;
-  Slice code;    // options that run code instead of a script file
-  Slice values;  // options that take a value
+  Slice code;    // letters of options that run code instead of a script file
+  Slice values;  // letters of options that take a value
 };
 constexpr Interpreter kInterpreters[] = {
     {"bash", "cs", "oO"},   {"sh", "cs", "o"},      {"dash", "cs", "o"},
@@ -87,7 +87,8 @@ std::vector<std::string> WordsOf(Slice command) {
   return words;
 }
 
-// Replaces `word` by its absolute path if it names a file in `from`.
+// The tested commands run in a folder of their own, not in the user's folder
+// `from`. So replaces `word` by its absolute path if it names a file in `from`.
 void Anchor(const std::string& from, std::string* word) {
   std::error_code error;
   const std::filesystem::path path = std::filesystem::path(from) / *word;

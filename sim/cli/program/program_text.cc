@@ -226,7 +226,7 @@ std::string ProgramText(const Style& style,
                     " failed the check once and passed it then\n");
   }
   if (ExitCodeOf(result) != kHeld) return out;
-  // The extra tests check only a sample.
+  // The tests of --also (`further_states`) check only a sample.
   const bool all = FoundAll(result) && result.verified == result.states &&
                    result.further_states == 0;
   return absl::StrCat(

@@ -244,7 +244,7 @@ std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
   return out;
 }
 
-// Says what the time line and the trace do not show.
+// Returns a note if the record of background work reached its limit, else "".
 std::string LeftOut(const RunReport& report) {
   if (report.works.size() != SecondLook::kWorksMost) return "";
   return absl::StrCat("Background work is recorded only until ",

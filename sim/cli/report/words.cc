@@ -308,9 +308,10 @@ FaultWords PartitionWords(const sim::LedgerEntry& entry) {
   return {absl::StrCat("network split: ", target), "the network was split"};
 }
 
-// Ranks findings; the lowest value is shown first. Lost writes come first,
-// because they can cause stale reads. Lost writes that a client noticed during
-// the run are preferred, because they are easier to explain.
+// Ranks findings; the lowest value is shown first. The violation that the
+// scenario expects is preferred. If it expects none, lost writes are preferred,
+// because they can cause stale reads. Findings that a client noticed during the
+// run rank better, because they are easier to explain.
 int EffortToFollow(const PrintedRun& run, const reports::Finding& finding) {
   const std::string id = absl::StrCat("safety/", finding.kind);
   int effort = finding.kind == "lost-ack" ? 0 : 4;

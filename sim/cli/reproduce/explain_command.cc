@@ -50,8 +50,9 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   std::set<std::uint64_t> entries;
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = result.history.op(i);
-    // For a write, `witness.index` is its own log entry. For a read, it is only
-    // the last entry that the node had applied.
+    // `op.witness` is the log position that the answer reported. For a write,
+    // this is its own entry. For a read, it is only the last entry that the
+    // node had applied.
     if (question.has_log && op.witness.present() && op.Writes()) {
       entries.insert(op.witness.entry());
     }
@@ -92,10 +93,10 @@ std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
 }
 
 // Collects the events on the nodes shortly before a failure: elections,
-// membership changes, suspected failures, recoveries. They are shown if an
-// oracle found the failure, because then there are no client operations to
-// show. Leaves out the first start of the cluster and followers that only learn
-// of a new term. Equal events on several nodes are merged into one line.
+// membership changes, suspected failures, recoveries. They are shown if there
+// are no client operations to show (Question::of_nodes). Leaves out the first
+// start of the cluster and followers that only learn of a new term. Equal
+// events on several nodes are merged into one line.
 class NodesStory {
  public:
   explicit NodesStory(Nanos until) : until_(until) {}
@@ -122,7 +123,7 @@ class NodesStory {
   // True for an event that says nothing about a failure.
   bool IsExpected(const sim::TraceLine& line) {
     if (line.word == "node.boot") {
-      // A node that boots a second time has crashed.
+      // Only the first boot of a node, before the load begins, is expected.
       if (line.at <= 0) return first_life_.insert(line.node).second;
       first_life_.erase(line.node);
       return false;
@@ -187,8 +188,8 @@ bool IsElection(const sim::PathStep& step) {
   return absl::StartsWith(step.what, "becomes leader");
 }
 
-// Leaves out steps after the violation, and leaders that were replaced before
-// anything else happened.
+// Adds the steps of `path` up to `until`. Leaves out an election if the next
+// step is another election, or if no step follows.
 void AddSteps(const sim::CausalPath& path, const sim::PathQuestion& question,
               Nanos until, Explanation* out) {
   const auto& steps = path.steps();
@@ -219,7 +220,8 @@ void AddSteps(const sim::CausalPath& path, const sim::PathQuestion& question,
 struct Question {
   sim::PathQuestion path;
   Nanos until = 0;
-  // True if an oracle found the failure, so there are no client operations.
+  // True if the failure is not a finding in the history, for example because an
+  // oracle found it. Then there are no client operations to show.
   bool of_nodes = false;
   // True for a liveness failure: an expected event had not happened when the
   // run ended.

@@ -83,8 +83,8 @@ void WarnOfBuild(const sim::CapsuleSpec& capsule) {
 }
 
 // Returns kHeld if the run is the same as the capsule's run. Otherwise prints
-// where the two begin to differ. `say` is Out or Err, because stdout may be
-// reserved for a JSON document.
+// where the two begin to differ, and returns an error code unless `force` is
+// set. `say` is Out or Err, because stdout may be reserved for a JSON document.
 int CompareWithCapsule(const sim::Scenario& scenario,
                        const sim::RunResult& result, bool force,
                        void (*say)(Slice text)) {
@@ -132,9 +132,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   return kHeld;
 }
 
-// Returns true if the capsule is complete; an incomplete capsule would give a
-// different run. Prints an error if rows are missing, or if the file lacks its
-// last table, [capsule].
+// An incomplete capsule would give a different run. So this prints an error and
+// returns false if rows are missing, or if there is neither --seed nor the last
+// table, [capsule]. --force skips the check.
 bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   if (options.force) return true;
   if (scenario.capsule) {

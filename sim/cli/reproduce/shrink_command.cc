@@ -141,8 +141,8 @@ class ShrinkSession {
     return SightOf(*result, Judge(scenario, *result), failure_);
   }
 
-  // Runs the scenario once in a worker, because the engine may crash. Then
-  // fills `starts_` with the run's operations and faults as an explicit list.
+  // Runs the scenario once in a worker, because the engine may crash. Then sets
+  // `failure_` and `starts_`. Returns kHeld if there is a failure to shrink.
   int FindFailure();
   // Returns the number of events before the engine crashes. Uses a binary
   // search, and runs each attempt in a worker.
@@ -200,8 +200,9 @@ class ShrinkSession {
   // the verdict that the saved file will get.
   sim::Verdict FindBesides(const sim::ShrinkResult& shrunk,
                            const sim::RunResult& result);
-  // Loads and runs the saved file. It must repeat the run of Examine and show
-  // the failure. Otherwise prints the reason and returns an error code.
+  // Loads and runs the saved file. It must show the failure and, unless the
+  // engine crashes, repeat the run of Examine. Otherwise prints the reason and
+  // returns an error code.
   int Verify(const std::string& path);
   std::string OutputPath() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
@@ -221,7 +222,8 @@ class ShrinkSession {
   sim::Failure failure_;
   // Starting points for shrinking, tried in this order: a scenario that lists
   // all operations and faults of the run, one that lists only the faults, and
-  // the original scenario.
+  // the original scenario. The first is left out if the failure is a missed
+  // limit of [expect], because the load must then stay as it is.
   std::vector<sim::Scenario> starts_;
   std::string digest_;
   std::vector<std::string> besides_;

@@ -15,9 +15,9 @@
 // recover.
 //
 // At most half of the runs try one state per crash point: the state that loses
-// the most data. A quarter cut the power again during the recovery from such a
-// crash. The other runs try further states of these points. If there are more
-// points or states than runs, the runs are spread evenly over them.
+// the most data. At most a quarter cut the power again during the recovery from
+// such a crash. The other runs try further states of these points. If there are
+// more points or states than runs, the runs are spread evenly over them.
 #include <unistd.h>
 
 #include <algorithm>
@@ -189,8 +189,9 @@ class CrashSweep {
     return run;
   }
 
-  // Counts the changes of each disk in a run without a power loss. Adds one
-  // fault per disk whose trigger counts the changes but never fires.
+  // Counts the changes of each disk in a run without a power loss. To count
+  // them, it adds one fault per disk. The trigger of this fault counts the
+  // changes but never fires.
   absl::Status CountChanges() {
     std::vector<sim::FaultSpec> probes;
     for (std::uint32_t i = 1; i <= scenario_.cluster.nodes; ++i) {

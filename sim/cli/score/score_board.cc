@@ -29,7 +29,7 @@ bool Reached(const RunRecord& record) {
     if (count > 0) return true;
   }
   // The counters of a run that died are lost. Assume that the mutant was
-  // reached, because nothing else crashes runs.
+  // reached, because it is the most likely cause.
   return record.violation == "engine/crash" ||
          record.violation == "engine/hang" ||
          record.violation == "engine/memory";

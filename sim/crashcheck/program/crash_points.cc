@@ -22,12 +22,13 @@ using Kind = FileOperation::Kind;
 
 // For CrashPointOptions::work_max, each file counts as this many extra pages.
 constexpr std::uint64_t kWorkOfFile = 16;
-// Each page of each state costs a pointer in memory.
+// OverLimit() is true once the stored states have this many pages in total.
+// This limits memory, because each page of each state costs a pointer.
 constexpr std::uint64_t kPagesHeldMax = 100'000'000;
-// The number of states per crash point when OverLimit() is true.
+// The maximum number of states per crash point when OverLimit() is true.
 constexpr std::size_t kStatesLeast = 4;
-// When OverLimit() is true, power fails only at promises and after every
-// kStride operations.
+// When OverLimit() is true, power fails only at promises, at the end, and after
+// every kStride operations.
 constexpr std::size_t kStride = 64;
 // Power also fails after the first operation of each kind on each file, at most
 // kFirstsMax times.
@@ -108,8 +109,9 @@ class Finder {
   }
 
  private:
-  // Sort key for the order of checks: phase, number of earlier similar crash
-  // points, kind of state, a hash that spreads ties over the run, and index.
+  // Sort key for the order of checks: priority (0 is first, see RankOf), number
+  // of earlier similar states, kind of state (see KindOf), a hash that spreads
+  // ties over the run, and index.
   using Rank = std::tuple<int, std::size_t, int, std::uint64_t, std::size_t>;
 
   bool OverLimit() const {

@@ -19,7 +19,7 @@ struct LostBytes {
   std::uint64_t low = ~std::uint64_t{0};
   std::uint64_t high = 0;
   std::size_t operation = 0;  // the first operation that wrote these bytes
-  bool all = true;            // no bytes of the file were kept
+  bool all = true;            // no later write was kept, or the file is empty
 };
 
 // True if several commands changed the folder; messages then name the command.

@@ -19,8 +19,8 @@ namespace {
 
 constexpr char kPrefix[] = "wringer-home-";
 
-// Takes a lock that is released when the process ends. Returns -1 if another
-// process holds it.
+// Locks the file until the returned descriptor is closed or the process ends.
+// Returns -1 if the file cannot be opened or is already locked.
 int Lock(const std::string& path, int flags) {
   const int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0600);
   if (file < 0 || ::flock(file, LOCK_EX | LOCK_NB) == 0) return file;

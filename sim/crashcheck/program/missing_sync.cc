@@ -19,7 +19,7 @@ bool ChangesContents(const Op& op) {
   return op.kind == Op::Kind::kWrite || op.kind == Op::Kind::kResize;
 }
 
-// The name that the operation changed last.
+// The path of the operation; for a rename or an exchange, its second path.
 const std::string& NameOf(const Op& op) {
   return op.to.empty() ? op.path : op.to;
 }
@@ -61,7 +61,9 @@ class SyncWriter {
   }
 
  private:
-  // Adds a sync before the file is renamed, or else before the next promise.
+  // If the file of operation `lost` is renamed later, adds a sync before every
+  // similar rename. Otherwise syncs the changed files with similar names before
+  // each promise.
   std::string SyncContents(std::size_t lost) {
     const auto& all = recording_.operations;
     const Op& write = all[lost];

@@ -384,7 +384,7 @@ class ProgramCheck {
   }
 
   // Returns the first file that was written outside the folder and still
-  // exists. Ignores temporary files and Python's cache.
+  // exists. Ignores files in `home_` and Python's cache.
   std::string WrittenOutside(const Recording& recording) const {
     for (const std::string& path : recording.outside) {
       if (!absl::StartsWith(path, home_->path()) &&
@@ -656,8 +656,9 @@ class ProgramCheck {
     return CheckRun(&recovery);
   }
 
-  // Returns the operation that corresponds to call number `from` in the
-  // original run, in which no call failed.
+  // Returns the operation of the original run that would fail first if call
+  // number `from` failed; null if there is none. `from` counts the calls that
+  // need space if `full` is true, and otherwise the syncs.
   const FileOperation* FirstToFail(bool full, std::size_t from) const {
     const Recording& recording = run_.recording;
     const auto& all = recording.operations;

@@ -52,7 +52,8 @@ class OwnMounts {
   const bool good_;
 };
 
-// Quotes the `paths`, because they are in $TMPDIR, which may have any name.
+// Runs the shell command `line` with `paths` as further arguments. Quotes the
+// paths, because they are in $TMPDIR, which may have any name.
 absl::Status Command(std::string line,
                      const std::vector<std::string>& paths = {}) {
   for (const std::string& path : paths) {

@@ -49,8 +49,8 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   // Neither a timer nor a full cache starts a write-back, so a crash may lose
   // everything that the program did not sync.
   options.cache_bytes = std::uint64_t{1} << 42;
-  // Do not revert the bytes after a failed sync, as btrfs does: the replay
-  // would then differ from what the program saw.
+  // btrfs restores the old bytes after a failed sync. Do not simulate that,
+  // because the replay would then differ from what the program saw.
   options.profile.sync_failure = SyncFailure::kCleanButLost;
   options.profile.expire = options.profile.flusher_wake =
       365 * 24 * 3600 * kSecond;
@@ -102,9 +102,10 @@ absl::Status Replay::Step() {
   return absl::OkStatus();
 }
 
-// If a file was synced since the last commit, btrfs adds its new names to a
-// log. The next sync of any file writes that whole log, and so makes these
-// names durable (btrfs_log_new_name in fs/btrfs/tree-log.c).
+// A btrfs *commit* makes all changes durable. If a file was synced since the
+// last commit, btrfs adds the new names of this file to a log. The next sync of
+// any file writes that whole log, and so makes these names durable
+// (btrfs_log_new_name in fs/btrfs/tree-log.c).
 void Replay::NoteForLog(const FileOperation& op) {
   if (op.kind == Kind::kWrite || op.kind == Kind::kResize) {
     synced_.erase(op.file);
@@ -193,7 +194,7 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
 }
 
 // Whether the file or folder of `sync` has a change that is not durable yet. If
-// it has none, a real fsync does not commit the journal, so the names of other
+// it has none, a real fsync may not commit the journal, so the names of other
 // files may still be lost. The virtual disk would commit it.
 bool Replay::HasUnsyncedChange(const FileOperation& sync) {
   const auto& all = recording_.operations;

@@ -57,7 +57,8 @@ absl::Status WriteContents(const PageTable& bytes, const std::string& path) {
   return result;
 }
 
-// Only root can set owners. Any other user already owns the files.
+// Ignores errors. Only root can change the owner, but any other user already
+// owns the files.
 void ApplyAttributes(const FileAttributes& attributes,
                      const std::string& path) {
   (void)!::lchown(path.c_str(), attributes.user, attributes.group);

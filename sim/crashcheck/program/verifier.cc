@@ -41,7 +41,7 @@ std::int64_t NowMs() {
 }
 
 // Mounts an overlay of `base_folder` on `home`/folder; changes stay in memory.
-// Returns false if this system does not support overlays.
+// Returns false if `base_folder` is "" or the overlay cannot be mounted.
 bool MountOverlay(const std::string& home, const std::string& base_folder) {
   if (base_folder.empty() || !HasNamespaces()) return false;
   const std::string upper = home + "/upper";
@@ -88,8 +88,9 @@ void MakeOwnTmp(const std::string& home) {
   ::close(here);
 }
 
-// Runs in the new process. If namespaces are available, it mounts an empty
-// tmpfs over `home`, which disappears when the process ends.
+// Writes `state` and `promises` into `home`; returns an error message, or "".
+// Runs in the process of the check. If namespaces are available, it first
+// mounts an empty tmpfs over `home`. The tmpfs disappears with the process.
 std::string FillHome(const VerifierOptions& options, const DurableImage& state,
                      const std::string& promises) {
   const std::string& home = options.home;
@@ -144,7 +145,8 @@ Verifier::~Verifier() {
   }
 }
 
-// Without namespaces all checks use the same folder and the same ports.
+// Checks run one at a time if they would share the folder (no namespaces) or
+// the ports (host_network).
 std::size_t Verifier::limit() const {
   if (!HasNamespaces() || options_.host_network) return 1;
   return std::max<std::size_t>(2, std::size_t(::sysconf(_SC_NPROCESSORS_ONLN)));

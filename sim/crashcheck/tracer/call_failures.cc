@@ -91,7 +91,8 @@ void LostWrites::NoteClose(const OpenFile& closed) {
 
 std::optional<long> CallFailures::ResultOf(const TracedCall& call,
                                            const std::set<pid_t>& processes) {
-  // The file of promises is outside of the tested folder.
+  // Calls on the file of promises do not fail, because it is outside the tested
+  // folder. But syncfs on it covers the folder too.
   if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);
@@ -135,7 +136,8 @@ void CallFailures::LoseWrites(const TracedCall& call,
     return mirror_.NoteSync(nullptr, FileOperation::Kind::kFailedSync,
                             call.covers);
   }
-  // The bytes of a write with O_SYNC are not in the recording yet.
+  // A failed write with O_SYNC loses nothing: the call is skipped, so its bytes
+  // are never recorded.
   if (!reader_.IsPlainSync(call)) return;
   lost_.Add(call.file->number, WhoHasOpen(call.file->number, processes),
             caller);

@@ -641,7 +641,8 @@ void CallReader::EndOfWrite(const TracedCall& call, std::uint64_t n) {
   // In append mode, Linux appends even if the call gives an offset.
   if (at_offset && appends) low = call.file->bytes.size();
   if (call.file->mapped) {
-    // Another thread may have moved the offset meanwhile.
+    // RecordMappedWrites may have recorded these bytes already, so record only
+    // what still differs.
     mirror_->NoteAppends(*call.file);
     mirror_->NoteChanges(*call.file, low, low + n);
   } else {

@@ -21,8 +21,9 @@ using Kind = FileOperation::Kind;
 using Type = FileAttributes::Type;
 
 constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
-// Files above this size are compared only at the end. Mapped files above this
-// size are compared only at syncs, promises, renames and links.
+// A file above this size is compared with its recorded copy only after the
+// program has ended. Mapped files above this size are compared only at syncs,
+// promises, renames and links.
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
 constexpr std::size_t kOutsideMax = 100;
@@ -243,8 +244,9 @@ void FolderMirror::DropName(MirrorFile& folder, const std::string& name) {
   if (--file->names == 0) ForgetRemoved(*file);
 }
 
-// Closes the oldest removed file, because a program may create and remove more
-// files than this process can keep open.
+// If there are more than kRemovedMax removed files, closes the oldest one
+// (unless it is mapped or has a name again), because a program may create and
+// remove more files than this process can keep open.
 void FolderMirror::ForgetRemoved(MirrorFile& file) {
   removed_.push_back(&file);
   if (removed_.size() <= kRemovedMax) return;

@@ -122,7 +122,8 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   const pid_t command = ::fork();
   if (command == 0) {
     ::setsid();
-    // Without namespaces, nothing else ends a command that has timed out.
+    // Die with the parent, which is killed on a timeout. Without namespaces,
+    // nothing else would end the command.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     RunCommand(options);
   }

@@ -92,8 +92,9 @@ void MoveUp(Target* target, NodeId gone) {
   if (target->kind == Target::Kind::kNode) MoveUp(&target->node, gone);
 }
 
-// Removes the node from the fault's targets. False if the fault has no valid
-// target left.
+// Removes the node from the fault's targets and renumbers the higher nodes.
+// False if the fault needs the node: it was the last one in a list of targets,
+// or is the bridge, the node of the trigger or the source of a foreign disk.
 bool TakeFrom(FaultSpec* fault, NodeId gone) {
   std::size_t emptied = 0;
   VisitTargets(fault, [&](std::vector<Target>* targets) {

@@ -22,7 +22,8 @@ std::vector<Nanos> MomentsAround(Nanos at, Nanos end) {
     if (at + by < end) moments.push_back(at + by);
   }
   std::sort(moments.begin(), moments.end());
-  // "Any later time" is true only if the end of the run was tried too.
+  // RangeText may report "any later time", so also try the end of the run,
+  // unless the last time is already within a second of it.
   const Nanos last = end - kMillisecond;
   if (last - moments.back() > kSecond) moments.push_back(last);
   return moments;

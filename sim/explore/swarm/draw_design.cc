@@ -136,8 +136,8 @@ void DrawCluster(std::uint64_t seed, ClusterSpec* cluster) {
   if (sessions.Percent(10)) cluster->sessions = few;
 }
 
-// A model is listed several times to give it more weight. Append new models at
-// the end, because the model that a seed draws depends on the order.
+// A model is listed several times to give it more weight. Any change of this
+// list, even at its end, makes some seeds draw another model.
 constexpr ReplicationModel kModels[] = {
     ReplicationModel::kRaft,          ReplicationModel::kRaft,
     ReplicationModel::kRaft,          ReplicationModel::kPrimaryBackup,

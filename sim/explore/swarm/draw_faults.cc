@@ -214,8 +214,8 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
       fault.bits = FaultSpec{}.bits;
     }
     s->faults.timeline.push_back(std::move(fault));
-    // Restart the node, because it finds the damage only when it reads its
-    // files at boot.
+    // Usually restart the node, because it reads some files only at boot and
+    // would not find the damage otherwise.
     const bool soon = bits.Percent(60);
     const Nanos last =
         soon ? std::min(at + 300 * kMillisecond, s->run.length) : s->run.length;
@@ -244,7 +244,8 @@ void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   lost.files = draw.Of(kFiles);
   lost.writes = draw.Count(0, 4);
   lost.misdirected = draw.Percent(30);
-  // Leave time before the power loss for later writes, which reveal the gap.
+  // Leave time for more writes before the power loss. Recovery can detect a
+  // lost write if it finds later ones.
   const Nanos after = length + draw.Between(50, 800) * kMillisecond;
   FaultSpec unplugged = At("swarm-unplugged", FaultKind::kPowerLoss,
                            lost.nodes.front().node, at + after);

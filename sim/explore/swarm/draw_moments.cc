@@ -84,7 +84,8 @@ class Moment {
     } else if (at < 65 && LeaderChanges(s_)) {
       trigger.kind = FaultTrigger::Kind::kEvent;
       trigger.event = FaultEvent::kLeaderChanged;
-      // Otherwise the first elections of the other groups use up the count.
+      // Count only elections of the first group, because the initial elections
+      // of the other groups would otherwise use up the count.
       if (s_.cluster.groups > 1) trigger.node = Target::Of(Role::kLeader);
       trigger.count = few;
     } else if (at < 75) {
@@ -103,8 +104,9 @@ class Moment {
     }
   }
 
-  // Usually returns the leader. If the trigger watches one node, returns that
-  // node.
+  // Returns the leader, the old leader or the drawn node. It is always the
+  // drawn node if the design cannot change its leader or if `trigger.node` is
+  // set.
   Target Victim() {
     const std::uint32_t whom = draw_.Count(0, 99);
     const bool own = fault_.trigger.node.has_value();

@@ -54,11 +54,12 @@ void FitClients(Scenario* s) {
   }
 }
 
-// Raises the session limit. Nodes need sessions too, to end abandoned
-// transactions and to move shards. With fewer sessions than clients, each
-// client would evict the session of another before that session is used.
+// Raises the session limit for loads that need many sessions at once, because
+// clients would otherwise evict each other's sessions before using them. With
+// transactions over several groups, nodes need sessions too, to end abandoned
+// transactions and to move shards.
 void FitSessions(Scenario* s) {
-  // Clients that do not wait for their answers also need one session each.
+  // Clients that do not wait for their answers need one session each.
   if (s->workload.pace.kind == PaceSpec::Kind::kOpen) {
     s->cluster.sessions = std::max(s->cluster.sessions, s->workload.clients);
   }

@@ -159,8 +159,9 @@ void OnePartition(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// Removes disk damage if other faults can leave an acknowledged write on only
-// one disk, because damage to that disk would lose the write.
+// Removes disk damage if the design and the other faults can leave an
+// acknowledged write on only one disk, because damage to that disk would lose
+// the write.
 void OneDamageOnly(Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
   const bool others_fail =
@@ -199,7 +200,7 @@ void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
 }
 
 // If a node loses writes, it later loses power at a fixed time. Only one node
-// at a time may be down, so remove the other node failures at fixed times.
+// at a time may be down, so remove the long and the rolling node failures.
 void FailAlone(std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, IsLostWrite)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -244,8 +245,8 @@ void LeaveOutRefusals(Scenario* s) {
       return IsDamage(fault) && !LosesDisk(fault);
     });
   }
-  // With kSticky, a file can never be synced again, so its node would stay down
-  // permanently.
+  // With kSticky, all later syncs of a file fail, even after a restart of the
+  // process, so the node would stay down.
   if (s->disk.after_fsync_error == AfterFsyncError::kSticky) {
     s->disk.after_fsync_error = AfterFsyncError::kCleanButLost;
   }

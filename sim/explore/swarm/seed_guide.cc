@@ -15,7 +15,7 @@ std::uint64_t Fade(std::uint64_t yield) { return yield / 4 * 3; }
 // One run in kUnguided ignores the guide, so that every design still runs.
 constexpr std::uint64_t kUnguided = 4;
 
-// The id of a fault without its number: "swarm-moment-late".
+// The id of a fault without its number: "swarm-rot" for "swarm-rot-2".
 std::string SituationOf(const FaultSpec& fault) {
   std::string id = fault.id;
   const std::size_t last = id.find_last_not_of("0123456789-");

@@ -58,8 +58,8 @@ bool CommitOracle::WasLost(NodeId node,
   return log.TermAt(status.commit) == status.term;
 }
 
-// If true, a leader of a later term may lack the last committed entry, and may
-// have replaced it on other nodes.
+// True if a node may have silently lost the last committed entry. A leader of a
+// later term may then lack that entry, and may have replaced it on other nodes.
 bool CommitOracle::LostSilently() const {
   return absl::c_any_of(
       nodes_, [this](NodeId one) { return losses_->Of(one) >= committed_; });

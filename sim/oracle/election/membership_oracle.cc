@@ -65,9 +65,9 @@ auto MembershipOracle::VotersBy(const replication::LogView& log) const
   return first_;
 }
 
-// A change that no replica has executed yet may be committed or truncated. If
-// such a change removes the node, the node may have left. Changes before the
-// last executed one do not count.
+// True if the node is certainly a voter: in the last executed change, and in
+// all later changes up to the commit index. It is not known which of these
+// later changes were committed and which were truncated.
 bool MembershipOracle::CountsOn(NodeId node) const {
   const auto votes = [node](const Voters& voters) {
     const auto in = [node](const std::vector<NodeId>& nodes) {

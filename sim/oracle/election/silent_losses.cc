@@ -32,7 +32,8 @@ void SilentLosses::OnServing(const replica::ReplicaView& view) {
       disk.damaged && found < disk.durable && found >= disk.proven;
   if (silent) disk.lost = std::max(disk.lost, disk.durable);
   if (silent) on_loss_(view.id);
-  // A disk that went back also loses the record of an earlier, noticed loss.
+  // If the disk went back to an older state, the node may also have forgotten
+  // an earlier loss that it had noticed. So compare with its longest log.
   const bool hidden = std::exchange(disk.went_back, false) &&
                       found < disk.longest && !view.replication->forgot;
   if (hidden) disk.lost = disk.longest;

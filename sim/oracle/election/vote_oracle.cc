@@ -84,7 +84,8 @@ void VoteOracle::Release(NodeId node) {
   for (Vote& vote : voters_[node].votes) vote.binding = false;
 }
 
-// A vote that was not durable was never sent.
+// Forgets the votes that were not durable, because a node must not send a vote
+// before it is durable.
 void VoteOracle::OnDeath(const DeathNotice& death) {
   Voter& voter = voters_[death.node];
   std::erase_if(voter.votes, [](const Vote& vote) { return !vote.durable; });

@@ -19,8 +19,8 @@ bool RebuildOracle::Rebuilds(NodeId node, Slice key,
 
 void RebuildOracle::OnDeath(const DeathNotice& death) {
   if (!death.disk_wiped || !synced_) return;
-  // If the node is wiped again before its rebuild is done, the expected
-  // versions stay the same.
+  // If the same node is wiped again before its rebuild is done, the versions
+  // from before the first wipe are still expected.
   if (death.node != rebuilding_) expected_.clear();
   rebuilding_ = death.node;
   for (auto& [key, expected] : expected_) expected.deleted = false;

@@ -21,7 +21,8 @@ std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level,
   return all;
 }
 
-// A config service that has lost data may use the number of an epoch again.
+// A config service that has lost data may use the number of an epoch again. So
+// keep the smallest in-sync set that the epoch ever had.
 void ClaimOracle::OnView(const replica::ViewInstalled& installed) {
   const std::size_t size = installed.view->in_sync.size();
   const Term epoch(installed.view->epoch.value());

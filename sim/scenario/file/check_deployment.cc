@@ -18,7 +18,8 @@ using deploy::AddressOfNode;
 using deploy::IsPublic;
 using deploy::PublicAddressOf;
 
-// A gc_grace below this is too short: a real node may be down for much longer.
+// Tombstones (kept for gc_grace) should last at least this long. A node that is
+// down for longer than gc_grace can bring deleted keys back.
 constexpr Nanos kShortOutage = 3600 * kSecond;
 
 void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {

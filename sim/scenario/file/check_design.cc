@@ -105,7 +105,8 @@ void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
   // The only option of storage.memory also tells other engines when to
   // checkpoint.
   std::erase(idle, "storage.memory");
-  // A replicated config service is a Raft group with these options.
+  // A replicated config service is a Raft group, so it uses replication.raft
+  // with every model.
   if (s.cluster.config_service == ConfigServiceKind::kRaft) {
     std::erase(idle, "replication.raft");
   }

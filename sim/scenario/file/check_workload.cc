@@ -19,7 +19,8 @@ Slice NameOfLevel(Write level) {
   return kWriteLevels[static_cast<std::size_t>(level)];
 }
 
-// Only nodes that store the key count as copies for k(COUNT).
+// The write level k(N) asks for N copies. Only the nodes that store the key can
+// provide them.
 void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const bool owned = !DesignOf(s).facts().has_log;
   const std::uint32_t most = DesignOf(s).CopiesOfAKey(s);

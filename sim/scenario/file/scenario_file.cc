@@ -65,7 +65,8 @@ void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
   }
 }
 
-// A check across tables, and the tables it reads.
+// A check across tables. It is skipped if one of the tables in `reads` has an
+// error.
 struct CrossCheck {
   void (*check)(const Scenario&, DiagnosticsByPath*);
   std::vector<Slice> reads;
@@ -105,7 +106,8 @@ void CheckAll(const Scenario& scenario, const DocValue& document,
   }
 }
 
-// Only [deployment] has passwords. Without it, all lines are shown.
+// Diagnostics quote lines of the file, so passwords must be hidden in them.
+// Only [deployment] has passwords.
 std::vector<Diagnostic> DiagnosticsToShow(const DiagnosticLog& log,
                                           bool malformed, Slice text,
                                           Slice file,

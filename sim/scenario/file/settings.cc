@@ -109,8 +109,8 @@ void MoveSpans(Span span, DocValue* value) {
   }
 }
 
-// Reads VALUE as the field needs it: plain text if it takes a string, else
-// TOML.
+// Reads VALUE as TOML. But if the field takes a string (`textual`) and VALUE
+// does not begin with a quote, bracket or brace, VALUE itself is the string.
 bool ReadValue(Slice text, bool textual, Span span, DocValue* value,
                DiagnosticLog* log) {
   const bool quoted = !text.empty() && (text[0] == '"' || text[0] == '\'' ||

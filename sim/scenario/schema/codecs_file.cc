@@ -216,7 +216,7 @@ void ViolationCodec::Read(const DocValue& value, const Field& field,
     return;
   }
   std::string help;
-  for (Slice candidate : known) {  // the class is missing or wrong
+  for (Slice candidate : known) {  // is only the part before "/" wrong?
     const Slice name = candidate.substr(candidate.find('/') + 1);
     const Slice wanted = Slice(value.text).substr(value.text.find('/') + 1);
     if (help.empty() && name == wanted) {
