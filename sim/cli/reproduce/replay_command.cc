@@ -111,8 +111,8 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   sim::RunOptions options;
   options.seed = result.seed;
   const auto again = sim::Run(scenario, options);
-  const auto own = again.ok() && !partial
-                       ? sim::FirstDifference(TrailOf(result), TrailOf(*again))
+  const auto own = again.ok()
+                       ? sim::FirstDifference(TrailOf(*again), result, partial)
                        : std::nullopt;
   say(absl::StrCat("FAIL   the run differs from that of the capsule\n",
                    CapsuleDivergenceReport(scenario, result.seed, *window)));
