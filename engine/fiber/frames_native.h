@@ -35,7 +35,7 @@ struct ThreadFrames {
 
 class Frames {
  public:
-  // Fiber::Unwind runs the destructors.
+  // In this build, Fiber::Unwind can destroy the objects on a fiber's stack.
   static constexpr bool kCanUnwind = true;
 
   Frames(Stack stack, Fiber* fiber);
@@ -52,7 +52,8 @@ class Frames {
   // Unwinds the stack of the fiber that runs now, then ends it.
   [[noreturn]] void Leave(Fiber* fiber);
 
-  // The saved registers, for debuggers. Null once the fiber has ended.
+  // The saved registers, for debuggers. Valid only while the fiber is
+  // suspended.
   const void* context() const { return context_; }
 
  private:
@@ -74,8 +75,8 @@ class Frames {
 
 // Both switch functions are inline, for speed. The processor predicts each
 // return address from the matching call. After a stack switch these predictions
-// are wrong, so fewer returns are faster. Inlining also saves one frame when a
-// fiber is unwound.
+// are wrong, so each return is slow. Inlining avoids one return, and saves one
+// frame when a fiber is unwound.
 inline void Frames::ToFiber(Fiber* fiber, const ThreadFrames& thread) {
   const ExceptionState mine = *thread.exceptions;
   *thread.exceptions = exceptions_;

@@ -1,7 +1,9 @@
-// A run: commands of one connection that take effect together.
+// A Run (not a run of the simulator): Redis commands of one connection that
+// take effect together.
 //
-// A run that writes, or has watched keys, is one batch: it is executed
-// completely and exactly once, or not at all. Any other run is one read
+// If a run writes, or depends on keys that must not have changed (WATCH), it is
+// one batch or one put: it is executed completely and exactly once, or not at
+// all. Any other run is one read
 // request. Its values are from one point in time (with several groups, only at
 // level `strong`), unless it is too large for one message and is read in steps.
 // A transaction (MULTI) is a run as well. A leaderless cluster guarantees less:
@@ -42,8 +44,9 @@ struct Run {
   };
 
   // True if a command with this `access` may join the run. kConnection stands
-  // for a command whose reply is already known. Set `alone` for MSETNX, whose
-  // condition would apply to all commands of the run.
+  // for a command whose reply is already known. Set `alone` for MSETNX: it
+  // writes only if none of its keys exists, and that condition would stop the
+  // other commands too.
   bool Takes(resp::Access access, bool alone) const;
   void Add(int protocol, Request request);
   // Adds a SET without options. REQUIRES: `writes` is true.
@@ -61,7 +64,7 @@ struct Run {
   bool writes = false;
   bool renames = false;      // execute it with StartRenames
   bool complete = false;     // takes no more commands
-  bool transaction = false;  // one reply: an array with those of all commands
+  bool transaction = false;  // MULTI: all replies form one array
 
   // About how many bytes of memory the run holds.
   std::size_t memory() const {

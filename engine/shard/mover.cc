@@ -50,7 +50,8 @@ void Mover::OnRead(const txn::MultiReadResult& result, LogIndex at) {
   contents_.Merge({.count = result.count, .digest = result.digest});
   more_ = result.more;
   next_ = result.next;
-  // The first part is sent even if it is empty: it opens the import.
+  // Records are sent in numbered parts. Part 0 is sent even if it is empty,
+  // because it tells the new owner to start receiving the range.
   if (result.items.empty() && part_ > 0) return AfterPart();
   Ask(move_.to, Change::Kind::kImport);
   step_.change.term = move_.term;

@@ -1,9 +1,9 @@
 // A report as HTML text. The page shows it before any script has run, and it is
 // the only part that a screen reader, a search or `grep` can find.
 //
-// Scripts use these attributes:
+// Scripts find elements by these CSS selectors:
 //   #picture           the script draws the time line here
-//   details.story      one story, in the order of the document's `stories`
+//   details.story      one story, in the order of `stories` in the JSON data
 //   [data-step]        a step of its story, by index
 //   [data-evidence]    a reason to trust the run, by index
 //   [data-fault]       a row of the table of faults, by index

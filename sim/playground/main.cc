@@ -98,8 +98,9 @@ std::string Answer(const Request& request, const PrintedRun& run) {
   return reports::DigestText(run.result.digest) + "\n";
 }
 
-// Some designs are allowed to lose writes. The page must show such losses, but
-// not as a failure, so add them to the scenario's expectations.
+// A design may fail checks that it does not promise. The page must show this,
+// but not as a failure. Judge reports such checks only if some violation is
+// expected. So expect one, and then add all that Judge finds.
 sim::Verdict JudgeForPage(const sim::RunResult& result,
                           sim::Scenario* scenario) {
   sim::Verdict promised = sim::Judge(*scenario, result);

@@ -88,7 +88,8 @@ void CurveRecorder::Start(Nanos now) {
   for (Node& node : nodes_) {
     node.queue_time = node.node->disk().device().queue_time().Until(now);
     node.work = WorkOf(*node.node);
-    node.node->disk().TakePeakBytes();  // discards the peak of the preload
+    node.node->disk()
+        .TakePeakBytes();  // disk usage before the load does not count
   }
 }
 
@@ -135,7 +136,8 @@ void CurveRecorder::LookAtLogs(Group* group) {
 
 void CurveRecorder::LookAtStores() {
   for (Node& node : nodes_) {
-    // A node that boots has not reported all of its store yet.
+    // While a node boots, the oracle knows only some of its keys. So keep the
+    // previous lag.
     if (node.node->up() && !node.node->serving()) continue;
     node.lag = cluster_->stores()->KeysBehind(node.node->id());
   }
@@ -193,7 +195,7 @@ void CurveRecorder::Record(Nanos now) {
   next_look_ = now + width_ / kLooksInBucket;
 }
 
-// Counting visits every link for each node, and every message in flight. So it
+// For each node, counting visits the links to it and their messages. So it
 // is done less often if there are many nodes or messages.
 void CurveRecorder::CountWaiting(Nanos now) {
   constexpr std::uint64_t kFew = 1000;

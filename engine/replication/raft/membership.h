@@ -18,14 +18,15 @@ struct Membership {
   VoterSets voters;
   std::vector<NodeId> learners;  // ascending; they store data, but do not vote
   // Learners that become voters once they have caught up: voters that lost
-  // their disk, and new members (rules 7 and 8 in raft.h). The number
-  // identifies the loss of the disk; 0: nothing was lost.
+  // their disk, and new members (rules 7 and 8 in raft.h). The value is a
+  // random id that the node drew when it lost its disk; 0 if it lost nothing.
   std::map<NodeId, std::uint64_t> demoted;
   // Voters that leave the group once demoted members have replaced them (rule 8
   // in raft.h).
   std::vector<NodeId> leaving;
 
-  // All nodes that receive the log: voters of both sets and learners.
+  // All nodes that receive the log: the learners and the voters (during a
+  // change, both the old and the new voters).
   std::vector<NodeId> All() const;
   bool operator==(const Membership&) const = default;
 };

@@ -108,7 +108,7 @@ bool FollowsCall(pid_t thread, std::uint64_t address) {
          (before[6] == 0xff && (before[7] & 0x38) == 0x10) ||
          (before[5] == 0xff && (before[6] & 0x38) == 0x10);
 #else
-  std::uint32_t code = 0;  // bl, blr
+  std::uint32_t code = 0;  // the calls of ARM64: bl, blr
   std::memcpy(&code, before + 4, 4);
   return (code & 0xfc000000) == 0x94000000 || (code & 0xfffffc1f) == 0xd63f0000;
 #endif
