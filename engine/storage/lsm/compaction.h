@@ -53,8 +53,8 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
                                              const Options& options);
 
 // Plans to rewrite table `number` without its overwritten entries. Returns
-// nullopt if the table is gone, or if no newer table overlaps it. Has no side
-// effects.
+// nullopt if `tables` does not contain that table, or if no newer table
+// overlaps it. Has no side effects.
 std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
                                           std::uint64_t number);
 
