@@ -295,7 +295,7 @@ class ProgramCheck {
     sandbox.output = ::memfd_create("output", MFD_CLOEXEC);
     WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
     const bool late = seconds > 0 && !EndsWithin(process, seconds);
-    if (late) ::kill(process, SIGKILL);
+    if (late) KillSandbox(process);
     int status = 0;
     ::waitpid(process, &status, 0);
     const std::string said =

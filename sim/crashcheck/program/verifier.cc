@@ -140,7 +140,7 @@ std::string MessageOf(int file) {
 
 Verifier::~Verifier() {
   for (const Run& run : running_) {
-    ::kill(run.process, SIGKILL);
+    KillSandbox(run.process);
     Finish(run, true);
   }
 }
@@ -185,7 +185,7 @@ std::pair<std::size_t, CheckOutcome> Verifier::Wait() {
       const bool ended = (ends[i].revents & POLLIN) != 0;
       const bool late = !ended && NowMs() >= run.deadline;
       if (!ended && !late) continue;
-      if (late) ::kill(run.process, SIGKILL);
+      if (late) KillSandbox(run.process);
       running_.erase(running_.begin() + std::ptrdiff_t(i));
       return {run.id, Finish(run, late)};
     }

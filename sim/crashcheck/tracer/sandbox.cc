@@ -107,11 +107,28 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   Fail(1, absl::StrCat("/bin/sh: ", std::strerror(errno)));
 }
 
+// In the first process: the id of the command, and so of its process group.
+volatile pid_t running_command = 0;
+
+// Without namespaces, the kernel does not end the command and its children
+// together with the first process. So that process gets SIGTERM and does it.
+void EndCommandOnSigterm() {
+  ::signal(SIGTERM, [](int) {
+    if (running_command > 0) ::kill(-running_command, SIGKILL);
+    ::_exit(128 + SIGKILL);
+  });
+  sigset_t term;
+  ::sigemptyset(&term);
+  ::sigaddset(&term, SIGTERM);
+  ::sigprocmask(SIG_UNBLOCK, &term, nullptr);
+}
+
 // The first process of the namespaces. When it ends, the kernel kills all
 // others in them.
 [[noreturn]] void RunFirst(const SandboxOptions& options, unsigned long flags,
                            uid_t user, gid_t group) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (flags == 0) EndCommandOnSigterm();
+  ::prctl(PR_SET_PDEATHSIG, flags == 0 ? SIGTERM : SIGKILL);
   char byte = 0;
   if (options.gate >= 0 && ::read(options.gate, &byte, 1) != 1) ::_exit(1);
   if (flags != 0) EnterNamespaces(flags, user, group);
@@ -122,11 +139,11 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   const pid_t command = ::fork();
   if (command == 0) {
     ::setsid();
-    // Die with the parent, which is killed on a timeout. Without namespaces,
-    // nothing else would end the command.
+    // The parent may be killed before it knows this process group.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     RunCommand(options);
   }
+  running_command = command;
   int status = 0;
   for (pid_t ended = 0; ended != command;) {
     ended = ::wait(&status);
@@ -158,6 +175,10 @@ absl::StatusOr<pid_t> StartInSandbox(const SandboxOptions& options) {
   }
   if (first == 0) RunFirst(options, flags, user, group);
   return first;
+}
+
+void KillSandbox(pid_t first) {
+  ::kill(first, HasNamespaces() ? SIGKILL : SIGTERM);
 }
 
 }  // namespace wringer::sim

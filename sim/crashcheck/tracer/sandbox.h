@@ -53,9 +53,11 @@ bool HasNamespaces();
 // Returns the id of the sandbox's first process. When the command ends, all
 // other processes are killed, and the first process exits with the command's
 // exit code (128 + signal if a signal killed it). The caller must wait for this
-// process, and may kill it at any time; without namespaces, that does not end
-// the command.
+// process.
 absl::StatusOr<pid_t> StartInSandbox(const SandboxOptions& options);
+
+// Ends the command and its children early. The caller still waits for `first`.
+void KillSandbox(pid_t first);
 
 }  // namespace wringer::sim
 

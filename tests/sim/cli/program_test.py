@@ -4,6 +4,7 @@ Usage: program_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import json
 import os
+import shlex
 import subprocess
 import sys
 import unittest
@@ -143,6 +144,11 @@ for n in range(32):
 HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
 
 
+def program_path(name):
+    """The path of a program of the test data, quoted for the shell."""
+    return shlex.quote(f"{house.SOURCE}/tests/testdata/programs/{name}")
+
+
 class Programs(house.InScratch):
     def check(self, run, verify, *words, setup=None, env=None):
         more = ("--setup", setup) if setup else ()
@@ -152,10 +158,9 @@ class Programs(house.InScratch):
         return done, done.stdout + done.stderr
 
     def check_save(self, how, *words):
-        folder = os.path.join(house.SOURCE, "tests/testdata/programs/")
-        return self.check(PYTHON + folder + "save.py " + how,
-                          PYTHON + folder + "load.py", *words,
-                          setup=PYTHON + folder + "save.py setup")
+        save, load = program_path("save.py"), program_path("load.py")
+        return self.check(f"{PYTHON}{save} {how}", PYTHON + load, *words,
+                          setup=f"{PYTHON}{save} setup")
 
     def compiled(self, text):
         source, program = self.write("save.c", text), self.path("save")
@@ -302,7 +307,7 @@ class Programs(house.InScratch):
                 self.assertIn(why, done.stderr)
 
     def test_the_replay_equals_the_folder_whatever_the_calls_are(self):
-        script = os.path.join(house.SOURCE, "tests/testdata/programs/calls.py")
+        script = program_path("calls.py")
         for name in ("appends", "offsets", "sizes", "names", "exchange",
                      "unnamed", "mapping", "copies", "attributes", "moves",
                      "threads", "shared_offset", "overlapping", "protected",
@@ -316,7 +321,7 @@ class Programs(house.InScratch):
                 self.assertEqual(doc["not_followed"], [])
 
     def test_asynchronous_calls_are_refused(self):
-        script = os.path.join(house.SOURCE, "tests/testdata/programs/calls.py")
+        script = program_path("calls.py")
         done, text = self.check(f"{PYTHON}{script} asynchronous", "true")
         self.assertEqual(done.returncode, 0, text)
         self.assertIn("io_uring and io_submit were refused", done.stdout)
@@ -385,6 +390,26 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("--run does not work any more: not finished after",
                       done.stdout)
+
+    def test_a_late_check_ends_with_its_children_without_namespaces(self):
+        # A user namespace without a map of users cannot create others. Where
+        # it cannot be created, there are no namespaces anyway.
+        unshare = ["unshare", "-U"]
+        if subprocess.run(unshare + ["true"], capture_output=True).returncode:
+            unshare = []
+        child = self.path("child")
+        subprocess.run(
+            unshare + [house.WRINGER, "crashcheck", "--run", "echo a > f",
+                       "--verify", f"sleep 600 & echo $! > {child}; wait",
+                       "--verify-limit", "1", "--for", "1"],
+            cwd=self.path(""), capture_output=True, timeout=120)
+        with open(child) as file:
+            process = int(file.read())
+        try:
+            with open(f"/proc/{process}/cmdline") as file:
+                self.assertEqual(file.read(), "")  # It has ended.
+        except (FileNotFoundError, ProcessLookupError):
+            pass
 
     def test_buffered_promises_are_no_pass(self):
         verify = "test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS)"
