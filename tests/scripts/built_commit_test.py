@@ -3,6 +3,7 @@
 Called with the build directory. Its rules must look up the commit again when
 another one is checked out.
 """
+import os
 import pathlib
 import subprocess
 import sys
@@ -11,6 +12,11 @@ import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(sys.argv.pop(1))
+
+# `git rebase --exec` and hooks set GIT_DIR. The repositories of these tests would
+# then be the developer's own.
+for variable in [name for name in os.environ if name.startswith("GIT_")]:
+    del os.environ[variable]
 
 
 def run(*words, cwd):

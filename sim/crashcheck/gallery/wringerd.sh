@@ -5,6 +5,11 @@
 # portable: safe
 server=${WRINGERD:-$WRINGER_FROM/build/release/engine/daemon/wringerd}
 start() {
+  # Without namespaces, this is the network of the machine.
+  if redis-cli ping > /dev/null 2>&1; then
+    echo "another server uses port 6379"
+    exit 1
+  fi
   "$server" run --data data "$@" > ../log 2>&1 &
   process=$!
   for _ in $(seq 300); do

@@ -9,6 +9,11 @@ import unittest
 WRINGER = ""
 SOURCE = ""
 
+# `git rebase --exec` and hooks set GIT_DIR. The repositories of these tests would
+# then be the developer's own.
+for variable in [name for name in os.environ if name.startswith("GIT_")]:
+    del os.environ[variable]
+
 # A cluster so small that a test can make hundreds of runs.
 TINY = """format = 1
 name = "tiny"

@@ -283,7 +283,7 @@ class Kinds(InScratch):
         kind = doc["kinds"][0]
         folder = self.latest(os.path.join("findings", kind["name"]))
         done = house.wringer("run", os.path.join(folder, "scenario.toml"),
-                             "--json")
+                             "--json", "--no-keep")
         self.assertEqual(done.returncode, 1, done.stderr)
         again = json.loads(done.stdout)
         self.assertEqual(again["digest"], kind["digest"])
