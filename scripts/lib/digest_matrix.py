@@ -1,7 +1,8 @@
 """Runs scenarios under several builds and environments; compares digests.
 
 The first --build is the reference. It runs in every environment of
-ENVIRONMENTS, the other builds in the plain one. A cell is one execution of
+ENVIRONMENTS, the other builds in the plain one. The second build also runs with
+POISON, so it must allocate with glibc. A cell is one execution of
 `wringer run FILE --json`; it must exit 0, say "passed": true and print the
 reference's digest. Anything else is a finding: the first one is shown with both
 digests and the command that shows it again.
@@ -30,12 +31,11 @@ ENVIRONMENTS = (
      "an address or the order of a hash table leaks into the run"),
     ("libm without FMA and AVX2", (), {"GLIBC_TUNABLES": NO_FMA},
      "a libm function decides something"),
-    # Freed and fresh memory is filled with a pattern, and every block of 4 KiB
-    # is mapped on its own, so that blocks lie in another order.
-    ("memory poisoned and scattered", (),
-     {"MALLOC_PERTURB_": "165", "MALLOC_MMAP_THRESHOLD_": "4096"},
-     "uninitialised memory is read, or addresses are compared"),
 )
+
+# glibc fills freed and fresh memory with a pattern, and maps every block of
+# 4 KiB on its own, so that blocks lie in another order.
+POISON = {"MALLOC_PERTURB_": "165", "MALLOC_MMAP_THRESHOLD_": "4096"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -130,6 +130,13 @@ def make_rows(builds):
             continue
         rows.append(Row(f"{reference_name}, {name}", (*prefix, reference),
                         variables, meaning))
+    if len(builds) > 1:
+        name, binary = builds[1]
+        rows.append(Row(f"{name}, memory poisoned and scattered", (binary,),
+                        POISON, "uninitialised memory is read, or addresses "
+                        "are compared"))
+    else:
+        remarks.append("NOT RUN: poisoned memory: it needs a second build")
     if not libm_differs_without_fma():
         remarks.append("NOTE: on this processor libm gives the same results "
                        "with and without FMA, so that row proves little")

@@ -149,7 +149,7 @@ target_link_libraries(wringer PRIVATE wringer_options sim_cli sim_cli_compare
                                       sim_cli_deploy
                                       sim_cli_program CLI11::CLI11)
 # Sanitizers bring their own allocator.
-if(NOT WR_SANITIZE)
+if(WR_MIMALLOC AND NOT WR_SANITIZE)
   find_package(mimalloc REQUIRED)
   target_sources(wringer PRIVATE allocator.cc)
   target_link_libraries(wringer PRIVATE mimalloc)

@@ -67,7 +67,7 @@ def named_files(folders):
 def check_sources(findings, reached):
     named = named_files(reached)
     for file in house.walk(findings.root, house.TOP_FOLDERS, (".cc", ".h")):
-        if file.suffix == ".h" and "tests" in file.parts:
+        if file.suffix == ".h" and file.is_relative_to(findings.root / "tests"):
             continue  # headers of tests need no target
         if file not in named:
             findings.add(file, 0, "no target names it: add it to a "

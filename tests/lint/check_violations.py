@@ -54,7 +54,7 @@ def produced(root):
     for path in house.code_files(root, KIND_FOLDERS):
         text = house.strip_comments(house.read(path))
         patterns = [KIND, KIND_TABLE]
-        if "oracle" in path.parts:
+        if "oracle" in path.relative_to(root).parts:
             patterns = [RULE]
         for pattern in patterns:
             for match in pattern.finditer(text):

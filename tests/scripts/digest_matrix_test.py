@@ -62,7 +62,7 @@ class Matrix(unittest.TestCase):
 
     def test_another_digest_is_named_with_its_scenario(self):
         other = GOOD.replace("bbbb", "cccc")
-        self.expect_difference(GOOD, other, "first of 1: b.toml",
+        self.expect_difference(GOOD, other, "first of 2: b.toml",
                                "under clang: digest cccc, the reference has "
                                "bbbb", "clang run b.toml --json")
 
@@ -93,23 +93,24 @@ class Matrix(unittest.TestCase):
         code = self.run_matrix(*self.build("gcc", body),
                                *self.build("clang", body), *self.scenarios)
         self.assertEqual(code, 1, self.out)
-        for word in (f"a.toml\n  under gcc, {row}: digest", *words):
+        for word in (f"a.toml\n  under {row}: digest", *words):
             self.assertIn(word, self.out)
 
     def test_memory_that_decides_is_found(self):
         self.expect_environment(
-            printing("${MALLOC_PERTURB_:-0}"), "memory poisoned and scattered",
+            printing("${MALLOC_PERTURB_:-0}"),
+            "clang, memory poisoned and scattered",
             "env MALLOC_PERTURB_=165 MALLOC_MMAP_THRESHOLD_=4096")
 
     def test_libm_that_decides_is_found(self):
         self.expect_environment(printing("${GLIBC_TUNABLES:-x}"),
-                                "libm without FMA and AVX2")
+                                "gcc, libm without FMA and AVX2")
 
     def test_addresses_that_decide_are_found(self):
         flags = printing("$(cat /proc/$$/personality)")
         if subprocess.run(["setarch", "-R", "true"], check=False).returncode:
             self.skipTest("this machine forbids setarch -R")
-        self.expect_environment(flags, "addresses not randomised",
+        self.expect_environment(flags, "gcc, addresses not randomised",
                                 "setarch -R")
 
     def test_a_second_run_that_differs_is_found(self):
