@@ -152,6 +152,8 @@ build_targets() {
   shift
   case $(ninja -C "$dir" -n "$@" 2>&1) in
     *"ninja: no work to do.") return 0 ;;
+    # A file that cmake has found by a pattern was deleted since.
+    *"no known rule to make it"*) cmake "$dir" >"$dir/configure.log" 2>&1 || : ;;
   esac
   say "building $* in ${dir#"$root"/} (the first time takes minutes)"
   NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '}
