@@ -18,6 +18,7 @@
 //       result of a session has its own record (engine/session/session_table.h)
 //   4   a batch that would return more than kMostReturnedBytes is refused as a
 //       whole
+//   5   a batch whose work on values exceeds kMostWork is refused as a whole
 //
 // To change what a log may contain: add a row above, and raise kNewestFormat.
 #ifndef WR_ENGINE_BASE_FORMAT_H_
@@ -30,7 +31,7 @@ namespace wringer {
 using Format = std::uint32_t;
 
 inline constexpr Format kFirstFormat = 1;
-inline constexpr Format kNewestFormat = 4;
+inline constexpr Format kNewestFormat = 5;
 
 }  // namespace wringer
 

@@ -91,9 +91,9 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
               : "");
     case wire::Outcome::kUnsupported:
       return "ERR not executed: too large (a transaction that writes may read "
-             "1 MiB of values and write 64 MiB), or not offered by this "
-             "cluster; during an upgrade, new commands wait until all nodes "
-             "run the new version";
+             "1 MiB of values, write 64 MiB and process about 1 GiB), or not "
+             "offered by this cluster; during an upgrade, new commands wait "
+             "until all nodes run the new version";
     default:
       return absl::StrCat("TRYAGAIN not executed: no leader for ", waited);
   }

@@ -113,17 +113,28 @@ class Execution {
     const std::size_t size = held.size();
     if (held.fields && !held.stays_decoded) {
       held.stays_decoded = ++decoded_ <= kMostDecoded;
-      if (!held.stays_decoded) held.Encoded();
+      if (!held.stays_decoded) {
+        work_ += size + kWorkOfField * held.fields->size();
+        held.Encoded();
+      }
     }
     if (held.changed) {
       written_ = written_ - std::exchange(held.written, size) + size;
     } else if (!held.kept) {
       held.kept = kept_ + size <= kMostWrittenBytes;
-      held.kept ? void(kept_ += size) : void(keys_.erase(it));
+      if (held.kept) {
+        kept_ += size;
+      } else {
+        work_ += size;
+        keys_.erase(it);
+      }
     }
   }
-  std::size_t written() const { return written_; }
-  bool overfull() const { return overfull_; }
+
+  bool IsTooLarge(Format format) const {
+    return (format >= 3 && written_ > kMostWrittenBytes) ||
+           (format >= 4 && overfull_) || (format >= 5 && work_ > kMostWork);
+  }
 
   void Write(absl::FunctionRef<void(Slice, const Version&)> write) {
     for (auto& [key, held] : keys_) {
@@ -135,6 +146,9 @@ class Execution {
   // At most this many records stay decoded, because a decoded record takes up
   // to 20 times the memory of its bytes.
   static constexpr std::size_t kMostDecoded = 64;
+  // The work to decode and encode a field, and to parse a byte of a number.
+  static constexpr std::size_t kWorkOfField = 512;
+  static constexpr std::size_t kWorkOfDigit = 8;
 
   struct Held {
     Version now;
@@ -379,20 +393,20 @@ class Execution {
   }
 
   // Writes `op.value` at offset `at`, without copying the rest of the value.
-  static void WriteAt(std::size_t at, Held* held, const Op& op,
-                      OpResult* result) {
+  void WriteAt(std::size_t at, Held* held, const Op& op, OpResult* result) {
     if (at > kMostValueBytes || at + op.value.size() > kMostValueBytes) {
       result->status = OpResult::Status::kTooLong;
       return;
     }
     std::string value = std::move(held->now.value).value_or(std::string());
+    if (at > value.size()) work_ += at - value.size();
     value.resize(std::max(value.size(), at + op.value.size()));
     value.replace(at, op.value.size(), op.value);
     result->number = static_cast<std::int64_t>(value.size());
     Change(held, op, std::move(value));
   }
 
-  static void PutPart(Held* held, const Op& op, OpResult* result) {
+  void PutPart(Held* held, const Op& op, OpResult* result) {
     if (op.value.empty()) {
       result->number = std::int64_t(held->size());
     } else {
@@ -401,6 +415,7 @@ class Execution {
   }
 
   void AddDecimal(Held* held, const Op& op, OpResult* result) {
+    work_ += kWorkOfDigit * held->size();
     const std::optional<std::string> sum =
         SumOfDecimals(result->found ? Slice(*held->now.value) : "0", op.value);
     if (!sum) {
@@ -419,7 +434,12 @@ class Execution {
   bool overfull_ = false;    // a value did not fit into the answer
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept
+  std::size_t work_ = 0;     // see kMostWork
 };
+
+BatchResult TooLarge() {
+  return {.failed = {}, .results = {}, .too_large = true};
+}
 
 bool Writes(const Batch& batch, Slice key) {
   return std::any_of(batch.ops.begin(), batch.ops.end(), [&](const Op& op) {
@@ -437,6 +457,7 @@ absl::StatusOr<BatchResult> Execute(
   for (std::size_t i = 0; i < batch.expects.size(); ++i) {
     WR_ASSIGN_OR_RETURN(const bool holds, execution.Holds(batch.expects[i]));
     execution.Account(batch.expects[i].key);
+    if (execution.IsTooLarge(batch.format)) return TooLarge();
     const bool unseen = WR_PLANTED(kTxnChecksOnlyWrites) &&
                         !Writes(batch, batch.expects[i].key);
     if (holds || unseen) continue;
@@ -447,10 +468,7 @@ absl::StatusOr<BatchResult> Execute(
     WR_ASSIGN_OR_RETURN(OpResult done, execution.Do(op));
     result.results.push_back(std::move(done));
     execution.Account(op.key);
-    if ((execution.written() > kMostWrittenBytes && batch.format >= 3) ||
-        (execution.overfull() && batch.format >= 4)) {
-      return BatchResult{.failed = {}, .results = {}, .too_large = true};
-    }
+    if (execution.IsTooLarge(batch.format)) return TooLarge();
   }
   execution.Write(write);
   return result;

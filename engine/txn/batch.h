@@ -45,6 +45,11 @@ inline constexpr std::size_t kMostReturnedBytes = 1 << 20;
 // Limit for all values that one batch writes. A short operation can write a
 // long value, and all written values are in memory until the batch ends.
 inline constexpr std::size_t kMostWrittenBytes = 64 << 20;
+// Limit for the work of one batch on values, in units of one copied byte. A
+// short operation can read, fill or parse a long value, and the node does
+// nothing else meanwhile. The way in which batch.cc counts this work is part of
+// the log format.
+inline constexpr std::size_t kMostWork = 1 << 30;
 
 struct Expect {
   enum class Kind : std::uint8_t {
@@ -168,8 +173,8 @@ struct OpResult {
 struct BatchResult {
   std::optional<std::size_t> failed;  // the first expectation that did not hold
   std::vector<OpResult> results;      // one per operation, if executed
-  // Not encoded. True if nothing was executed, because of kMostWrittenBytes or
-  // kMostReturnedBytes.
+  // Not encoded. True if nothing was executed, because of kMostWrittenBytes,
+  // kMostReturnedBytes or kMostWork.
   bool too_large = false;
   bool operator==(const BatchResult&) const = default;
 };

@@ -20,7 +20,7 @@ bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 // Removes an exponent from the end of `*text`. False if it is malformed.
 bool TakeExponent(Slice* text, int* exponent) {
   *exponent = 0;
-  const std::size_t at = text->find_first_of("eE");
+  const std::size_t at = std::min(text->find('e'), text->find('E'));
   if (at == Slice::npos) return true;
   const Slice digits = text->substr(at + 1);
   *text = text->substr(0, at);

@@ -89,6 +89,54 @@ TEST(Batch, ShortOperationsCannotWriteWithoutLimit) {
   }
 }
 
+// Executes `first`, and then `repeated` for `times` times.
+bool IsTooLarge(Store store, std::vector<Op> first,
+                const std::vector<Op>& repeated, int times,
+                Format format = kNewestFormat) {
+  Batch batch{.expects = {}, .ops = std::move(first), .format = format};
+  for (int i = 0; i < times; ++i) {
+    batch.ops.insert(batch.ops.end(), repeated.begin(), repeated.end());
+  }
+  return Executor(&store)(batch).too_large;
+}
+
+TEST(Batch, ShortOperationsCannotWorkWithoutLimit) {
+  Store store;
+  std::vector<Op> read_all;
+  for (std::size_t i = 0; i <= kMostWrittenBytes / kMostValueBytes; ++i) {
+    store[std::to_string(i)].value = std::string(kMostValueBytes, 'x');
+    read_all.push_back(Make(Op::Kind::kLength, 1, std::to_string(i)));
+  }
+  // The batch keeps the first value in memory, but not the last one.
+  EXPECT_FALSE(IsTooLarge(store, read_all, {read_all.front()}, 1100));
+  EXPECT_TRUE(IsTooLarge(store, read_all, {read_all.back()}, 1100));
+  const Op add = Make(Op::Kind::kAddDecimal, 1, "0", "1");
+  EXPECT_FALSE(IsTooLarge(store, {}, {add}, 128));  // a whole pipeline fits
+  EXPECT_TRUE(IsTooLarge(store, {}, {add}, 129));
+  // An old log must give the same result as before.
+  EXPECT_FALSE(IsTooLarge(store, {}, {add}, 129, /*format=*/4));
+  const Op fill = Make(Op::Kind::kPutPart, 1, "k", "x", kMostValueBytes - 1);
+  EXPECT_TRUE(
+      IsTooLarge({}, {}, {fill, Make(Op::Kind::kDelete, 2, "k")}, 1100));
+}
+
+TEST(Batch, OnlyTheFirstRecordsStayDecoded) {
+  const Fields fields = {{"long", std::string(900'000, 'x')}};
+  Store store;
+  std::vector<Op> add;
+  for (int i = 0; i <= 64; ++i) {
+    store[std::to_string(i)] = {OpId{1}, EncodeRecord(fields), true};
+    add.push_back(Make(Op::Kind::kAddField, 2, std::to_string(i), "", 1));
+    add.back().fields = {{"n"}};
+  }
+  // Each operation on the last record decodes it again, which counts as work.
+  EXPECT_FALSE(IsTooLarge(store, add, {add[63]}, 1300));
+  EXPECT_TRUE(IsTooLarge(store, add, {add[64]}, 1300));
+  add.push_back(add.back());
+  Executor{&store}({.expects = {}, .ops = add});
+  EXPECT_EQ(DecodeRecord(store["64"].value.value()).at("n"), "2");
+}
+
 TEST(Batch, ABlindPutReadsNothing) {
   Store store{{"k", {OpId{1}, "old"}}};
   Executor run(&store);
