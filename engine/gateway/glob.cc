@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "absl/strings/match.h"
+
 namespace wringer::gateway {
 namespace {
 
@@ -41,46 +43,72 @@ bool MatchesOne(Slice pattern, std::size_t* at, unsigned char c) {
   return static_cast<unsigned char>(head) == c;
 }
 
-}  // namespace
+std::uint64_t BitOf(std::size_t i) { return std::uint64_t{1} << i % 64; }
 
-// On a mismatch, backtrack: the last '*' consumes one more character. Earlier
-// '*' need not be tried again, so the time is at most the product of the
-// lengths.
-bool Matches(Slice pattern, Slice text) {
-  std::size_t p = 0;
-  std::size_t t = 0;
-  std::size_t star = Slice::npos;  // pattern position after the last '*'
-  std::size_t taken = 0;           // text position where that '*' ends
-  while (t < text.size()) {
-    if (p < pattern.size() && pattern[p] == '*') {
-      star = ++p;
-      taken = t;
-    } else if (p < pattern.size() && MatchesOne(pattern, &p, Byte(text, t))) {
-      ++t;
-    } else if (star != Slice::npos) {
-      p = star;
-      t = ++taken;
-    } else {
-      return false;
-    }
-  }
-  while (p < pattern.size() && pattern[p] == '*') ++p;
-  return p == pattern.size();
-}
-
-std::string PrefixOf(Slice pattern) {
+// Removes the literal prefix from `*pattern`, and returns it without escapes.
+std::string TakePrefix(Slice* pattern) {
   std::string prefix;
-  for (std::size_t i = 0; i < pattern.size(); ++i) {
-    const char c = pattern[i];
+  std::size_t i = 0;
+  for (; i < pattern->size(); ++i) {
+    const char c = (*pattern)[i];
     if (c == '*' || c == '?' || c == '[') break;
-    if (c == '\\' && i + 1 < pattern.size()) ++i;
-    prefix += pattern[i];
+    if (c == '\\' && i + 1 < pattern->size()) ++i;
+    prefix += (*pattern)[i];
   }
+  pattern->remove_prefix(i);
   return prefix;
 }
 
+}  // namespace
+
+Glob::Glob(Slice pattern) : prefix_(TakePrefix(&pattern)), rest_(pattern) {
+  for (std::size_t at = 0; at < rest_.size();) {
+    if (rest_[at] == '*') {
+      stars_.at(elements_.size() / 64) |= BitOf(elements_.size());
+      ++at;
+    } else {
+      elements_.push_back(at);
+      MatchesOne(rest_, &at, 0);  // only to find the end of the element
+    }
+  }
+}
+
+// This is the "shift-and" algorithm. It follows all partial matches at once, so
+// it reads each byte of the text only once.
+bool Glob::Matches(Slice text) {
+  if (!absl::StartsWith(text, prefix_)) return false;
+  const std::size_t last = elements_.size() / 64;
+  const std::uint64_t all = BitOf(elements_.size());
+  Bits matched{1};  // bit i: the text so far matches the first i elements
+  for (const char c : text.substr(prefix_.size())) {
+    if ((matched[last] & stars_[last] & all) != 0) return true;
+    const Bits& takers = TakersOf(static_cast<unsigned char>(c));
+    std::uint64_t carry = 0;
+    for (std::size_t i = 0; i <= last; ++i) {
+      const std::uint64_t taken = matched[i] & takers[i];
+      matched[i] = taken << 1 | carry | (matched[i] & stars_[i]);
+      carry = taken >> 63;
+    }
+  }
+  return (matched[last] & all) != 0;
+}
+
+const Glob::Bits& Glob::TakersOf(unsigned char c) {
+  if (place_[c] == 0) {
+    Bits& takers = takers_.emplace_back();
+    place_[c] = std::uint16_t(takers_.size());
+    for (std::size_t i = 0; i < elements_.size(); ++i) {
+      std::size_t at = elements_[i];
+      if (MatchesOne(rest_, &at, c)) takers[i / 64] |= BitOf(i);
+    }
+  }
+  return takers_[place_[c] - 1u];
+}
+
+std::string PrefixOf(Slice pattern) { return TakePrefix(&pattern); }
+
 bool IsTooLong(Slice pattern) {
-  return pattern.size() - PrefixOf(pattern).size() > 256;
+  return pattern.size() - PrefixOf(pattern).size() > kMostPatternBytes;
 }
 
 }  // namespace wringer::gateway

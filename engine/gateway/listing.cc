@@ -68,9 +68,10 @@ class ListingTask final : public ClusterTask {
     WR_CHECK(result.ok());
     std::string keys;
     resp::Writer out(caller_.protocol, &keys);
+    Glob glob(listing_.pattern);
     for (const txn::ReadItem& item : result->items) {
       const bool wanted = item.is_record ? listing_.records : listing_.strings;
-      if (!wanted || !Matches(listing_.pattern, item.key)) continue;
+      if (!wanted || !glob.Matches(item.key)) continue;
       out.Bulk(item.key);
       ++found_;
     }

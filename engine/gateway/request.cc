@@ -321,9 +321,10 @@ void ScanRecord(const std::vector<std::string>& words, Slice record,
     if (option == "MATCH") pattern = words[i + 1];
   }
   if (IsTooLong(pattern)) return out.Error(kPatternTooLong);
+  Glob glob(pattern);
   std::vector<Slice> found;
   for (txn::FieldReader in(record); in.Next();) {
-    if (!Matches(pattern, in.name())) continue;
+    if (!glob.Matches(in.name())) continue;
     found.push_back(in.name());
     found.push_back(in.value());
   }

@@ -1,6 +1,7 @@
 // Commands about the connection and the server.
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -481,15 +482,12 @@ void Connection::Config(Writer& out) {
   if (word != "GET" || parser_.size() < 3) {
     return UnknownSubcommand("CONFIG", parser_[1], out);
   }
+  std::map<Slice, Slice> found;
   for (std::size_t i = 2; i < parser_.size(); ++i) {
     if (IsTooLong(parser_[i])) return out.Error(kPatternTooLong);
-  }
-  std::vector<std::pair<Slice, Slice>> found;
-  for (const auto& [name, value] : gateway_->options.config) {
-    for (std::size_t i = 2; i < parser_.size(); ++i) {
-      if (!Matches(absl::AsciiStrToLower(parser_[i]), name)) continue;
-      found.emplace_back(name, value);
-      break;
+    Glob glob(absl::AsciiStrToLower(parser_[i]));
+    for (const auto& [name, value] : gateway_->options.config) {
+      if (glob.Matches(name)) found.emplace(name, value);
     }
   }
   out.Map(found.size());

@@ -870,15 +870,20 @@ TEST(Query, EndsWithItsConnection) {
 }
 
 TEST(Glob, MatchesAsRedisDoes) {
-  EXPECT_TRUE(Matches("*", ""));
-  EXPECT_TRUE(Matches("a*b*c", "a-b-b-c"));
-  EXPECT_FALSE(Matches("a*b*c", "a-b-b"));
-  EXPECT_TRUE(Matches("*[ab]", "xxa"));
-  EXPECT_TRUE(Matches("h[^a-d]llo", "hello"));
-  EXPECT_FALSE(Matches("h[^a-e]llo", "hello"));
-  EXPECT_TRUE(Matches("\\*?", "*x"));
-  EXPECT_FALSE(Matches("\\*", "x"));
-  EXPECT_FALSE(Matches("[", "x"));
+  EXPECT_TRUE(Glob("*").Matches(""));
+  EXPECT_TRUE(Glob("a*b*c").Matches("a-b-b-c"));
+  EXPECT_FALSE(Glob("a*b*c").Matches("a-b-b"));
+  EXPECT_TRUE(Glob("*[ab]").Matches("xxa"));
+  EXPECT_TRUE(Glob("h[^a-d]llo").Matches("hello"));
+  EXPECT_FALSE(Glob("h[^a-e]llo").Matches("hello"));
+  EXPECT_TRUE(Glob("\\*?").Matches("*x"));
+  EXPECT_FALSE(Glob("\\*").Matches("x"));
+  EXPECT_FALSE(Glob("[").Matches("x"));
+  Glob longest("k*" + std::string(254, 'a') + "b");
+  EXPECT_TRUE(longest.Matches("k" + std::string(5000, 'a') + "b"));
+  EXPECT_FALSE(longest.Matches("k" + std::string(253, 'a') + "b"));
+  EXPECT_TRUE(Glob(std::string(256, '?')).Matches(std::string(256, 'x')));
+  EXPECT_FALSE(Glob(std::string(256, '?')).Matches(std::string(257, 'x')));
   EXPECT_EQ(PrefixOf("a\\*b?c"), "a*b");
 }
 
