@@ -118,6 +118,12 @@ bool Parser::Skip(std::string why) {
   return true;
 }
 
+bool Parser::TakeCount(std::size_t count) {
+  return count <= limits_.arguments ||
+         Skip(absl::StrCat("command of ", count, " arguments: at most ",
+                           limits_.arguments));
+}
+
 Parser::Result Parser::Next() {
   if (!error_.empty()) return Result::kError;
   if (complete_) Forget();
@@ -153,11 +159,8 @@ Parser::Result Parser::ParseHeader() {
                : Result::kMore;
   }
   const std::optional<std::int64_t> count = ParseInteger(line.substr(1));
-  const bool valid = count && *count <= kMostArguments;
-  const bool large = valid && *count > std::int64_t(limits_.arguments);
-  if (!valid || (large && !Skip(absl::StrCat("command of ", *count,
-                                             " arguments: at most ",
-                                             limits_.arguments)))) {
+  if (!count || *count > kMostArguments ||
+      (*count > 0 && !TakeCount(std::size_t(*count)))) {
     return Fail("invalid multibulk length");
   }
   if (*count <= 0) {
@@ -228,11 +231,10 @@ Parser::Result Parser::ParseArgument() {
 Parser::Result Parser::ParseInline() {
   for (;;) {
     const std::size_t end = buffer_.find('\n', scan_);
-    if (end == std::string::npos) {
-      return buffer_.size() - scan_ > limits_.line_bytes
-                 ? Fail("too big inline request")
-                 : Result::kMore;
+    if (std::min(end, buffer_.size()) - scan_ > limits_.line_bytes) {
+      return Fail("too big inline request");
     }
+    if (end == std::string::npos) return Result::kMore;
     Slice line = Slice(buffer_).substr(scan_, end - scan_);
     if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
     scan_ = end + 1;
@@ -242,9 +244,10 @@ Parser::Result Parser::ParseInline() {
     if (scan_ == buffer_.size()) return Result::kMore;
     if (buffer_[scan_] == '*') return Result::kCommand;  // read its header next
   }
+  if (!TakeCount(arguments_.size())) return Fail("too big inline request");
   inline_ = true;
   complete_ = true;
-  return Result::kCommand;
+  return skipped_for_.empty() ? Result::kCommand : Result::kTooLarge;
 }
 
 bool Parser::SplitWords(Slice line) {

@@ -28,7 +28,8 @@ struct ParserLimits {
   std::size_t argument_bytes = 1 << 20;
   std::size_t command_bytes = 32 << 20;  // all arguments together
   // Whether a command above one of the last three limits is skipped. If not, it
-  // is an error. These limits do not apply to inline commands.
+  // is an error. The bytes of an inline command are limited only by
+  // `line_bytes`, so that must be the smallest limit for bytes.
   bool skips = true;
 };
 
@@ -73,6 +74,8 @@ class Parser {
   // The command is above a limit, for the reason `why`. Returns false if it
   // must not be skipped.
   bool Skip(std::string why);
+  // Returns false if the command has too many arguments and is not skipped.
+  bool TakeCount(std::size_t count);
   // Consumes the line at scan_, which ends in "\r\n". False if it is
   // incomplete.
   bool TakeLine(Slice* line);

@@ -80,6 +80,17 @@ TEST(Parser, ACommandAboveALimitIsSkippedWithoutKeepingIt) {
   }
 }
 
+TEST(Parser, AnInlineCommandMayHaveTooManyArguments) {
+  for (const bool skips : {true, false}) {
+    Parser parser;
+    parser.set_limits({.arguments = 3, .skips = skips});
+    parser.Feed("DEL a b c\r\nDEL a b\r\n");
+    using enum Parser::Result;
+    EXPECT_EQ(parser.Next(), skips ? kTooLarge : kError);
+    EXPECT_EQ(parser.Next(), skips ? kCommand : kError);
+  }
+}
+
 TEST(Parser, ErrorsAreThoseOfRedis) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"*x\r\n", "invalid multibulk length"},
@@ -89,6 +100,7 @@ TEST(Parser, ErrorsAreThoseOfRedis) {
       {"*1\r\n$999999999999\r\n", "invalid bulk length"},
       {"GET \"a\r\n", "unbalanced quotes in request"},
       {std::string(70'000, 'x'), "too big inline request"},
+      {std::string(70'000, 'x') + "\n", "too big inline request"},
       {"*" + std::string(70'000, '1'), "too big mbulk count string"},
       {"*1\r\n$" + std::string(70'000, '1'), "too big bulk count string"},
   };
