@@ -1,5 +1,7 @@
 #include "engine/daemon/client_server.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +9,13 @@
 #include "engine/gateway/connection.h"
 
 namespace wringer::daemon {
+
+std::size_t MostConnections() {
+  constexpr rlim_t kMost = 10'000;
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return kMost;
+  return std::min(kMost, limit.rlim_cur / 2);
+}
 
 class ClientServer::Link final : private posix::SocketUser,
                                  private gateway::ReplySink {

@@ -17,12 +17,16 @@
 
 namespace wringer::daemon {
 
+// 10,000, but at most half of the limit of open files. The node needs the other
+// half for its data files and peers, and halts if it cannot open its log.
+std::size_t MostConnections();
+
 struct ClientServerOptions {
   posix::Address address;
   std::shared_ptr<const posix::TlsContext> tls{};  // null: plain connections
   // Operators connect to admin.sock in this folder.
   std::string folder;
-  std::size_t connections = 10'000;
+  std::size_t connections = MostConnections();
   // The server stops reading from a client while more than this many bytes of
   // its commands wait.
   std::size_t waiting_bytes = 1 << 20;

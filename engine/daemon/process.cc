@@ -185,15 +185,14 @@ void Process::StartGateway() {
   gateway.read_level = capabilities.default_read;
   gateway.write_levels = capabilities.write_levels;
   gateway.read_levels = capabilities.read_levels;
-  gateway.config = {
-      {"appendonly", "yes"},
-      {"databases", "1"},
-      {"maxclients", absl::StrCat(ClientServerOptions{}.connections)},
-      {"maxmemory", "0"},
-      {"save", ""},
-      {"slowlog-log-slower-than", "10000"},
-      {"slowlog-max-len", "128"},
-      {"timeout", "0"}};
+  gateway.config = {{"appendonly", "yes"},
+                    {"databases", "1"},
+                    {"maxclients", absl::StrCat(MostConnections())},
+                    {"maxmemory", "0"},
+                    {"save", ""},
+                    {"slowlog-log-slower-than", "10000"},
+                    {"slowlog-max-len", "128"},
+                    {"timeout", "0"}};
   gateway::GatewayHost* const host = this;
   gateway_.emplace(std::move(gateway), &env_, host, &*shortcuts_);
 }

@@ -45,7 +45,13 @@ absl::Status ErrorOf(int number, Slice what) {
   // This is the GNU version: it is thread-safe and may return a constant string
   // instead of using `text`.
   const char* const words = ::strerror_r(number, text, sizeof text);
-  return {CodeOf(number), absl::StrCat(what, ": ", words)};
+  // These errors have the code of a full disk, because callers must act alike:
+  // nothing was written, and a later call may succeed.
+  const char* const hint =
+      number == EMFILE   ? " (raise `ulimit -Hn` or LimitNOFILE)"
+      : number == ENFILE ? " (raise the sysctl fs.file-max)"
+                         : "";
+  return {CodeOf(number), absl::StrCat(what, ": ", words, hint)};
 }
 
 }  // namespace wringer::posix

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <memory>
@@ -94,6 +95,15 @@ class ClientServerTest : public testing::Test, private gateway::GatewayHost {
  private:
   std::vector<Section> Info() override { return {}; }
 };
+
+TEST(ClientServerOptions, ClientsCannotUseAllFileDescriptors) {
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit low{.rlim_cur = 200, .rlim_max = before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
+  EXPECT_EQ(ClientServerOptions{}.connections, 100u);
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+}
 
 TEST_F(ClientServerTest, TooManyClientsAreTurnedAwayWithAnError) {
   options_.connections = 2;
