@@ -174,6 +174,9 @@ void History::Seal() {
   absl::c_stable_sort(node_events_, [](const NodeEvent& a, const NodeEvent& b) {
     return a.ns < b.ns;
   });
+  absl::c_stable_sort(group_roles_, [](const GroupRole& a, const GroupRole& b) {
+    return a.ns < b.ns;
+  });
   for (FinalReplica& replica : final_.replicas) {
     SortBy(replica.entries,
            [](const FinalEntry& a) { return std::tie(a.key, a.tag); });

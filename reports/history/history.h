@@ -396,9 +396,8 @@ class History {
   void AddNodeEvent(NodeEvent event) {
     node_events_.push_back(std::move(event));
   }
-  // Reports and ShowsStoreState (classify.h) use these roles. They are not
-  // saved in the history file. In a cluster with one group, roles are recorded
-  // as node events instead.
+  // Reports and ShowsStoreState (classify.h) use these roles. In a cluster with
+  // one group, roles are recorded as node events instead.
   void AddGroupRole(GroupRole role) { group_roles_.push_back(role); }
   // Makes `ns` the new time zero: subtracts it from the times of all
   // operations, roles and node events recorded so far.
@@ -409,8 +408,8 @@ class History {
   // `ns` on, and the final state. The other operations keep their indexes.
   void CutAt(std::int64_t ns);
 
-  // Sorts fault windows and node events by time, and final entries by key,
-  // because they may be added out of order. Idempotent.
+  // Sorts fault windows, node events and roles by time, and final entries by
+  // key, because they may be added out of order. Idempotent.
   void Seal();
 
   Operation& op(OpIndex index) { return ops_[index]; }

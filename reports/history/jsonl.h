@@ -1,8 +1,8 @@
 // The `wringer` history format: one JSON object per line. README.md in this
 // folder is the reference.
 //
-// A history that is written and read again is equal to the first one, except
-// that History::group_roles is lost. Writing it again gives the same bytes.
+// A history that is written and read again is equal to the first one. Writing
+// it again gives the same bytes.
 #ifndef WR_REPORTS_HISTORY_JSONL_H_
 #define WR_REPORTS_HISTORY_JSONL_H_
 

@@ -158,10 +158,11 @@ class Reader {
     if (!started_) {
       const Slice format = fields.Text("format", true);
       constexpr Slice kFormats[] = {"wringer-history-1", "wringer-history-2",
-                                    "wringer-history-3", "wringer-history-4"};
-      while (version_ < 4 && format != kFormats[version_]) ++version_;
-      if (version_++ == 4) {
-        fields.Wrong("format", "\"wringer-history-1\" to \"...-4\"");
+                                    "wringer-history-3", "wringer-history-4",
+                                    "wringer-history-5"};
+      while (version_ < 5 && format != kFormats[version_]) ++version_;
+      if (version_++ == 5) {
+        fields.Wrong("format", "\"wringer-history-1\" to \"...-5\"");
       }
       if (json->Find("lines") != nullptr) {
         lines_announced_ = fields.Uint("lines", kAny64);
@@ -182,6 +183,8 @@ class Reader {
       Scanned(&fields);
     } else if (version_ >= 4 && json->Find("txn") != nullptr) {
       Txn(&fields);
+    } else if (version_ >= 5 && json->Find("role") != nullptr) {
+      Role(&fields);
     } else if (version_ >= 2 && json->Find("owners") != nullptr) {
       Owners(&fields);
     } else if (json->Find("replica") != nullptr) {
@@ -189,7 +192,7 @@ class Reader {
     } else if (json->Find("holds") != nullptr) {
       Holds(&fields);
     } else {
-      return "none of op, scan, txn, fault, node_event, final, owners, "
+      return "none of op, scan, txn, fault, node_event, role, final, owners, "
              "replica, holds";
     }
     return fields.Done();
@@ -439,6 +442,19 @@ class Reader {
     history_.AddNodeEvent(std::move(event));
   }
 
+  void Role(Fields* fields) {
+    GroupRole role;
+    if (!ParseNodeEvent(fields->Text("role", true), &role.role) ||
+        role.role < NodeEventKind::kLeader) {
+      fields->Wrong("role", "leader, follower, candidate, learner or peer");
+    }
+    role.node = history_.InternName(fields->Printable("node", true));
+    role.ns = fields->Ns("ns", true, 0);
+    role.group = static_cast<std::uint32_t>(fields->Uint("group", kAny32));
+    role.term = fields->Uint("term", kAny64);
+    history_.AddGroupRole(role);
+  }
+
   void Final(Fields* fields) {
     FinalState& final_state = history_.final_state();
     if (final_state.recorded) fields->Fail("a second final state");
@@ -494,7 +510,7 @@ class Reader {
   std::uint64_t lines_ = 0;  // lines read after the header
   std::optional<std::uint64_t> lines_announced_;
   // Version of the format. 2: has "owners" lines; 3: has "scan" lines;
-  // 4: has "txn" lines.
+  // 4: has "txn" lines; 5: has "role" lines.
   std::size_t version_ = 0;
 };
 

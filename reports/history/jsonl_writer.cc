@@ -17,6 +17,7 @@ class LineWriter {
     for (const Transaction& txn : history_.transactions()) Txn(txn);
     for (const FaultWindow& fault : history_.faults()) Fault(fault);
     for (const NodeEvent& event : history_.node_events()) Node(event);
+    for (const GroupRole& role : history_.group_roles()) Role(role);
     const FinalState& final_state = history_.final_state();
     if (final_state.recorded) Final(final_state);
     return Header() + text_;
@@ -27,7 +28,8 @@ class LineWriter {
   // detect a truncated file.
   std::string Header() const {
     const char* const format =
-        !history_.transactions().empty()         ? "wringer-history-4"
+        !history_.group_roles().empty()          ? "wringer-history-5"
+        : !history_.transactions().empty()       ? "wringer-history-4"
         : !history_.scans().empty()              ? "wringer-history-3"
         : !history_.final_state().owners.empty() ? "wringer-history-2"
                                                  : "wringer-history-1";
@@ -219,6 +221,13 @@ class LineWriter {
     json_.Field("node", history_.name(event.node)).Field("ns", event.ns);
     if (event.term != 0) json_.Field("term", event.term);
     if (!event.note.empty()) json_.Field("note", event.note);
+    EndLine();
+  }
+
+  void Role(const GroupRole& role) {
+    Line().Field("role", NodeEventName(role.role));
+    json_.Field("node", history_.name(role.node)).Field("ns", role.ns);
+    json_.Field("group", std::uint64_t{role.group}).Field("term", role.term);
     EndLine();
   }
 

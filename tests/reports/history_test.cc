@@ -115,6 +115,25 @@ TEST(History, OwnersNeedVersionTwo) {
             "line 2: \"owners\" must be a list of nodes");
 }
 
+// With several groups, a read by lease may come from a replaced leader. So it
+// does not prove that a write was lost.
+TEST(History, TheRolesOfGroupsAreSavedForTheChecks) {
+  for (const bool grouped : {false, true}) {
+    Sketch s;
+    s.Put("k", 1, 2);
+    const OpIndex get = s.Get("k", kInitialTag, 3, 4);
+    s[get].read_given = ReadLevel::kLease;
+    const NameId node = s.history.InternName("n1");
+    if (grouped) s.history.AddGroupRole({.ns = -5, .node = node, .group = 3});
+    s.history.Seal();
+    const std::string text = WriteJsonl(s.history);
+    const History back = ReadJsonl(text).value();
+    EXPECT_EQ(WriteJsonl(back), text);
+    EXPECT_EQ(CheckHistory(back, {.checks = {Check::kLostAcks}})[0].violations,
+              grouped ? 0u : 1u);
+  }
+}
+
 TEST(History, AFileCutAtTheEndOfALineIsRefused) {
   const std::string text = WriteJsonl(Everything());
   const std::size_t header = text.find('\n') + 1;
