@@ -28,6 +28,9 @@ struct TraceLine {
   env::Component component = env::Component::kNode;
   Slice word{};
   Slice detail{};
+  // True if the line is from the boot or preload before the scenario's clock
+  // starts. `at` then counts from the boot.
+  bool in_preload = false;
 };
 // Formats the line for display, without a newline.
 std::string TraceText(const TraceLine& line);

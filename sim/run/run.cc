@@ -192,7 +192,10 @@ absl::Status Runner::SetUp() {
     world_.mutants[std::size_t(mutant)].on = true;
   }
   if (options_.trace_sink) {
-    trace_.Listen(options_.trace_filter, options_.trace_sink);
+    trace_.Listen(options_.trace_filter, [this](TraceLine line) {
+      line.in_preload = scenario_.workload.preload && result_.load_began == 0;
+      options_.trace_sink(line);
+    });
   }
   for (WorldObserver* observer : options_.observers) {
     world_.AddObserver(observer);

@@ -97,7 +97,8 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   options.seed = result.seed;
   options.witnesses = reporter.witnesses();
   options.trace_sink = [&](const sim::TraceLine& line) {
-    trace.Add(line);
+    // The preload matters only if the run ended in it.
+    if (!line.in_preload || result.load_began == 0) trace.Add(line);
     reporter.OnTrace(line);
   };
   WR_ASSIGN_OR_RETURN(const sim::RunResult again, sim::Run(capsule, options));

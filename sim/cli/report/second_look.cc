@@ -51,6 +51,7 @@ SecondLook::SecondLook(const std::vector<Entry>& entries,
 }
 
 void SecondLook::OnTrace(const sim::TraceLine& line) {
+  if (line.in_preload) return;
   for (const auto& [word, kind] : kWords) {
     if (line.word != word) continue;
     if (absl::StartsWith(line.detail, "begins")) {

@@ -101,10 +101,10 @@ class NodesStory {
  public:
   explicit NodesStory(Nanos until) : until_(until) {}
 
-  void OnTrace(const sim::TraceLine& line) {
+  void OnTrace(const sim::TraceLine& line, bool matters) {
     if (line.component == env::Component::kNetwork) return;
-    const bool expected = IsExpected(line);
-    if (expected || line.at > until_ || line.at + kShown < until_) return;
+    if (IsExpected(line) || !matters) return;
+    if (line.at > until_ || line.at + kShown < until_) return;
     if (!events_.empty() && events_.back().what == line.word &&
         events_.back().more == line.detail) {
       absl::StrAppend(&events_.back().node, " ", NodeName(line.node));
@@ -243,8 +243,10 @@ absl::Status RunAgain(const sim::Scenario& scenario,
       env::Component::kNetwork, env::Component::kNode,
       env::Component::kReplication, env::Component::kMembership};
   options.trace_sink = [&](const sim::TraceLine& line) {
-    path.OnTrace(line);
-    events.OnTrace(line);
+    // The preload matters only if the run ended in it.
+    const bool matters = !line.in_preload || result.load_began == 0;
+    if (matters) path.OnTrace(line);
+    events.OnTrace(line, matters);
   };
   const auto again = sim::Run(scenario, options);
   if (!again.ok()) return again.status();

@@ -42,7 +42,9 @@ void StopPoint::Attach(const sim::World* world, LookAt look) {
 
 void StopPoint::AfterEvent(const sim::EventRecord& event) {
   const Nanos at = event.at - world_->scenario_start();
-  if (event.number < event_ || (event_ == 0 && at < at_)) return;
+  // A time means the scenario's clock, which starts after the preload.
+  const bool early = at < at_ || (preloads_ && world_->scenario_start() == 0);
+  if (event.number < event_ || (event_ == 0 && early)) return;
   now_ = event;
   now_.at = at;
   WringerStopHere(this);

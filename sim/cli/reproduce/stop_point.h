@@ -46,9 +46,10 @@ class StopPoint final : public sim::RunWitness {
 
  private:
   explicit StopPoint(const sim::Scenario& scenario)
-      : nodes_(NodesOf(scenario)) {}
+      : nodes_(NodesOf(scenario)), preloads_(scenario.workload.preload) {}
 
   std::vector<NodeId> nodes_;
+  bool preloads_;
   std::uint64_t event_ = 0;  // 0: stop by time
   Nanos at_ = sim::kNever;
   const sim::World* world_ = nullptr;

@@ -81,8 +81,8 @@ bool AddTraceOptions(const CommonOptions& common, const RunOptionsCli& options,
   const Nanos from = options.log_from.value_or(0);
   const Nanos to = options.log_to.value_or(INT64_MAX);
   const auto print = common.json ? Err : Out;
-  run->trace_sink = [from, to, print](const sim::TraceLine& line) {
-    if (line.at < from || line.at > to) return;
+  run->trace_sink = [window, from, to, print](const sim::TraceLine& line) {
+    if ((window && line.in_preload) || line.at < from || line.at > to) return;
     print(sim::TraceText(line) + "\n");
   };
   return true;

@@ -120,6 +120,14 @@ class Replay(Cli):
         self.assertGreaterEqual(min(times), 0.1)
         self.assertLessEqual(max(times), 0.11)
 
+    def test_a_trace_window_leaves_out_the_preload(self):
+        done = self.wringer("replay", ASYNC, "--until", "1s", "--log", "network",
+                            "--seed", "7", "--set", "workload.preload=true",
+                            "--trace-window", "0s..900ms")
+        times = re.findall(r"(?m)^(\d+\.\d{9}) n", done.stdout)
+        self.assertTrue(times)
+        self.assertTrue(times == sorted(times), "the clock started again")
+
     def test_a_place_that_is_none_is_a_usage_error(self):
         done = self.wringer("replay", ASYNC, "--stop-at", "soon")
         self.assertEqual(done.returncode, 2)

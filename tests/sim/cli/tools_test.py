@@ -246,6 +246,16 @@ class Debugger(InScratch):
         self.assertEqual(set(re.findall(r"#\d+  (n\d)  ", done.stdout)), {"n2"})
         self.assertIn("#110  checkpoint", done.stdout)
 
+    def test_a_time_counts_from_the_end_of_the_preload(self):
+        done = subprocess.run(
+            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "1ns",
+             "--set", "workload.preload=true"],
+            input="", capture_output=True, text=True, timeout=600, check=False)
+        stopped = re.search(r"stopped: event #(\d+)", done.stdout)
+        if not stopped:
+            self.skipTest("gdb cannot run the program here")
+        self.assertGreater(int(stopped.group(1)), 100)
+
 
 class History(InScratch):
     """A repository of nine commits whose tool is a script."""
