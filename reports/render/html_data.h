@@ -14,7 +14,7 @@
 //   works: [[node, from, to, kind, detail], ..]   kinds as in ReportWork
 //   stories: [{title, kind, from, to, subject, wrong,
 //              steps: [{t, text, detail, op | fault | role, weight}],
-//              copies: [[node, from, to, end], ..]}]   from -1: never had it
+//              copies: [[node, from, to, end], ..]}]   from -1: never synced
 //   evidence: [{text, detail, view: [from, to], command}]
 //   checks: [{name, result, promised, expected, summary, coverage, proof}]
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]

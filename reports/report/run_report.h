@@ -96,7 +96,6 @@ struct ReportWork {
     kCheckpoint = 2,  // copies its data into a checkpoint
     kStall = 3,       // writes wait, because compaction is too slow
     kInstall = 4,     // replaces its data by a snapshot of another node
-    kQueue = 5,       // many requests wait for its disk
   };
   std::int32_t node = 0;  // place in RunReport::nodes
   std::int64_t from_ns = 0;
@@ -156,7 +155,8 @@ struct ReportCopy {
   std::int64_t to_ns = -1;
   // How the disk lost the write: "erased" with the whole disk, "discarded" for
   // other log entries, "replaced" by a snapshot, or "lost" in a crash. Empty if
-  // the disk held the write until the end.
+  // the disk held the write until the end. If `from_ns` is -1: "unsynced" if
+  // the node received the write, else empty.
   std::string end;
 };
 

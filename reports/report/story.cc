@@ -288,7 +288,10 @@ class Describer {
 // Returns why the node of `copy` did not have the write at `at_ns`, or "" if it
 // had the write. The caller puts the node's name in front of the text.
 std::string LackOf(const ReportCopy& copy, std::int64_t at_ns) {
-  if (copy.from_ns < 0) return "had never received the write";
+  if (copy.from_ns < 0) {
+    return copy.end.empty() ? "had never received the write"
+                            : "had never synced the write to its disk";
+  }
   if (copy.end.empty() || copy.to_ns > at_ns) return "";
   return absl::StrCat("had lost the write at ", MomentText(copy.to_ns));
 }

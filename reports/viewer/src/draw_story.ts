@@ -36,7 +36,7 @@ export function drawCopies(g: Pen, s: Scene) {
     const y = lane.y + 27;
     if (from < 0) {
       const x = Math.max(s.layout.gutter, xOf(s, s.ops.end[story.subject])) + 4;
-      note(g, s, `never received ${name}`, x, y, c.ink2);
+      note(g, s, `never ${end ? 'synced' : 'received'} ${name}`, x, y, c.ink2);
       continue;
     }
     const left = Math.max(xOf(s, from), s.layout.gutter - 4) + 10;

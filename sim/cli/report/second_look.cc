@@ -103,6 +103,7 @@ void SecondLook::Lose(Copy* copy, Nanos at, std::string how) {
     copy->gone_at = at;
     copy->end = std::move(how);
   }
+  copy->was_in_log |= copy->in_log;
   copy->in_log = false;
 }
 
@@ -198,7 +199,10 @@ std::vector<reports::ReportCopy> SecondLook::CopiesOf(std::size_t story) const {
     if (first == first_group_.end() || first->second != entry->group) return {};
     reports::ReportCopy& copy = out.emplace_back();
     copy.node = static_cast<std::int32_t>(i);
-    if (it->second.durable_at < 0) continue;
+    if (it->second.durable_at < 0) {
+      if (it->second.in_log || it->second.was_in_log) copy.end = "unsynced";
+      continue;
+    }
     copy.from_ns = it->second.durable_at;
     copy.to_ns = it->second.gone_at >= 0 ? it->second.gone_at : last_;
     copy.end = it->second.end;

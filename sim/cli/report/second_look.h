@@ -51,6 +51,7 @@ class SecondLook final : public sim::RunWitness {
  private:
   struct Copy {
     bool in_log = false;  // appended, but perhaps not yet synced
+    bool was_in_log = false;
     Nanos durable_at = -1;
     Nanos gone_at = -1;
     std::string end{};

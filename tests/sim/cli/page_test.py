@@ -85,6 +85,20 @@ class Page(unittest.TestCase):
         self.assertGreater(fates["n1"], 0)
         self.assertEqual(fates["n2"], -1)
 
+    def test_a_write_that_was_not_synced_was_still_received(self):
+        data = data_of(page_of_text("""format = 1
+name = "Backups that do not sync"
+seed = 1
+run.length = "3s"
+replication = { model = "primary_backup", primary_backup = { ack = "async" } }
+expect.violation = "safety/lost-ack"
+faults.timeline = [
+  { id = "h", at = "1s", do = "io-hang", on = ["sync"], node = "followers", for = "200ms" },
+  { id = "f", at = "1100ms", do = "power-loss", node = "followers", keep = "0%", for = "200ms" },
+  { id = "l", at = "1100ms", do = "power-loss", node = "leader", for = "2s" }]
+"""))
+        self.assertIn("It had never synced the write", data["why"])
+
     def test_copies_are_those_of_the_group_of_the_write(self):
         data = data_of(page_of(
             "scenarios/gallery/raft-local-reads.toml", "--set", "cluster.nodes=6",
