@@ -10,8 +10,9 @@ namespace {
 
 using Kind = Condition::Kind;
 
+// A number keeps its spelling, because texts are compared with it by bytes.
 std::string LiteralText(const Literal& literal) {
-  return literal.number ? ToText(*literal.number) : Quoted(literal.text);
+  return literal.number ? literal.text : Quoted(literal.text);
 }
 
 const char* SignOf(Kind kind) {

@@ -212,6 +212,10 @@ Mistake ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
     divisor *= 10;
   }
   if (scaled % divisor != 0) {
+    if (dimension == Dimension::kBandwidth) {
+      return {absl::StrCat("\"", text, "\" is not a whole number of B/s"),
+              "use a multiple of \"8bit/s\", which is \"1B/s\""};
+    }
     return {absl::StrCat("\"", text, "\" is not a whole number of ",
                          info.list[0].suffix),
             absl::StrCat("the finest step is \"1", info.list[0].suffix,

@@ -232,9 +232,8 @@ bool Json::GetUint(std::uint64_t* out) const {
 bool Json::GetInt(std::int64_t* out) const {
   constexpr auto kMost =
       static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (type != Type::kInteger || magnitude > kMost) return false;
-  const auto value = static_cast<std::int64_t>(magnitude);
-  *out = negative ? -value : value;
+  if (type != Type::kInteger || magnitude > kMost + negative) return false;
+  *out = static_cast<std::int64_t>(negative ? 0 - magnitude : magnitude);
   return true;
 }
 

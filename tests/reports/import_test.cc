@@ -478,6 +478,16 @@ TEST(JsonReader, StrictAndComplete) {
   EXPECT_FALSE(ParseJson(std::string(100000, '[')).ok());
 }
 
+TEST(JsonReader, ReadsEveryIntegerOf64Bits) {
+  std::int64_t number = 0;
+  for (const std::int64_t wanted : {INT64_MIN, std::int64_t{-1}, INT64_MAX}) {
+    EXPECT_TRUE(ParseJson(std::to_string(wanted))->GetInt(&number));
+    EXPECT_EQ(number, wanted);
+  }
+  EXPECT_FALSE(ParseJson("-9223372036854775809")->GetInt(&number));
+  EXPECT_FALSE(ParseJson("9223372036854775808")->GetInt(&number));
+}
+
 // Real files with random damage. No reader may crash, and every accepted
 // history can be checked. This runs in every build, unlike the fuzzers.
 TEST(Importers, MangledFilesNeverCrash) {

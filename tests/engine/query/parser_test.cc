@@ -40,6 +40,7 @@ TEST(Parser, EveryExampleMeansWhatItsOwnTextMeans) {
                           "bounded( 50ms )")),
             "scan 'a b'* where a = 1 or b = 2 and c = 3 at "
             "bounded(50000000ns)");
+  EXPECT_EQ(ToText(*Parse("count * where a < 5.10")), "count * where a < 5.10");
 }
 
 TEST(Parser, ARangeIsAPrefixOrTwoKeys) {

@@ -66,7 +66,8 @@ TEST(Units, WhatIsNotWholeIsRefusedNotRounded) {
   EXPECT_FALSE(Bad("1.5ns", Dimension::kDuration).ok());
   EXPECT_FALSE(Bad("0.3B", Dimension::kSize).ok());
   EXPECT_FALSE(Bad("0.00001%", Dimension::kShare).ok());
-  EXPECT_FALSE(Bad("1bit/s", Dimension::kBandwidth).ok());
+  EXPECT_EQ(Bad("1bit/s", Dimension::kBandwidth).message,
+            "\"1bit/s\" is not a whole number of B/s");
 }
 
 TEST(Units, NumbersTooLargeAreRefused) {
