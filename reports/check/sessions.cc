@@ -232,7 +232,7 @@ class SessionChecker {
   }
 
   void JudgeScan(const Scan& scan) {
-    if (scan.outcome != Outcome::kOk || scan.count) return;
+    if (scan.outcome != Outcome::kOk) return;
     Rows rows;
     for (const ScanRow& row : scan.rows) rows.emplace(row.key, row.tag);
     ++results_[kReadYourWrites].coverage;
@@ -253,7 +253,11 @@ class SessionChecker {
           const Step* step = LastBefore(steps, s, key, scan.call_seq);
           if (step == nullptr) continue;
           tested_[g] = true;
-          if (!ShowsOlder(scan, rows, key, step->version)) continue;
+          const bool older =
+              scan.count
+                  ? CountedOlder(scan, keys.since, part.at, step->version)
+                  : ShowsOlder(scan, rows, key, step->version);
+          if (!older) continue;
           ScanViolation(g, scan, *step);
           return false;
         }
@@ -269,11 +273,30 @@ class SessionChecker {
       const OpIndex seen = index_.WriterOf(key, row->second);
       return seen != kNoOp && OlderVersion(history_, seen, version);
     }
-    if (!Matches(history_, scan, version)) return false;
+    return OnlyOlderFit(scan, version,
+                        [&](OpIndex i) { return !Matches(history_, scan, i); });
+  }
+
+  // Like ShowsOlder, for a count. Its group reports that it has read the state
+  // after entry `at`, and has owned the key since epoch `since`.
+  bool CountedOlder(const Scan& scan, std::uint64_t since, std::uint64_t at,
+                    OpIndex version) const {
+    return OnlyOlderFit(scan, version, [&](OpIndex i) {
+      const Witness& place = history_.op(i).witness;
+      return place.epoch() != since || place.entry() <= at;
+    });
+  }
+
+  // True if all writes of the key that can explain the scan's answer are older
+  // than `version`. `fits(write)` tells whether a write can explain it.
+  template <typename Fits>
+  bool OnlyOlderFit(const Scan& scan, OpIndex version, const Fits& fits) const {
+    if (fits(version)) return false;
+    const KeyId key = history_.op(version).key;
     return absl::c_none_of(index_.OnKey(key), [&](OpIndex i) {
       const Operation& op = history_.op(i);
-      return op.Writes() && op.call_seq <= scan.return_seq &&
-             !Matches(history_, scan, i) && !OlderVersion(history_, i, version);
+      return op.Writes() && op.call_seq <= scan.return_seq && fits(i) &&
+             !OlderVersion(history_, i, version);
     });
   }
 

@@ -320,6 +320,22 @@ TEST(Scans, AScanSeesTheWritesOfItsClient) {
   EXPECT_EQ(scan(7, false, true), "");  // b2 is blue
 }
 
+TEST(Scans, ACountSeesWhatItsClientWroteAndRead) {
+  const auto count = [](bool wrote, bool read, std::uint64_t at) {
+    Written w;
+    w.s[w.b2].client = wrote ? 7 : 8;
+    w.s.client = 7;
+    if (read) w.s.Get("b", w.s.TagOf(w.b2), 14, 15);
+    w.Scan({}, at, ReadLevel::kSession, 16);
+    w.last().count = 2;
+    return w.Sessions();
+  };
+  EXPECT_EQ(count(false, false, 2), "");
+  EXPECT_EQ(count(true, false, 2), "read-your-writes");
+  EXPECT_EQ(count(false, true, 2), "non-monotonic-read");
+  EXPECT_EQ(count(true, true, 3), "");
+}
+
 TEST(Scans, ScansAndGetsOfAClientNeverGoBack) {
   for (const bool first_scans : {true, false}) {
     for (const bool second_scans : {true, false}) {

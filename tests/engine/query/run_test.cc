@@ -211,6 +211,33 @@ TEST_P(RunTest, TotalsOfGroupsAddUp) {
   EXPECT_EQ(Ask(&groups, *Parse("count [x, y)"), &random).totals[0].count, 0u);
 }
 
+TEST_P(RunTest, ExtremesAndCountsOfGroupsAreThoseOfAllKeys) {
+  RandomStream random(8);
+  Groups groups(&random, GetParam());
+  for (int round = 0; round < 600; ++round) {
+    const char* const verbs[] = {"min n", "max n", "count"};
+    const std::string text = absl::StrCat(verbs[round % 3], " * where n < ",
+                                          random.Below(99), " by a");
+    const Query query = *Parse(text);
+    const Answer answer = Ask(&groups, query, &random);
+    const State state = groups.StateOf(answer);
+    std::map<std::string, std::vector<int>> numbers;
+    for (const std::string& key : Naive(state, query)) {
+      const txn::Fields fields = txn::DecodeRecord(state.at(key));
+      numbers[fields.at("a")].push_back(std::stoi(fields.at("n")));
+    }
+    ASSERT_EQ(answer.totals.size(), numbers.size()) << text;
+    for (const Total& total : answer.totals) {
+      std::vector<int>& all = numbers.at(*total.by);
+      std::sort(all.begin(), all.end());
+      const std::string extremes[] = {absl::StrCat(all.front()),
+                                      absl::StrCat(all.back()), ""};
+      ASSERT_EQ(total.extreme, extremes[round % 3]) << text;
+      ASSERT_EQ(total.count, all.size()) << text;
+    }
+  }
+}
+
 TEST(Run, TheLimitOfBytesIsForAllGroupsTogether) {
   query::Run run(*Parse("scan *"), shard::Table({"k3"}));
   for (const Question& question : run.TakeQuestions()) {
