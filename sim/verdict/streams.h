@@ -20,7 +20,7 @@ class Streams {
 
   const std::vector<reports::ServedStream>& all() const { return all_; }
   // Returns the group that owned `key` at time `ns`; 0 if the cluster had only
-  // one shard, which never moved.
+  // one group.
   std::uint32_t GroupOf(reports::KeyId key, Nanos ns) const;
   // Whether the operation belongs to the stream.
   bool IsOf(const reports::Operation& op,

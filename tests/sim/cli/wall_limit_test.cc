@@ -37,6 +37,21 @@ TEST(WallLimit, ARunWithoutCpuTimeIsNotBlamed) {
       testing::ExitedWithCode(0), "");
 }
 
+// A pager may stop reading the trace for much longer than the limit.
+TEST(WallLimit, TheTimerDoesNotEndARunThatPrints) {
+  EXPECT_EXIT(
+      {
+        sim::Scenario scenario;
+        scenario.run.limits.wall = -100 * kSecond;
+        sim::RunOptions run;
+        run.trace_sink = [](const sim::TraceLine&) { ::raise(SIGALRM); };
+        KeepWallLimit(scenario, &run);
+        run.trace_sink({});
+        ::_exit(0);
+      },
+      testing::ExitedWithCode(0), "");
+}
+
 TEST(WallLimit, AnEventThatNeverEndsEndsTheProcess) {
   EXPECT_EXIT(
       {

@@ -143,6 +143,15 @@ constexpr Feature kFeatures[] = {
        s->faults.timeline = {fault};
      }},
     {"ShardsOfSeveralGroups", [](Scenario* s) { s->cluster.groups = 3; }},
+    {"AFaultOnANewLeaderOfOneOfSeveralGroups",
+     [](Scenario* s) {
+       s->cluster.groups = 3;
+       FaultSpec fault =
+           FaultOn("new", FaultKind::kCrash, 0, Target::Of(Role::kLeader));
+       fault.trigger.kind = FaultTrigger::Kind::kEvent;
+       fault.trigger.event = FaultEvent::kLeaderChanged;
+       s->faults.timeline = {fault};
+     }},
 };
 
 class EveryFeature : public testing::TestWithParam<Feature> {};

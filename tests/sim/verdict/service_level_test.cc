@@ -191,6 +191,18 @@ TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
   EXPECT_TRUE(Why().starts_with("n1, n3 were away, and writes wait for every"));
 }
 
+TEST_F(ServiceLevelTest, WritesToThreeCopiesNeedAllOfThreeReplicas) {
+  WriteLevelSpec& level = scenario_.workload.levels.write;
+  level.kind = WriteLevelSpec::Kind::kCount;
+  Leads("n1", 0, 1);
+  Leads("n3", 8 * kSecond, 1, reports::NodeEventKind::kDown);
+  for (const std::uint8_t copies : {std::uint8_t{2}, std::uint8_t{3}}) {
+    level.copies = copies;
+    EXPECT_EQ(Why().find("wait for every replica") != std::string::npos,
+              copies == 3);
+  }
+}
+
 TEST_F(ServiceLevelTest, APartitionOfAFollowerDoesNotHideOtherReasons) {
   Leads("n1", 0, 1);
   AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
