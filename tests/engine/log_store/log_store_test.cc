@@ -291,6 +291,22 @@ TEST(LogStore, OldEntriesAreReadBackFromDisk) {
   });
 }
 
+TEST(LogStore, AReadEndsWhereTheLogWasTruncatedMeanwhile) {
+  FakeDisk disk;
+  const wal::WalOptions options{.segment = wal::kSegmentHeaderBytes + 300};
+  LogBoot boot(&disk, options, /*cached=*/4);
+  for (std::uint64_t i = 1; i <= 30; ++i) boot.Append(1, i, i);
+  disk.set_hook([&](FakeDisk::Op op, const std::string&) {
+    if (op == FakeDisk::Op::kRead && boot.store().last() == At(1, 30)) {
+      boot.store().SubmitTruncateSuffix(LogIndex{20});
+    }
+    return absl::OkStatus();
+  });
+  boot.Do([](LogStore& s) {
+    EXPECT_EQ(Read(s, 1, 30).value(), Entries(1, 1, 20));
+  });
+}
+
 TEST(LogStore, DamagedEntryOnDiskIsNotServed) {
   FakeDisk disk;
   LogBoot boot(&disk, {}, /*cached=*/1);

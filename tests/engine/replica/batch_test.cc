@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/base/marks.h"
+#include "engine/shard/load.h"
 #include "tests/engine/replica/test_cluster.h"
 
 namespace wringer::replica {
@@ -155,6 +156,24 @@ TEST(ReplicaBatch, TransactionsDoNotStarveOtherOperations) {
     EXPECT_TRUE(transactions.Next() || transactions.Next());
     EXPECT_EQ(cluster.recorder().states_differ, 0u);
   }
+}
+
+TEST(ReplicaBatch, TheBalancerSeesTheLoadOfTransactions) {
+  TestClusterOptions options{.model = "raft", .nodes = 3};
+  options.adjust = [](ReplicaOptions* node) {
+    node->born_with = {{shard::KeyRange{}}};
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  BackToBack transactions(&cluster);
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(transactions.Next());
+  std::string ranges;
+  shard::EncodeRanges({{"k", "l"}}, &ranges);
+  const OpId op = cluster.Start(wire::OpKind::kMeasure, "", ranges);
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.done.contains(op); }));
+  std::vector<shard::Load> loads;
+  ASSERT_TRUE(shard::DecodeLoads(cluster.done.at(op).reply.value, &loads).ok());
+  EXPECT_GT(loads.at(0).requests, 0u);
 }
 
 TEST(ReplicaBatch, AMalformedBatchIsRefused) {

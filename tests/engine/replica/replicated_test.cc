@@ -1,6 +1,8 @@
 // Three nodes under each replication model with a log: the same promises.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "engine/base/marks.h"
 #include "engine/storage/factory.h"
 #include "tests/engine/replica/test_cluster.h"
@@ -151,6 +153,28 @@ TEST_F(RaftNodes, BringALaggingReplicaBackBySnapshot) {
 }
 
 // The stream of a snapshot does not depend on the engine that it comes from.
+TEST_F(RaftNodes, TheLogMayBeTruncatedBeforeAFetchBegins) {
+  TestCluster cluster({.model = "raft", .nodes = 3});
+  cluster.BootAll();
+  const NodeId leader = Leader(cluster);
+  const NodeId follower{leader.value() % 3 + 1};
+  cluster.Kill(follower);
+  // More entries than the leader keeps in memory.
+  for (int i = 0; i < 4200; ++i) cluster.Put("k", "v");
+  cluster.Boot(follower);
+  const auto fetches = [&] {
+    return std::ranges::any_of(
+        cluster.runtime(leader).fibers(),
+        [](const sim::FiberInfo& fiber) { return fiber.name == "log fetch"; });
+  };
+  ASSERT_TRUE(cluster.RunUntil(fetches));
+  // The fiber has not run yet. Drop the entries, as a checkpoint does.
+  const_cast<log_store::LogStore&>(cluster.node(leader).log())
+      .SubmitDropPrefix(cluster.node(leader).applied());
+  EXPECT_TRUE(cluster.RunUntil([&] { return !fetches(); }));
+  EXPECT_EQ(cluster.Put("k", "v").fate, Fate::kOk);
+}
+
 TEST_F(RaftNodes, SendSnapshotsBetweenAllKindsOfEngines) {
   constexpr NodeId kLaggard{3};
   for (const std::string& from : storage::StorageEngineNames()) {
@@ -258,6 +282,28 @@ TEST(PrimaryBackupNodes, ShipTheLogAndConverge) {
   EXPECT_EQ(cluster.node(NodeId{2}).Inspect().state_digest, digest);
   EXPECT_EQ(cluster.node(NodeId{3}).Inspect().state_digest, digest);
   EXPECT_EQ(cluster.recorder().states_differ, 0u);
+}
+
+TEST(QuorumNodes, RefuseAWriteForMoreCopiesThanExist) {
+  TestClusterOptions options{.model = "quorum", .nodes = 3};
+  options.adjust = [](ReplicaOptions* node) { node->engine.journal = true; };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  for (const std::uint8_t copies : {std::uint8_t{3}, std::uint8_t{4}}) {
+    const OpId op{copies};
+    cluster.client().Submit(
+        {.op = op,
+         .kind = OpKind::kPut,
+         .key = "k",
+         .value = "v",
+         .expected_tag = {},
+         .write_level = {wire::WriteLevelKind::kCopies, copies},
+         .read_level = {}});
+    ASSERT_TRUE(cluster.RunUntil([&] { return cluster.done.contains(op); }));
+  }
+  EXPECT_EQ(cluster.done.at(OpId{3}).fate, Fate::kOk);
+  EXPECT_EQ(cluster.done.at(OpId{4}).fate, Fate::kFailed);
+  EXPECT_EQ(cluster.done.at(OpId{4}).reason, wire::Outcome::kUnsupported);
 }
 
 TEST(QuorumNodes, MergeVersionsAndConverge) {

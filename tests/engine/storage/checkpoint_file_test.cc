@@ -64,6 +64,18 @@ TEST(CheckpointFile, EveryBitFlipAndEveryCutIsDataLoss) {
   EXPECT_TRUE(absl::IsDataLoss(Parsed(good + "x").status()));
 }
 
+TEST(CheckpointFile, AScrubDoesNotReadABlockThatIsLongerThanTheFile) {
+  const std::string value(20'000, 'v');
+  std::string bad = Written({{"a", value}});
+  bad.resize(bad.size() / 2);
+  testing::FakeDisk disk;
+  disk.SetContents("/c", bad);
+  CheckpointScrub scrub(DeviceFile::Open(&disk, "/c").value(), kHeader.number);
+  std::uint64_t read = 0;
+  EXPECT_TRUE(absl::IsDataLoss(scrub.Step(1 << 20, &read).status()));
+  EXPECT_LT(read, 1000u);
+}
+
 TEST(CheckpointFile, IsRefusedUnderAnotherNumber) {
   EXPECT_TRUE(absl::IsDataLoss(Parsed(Written({{"a", "1"}}), 8).status()));
 }

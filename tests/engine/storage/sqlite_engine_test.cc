@@ -420,8 +420,30 @@ TEST(SqliteEngine, DamagedPagesAreReportedNotServed) {
   EXPECT_TRUE(absl::IsDataLoss(again.status())) << again.status();
 }
 
-// SQLite ends its log at the first damaged frame, and all commits behind it
-// would be missing without an error.
+// A replica takes a missing log for lost data (engine/replica/recovery.cc).
+TEST(SqliteEngine, AFailedStartKeepsTheLog) {
+  const EngineOptions options = OptionsFor(JournalMode::kWal);
+  const std::string path = "/n1/data/sqlite.db";
+  FakeDisk before;
+  ASSERT_TRUE(EngineBoot(&before, options).Put("k", "v", 1).ok());
+  int failed_starts = 0;
+  for (int first = 0; first < 10; ++first) {
+    const std::unique_ptr<FakeDisk> disk = before.Clone();
+    int reads = 0;
+    disk->set_hook([&](FakeDisk::Op op, const std::string& file) {
+      if (op != FakeDisk::Op::kRead || file != path) return absl::OkStatus();
+      const int read = reads++;  // the engine repeats a failed read once
+      return read == first || read == first + 1 ? absl::DataLossError("EIO")
+                                                : absl::OkStatus();
+    });
+    failed_starts += EngineBoot(disk.get(), options).status().ok() ? 0 : 1;
+    disk->set_hook(nullptr);
+    EXPECT_TRUE(disk->Stat(path + "-wal").ok()) << first;
+    EXPECT_EQ(EngineBoot(disk.get(), options).Get("k"), "v") << first;
+  }
+  EXPECT_GT(failed_starts, 0);
+}
+
 // A page that became free may have been torn by a power loss before.
 TEST(SqliteEngine, AScrubLeavesOutFreePages) {
   testing::FakeDisk disk;
@@ -454,6 +476,8 @@ TEST(SqliteEngine, AScrubLeavesOutFreePages) {
   });
 }
 
+// SQLite ends its log at the first damaged frame, and all commits behind it
+// would be missing without an error.
 TEST(SqliteEngine, DamageOfTheLogIsReportedAfterAPowerLoss) {
   testing::FakeDisk disk;
   const EngineOptions options = OptionsFor(JournalMode::kWal);
