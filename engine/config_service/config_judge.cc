@@ -113,7 +113,7 @@ std::optional<ConfigCommand> ConfigJudge::OnTick(Nanos now, const View& view) {
   if (candidate == kNoNode && options_.unsynced) {
     candidate = LastResort(now, view, sealed);
   }
-  if (Outdated(view)) candidate = LongestLog(now);
+  if (Outdated(view)) candidate = AfterRestore(now);
   if (candidate == kNoNode) return std::nullopt;
   if (Counts() && !sealed && !Resigned(now, view)) {
     WR_MARK(kConfigSeals);
@@ -214,13 +214,26 @@ bool ConfigJudge::Outdated(const View& view) const {
   });
 }
 
-NodeId ConfigJudge::LongestLog(Nanos now) const {
-  NodeId best = members_.begin()->first;
+NodeId ConfigJudge::AfterRestore(Nanos now) const {
+  Epoch newest{0};
   for (const auto& [node, member] : members_) {
     if (Silent(now, member.heard_at, member.arrivals)) return kNoNode;
-    if (member.durable > members_.at(best).durable) best = node;
+    newest = std::max(newest, member.kept);
   }
-  return MayLead(best, now) ? best : kNoNode;
+  NodeId best = members_.begin()->first;
+  for (const auto& [node, member] : members_) {
+    // This primary still acknowledges writes, so the positions are out of date.
+    if (member.leads && member.known == newest && MayLead(node, now)) {
+      return node;
+    }
+    const auto& longest = members_.at(best).durable;
+    if (member.durable > longest ||
+        (member.durable == longest && !MayLead(best, now))) {
+      best = node;
+    }
+  }
+  const bool last_resort = options_.unsynced && !members_.at(best).says_forgot;
+  return MayLead(best, now) || last_resort ? best : kNoNode;
 }
 
 bool ConfigJudge::Silent(Nanos now, Nanos heard_at,

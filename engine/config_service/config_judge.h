@@ -44,8 +44,9 @@
 // Restore rule. If the service was restored from old copies, a member may
 // report an epoch that the service has granted and forgotten. The in-sync set
 // then proves nothing. So the service grants no lease and no change of that
-// set. When all members report, it appoints the one with the longest log, even
-// if that one is not in the set. The others must catch up to be in sync again.
+// set. When all members report, it appoints the one that leads the newest
+// epoch, or else the one with the longest log, even if that one is not in the
+// set. The others must catch up to be in sync again.
 // The service does not notice the restore if all members that know the newer
 // epoch are down, or if that epoch looks like one of a promotion by hand (see
 // kEpochsPerRound). Acknowledged writes may then be lost.
@@ -161,9 +162,9 @@ class ConfigJudge {
   // True if a member has stored an epoch that the service granted after `view`
   // and has forgotten (see the restore rule).
   bool Outdated(const View& view) const;
-  // The member with the longest log. kNoNode if a member is silent, or if that
-  // member has lost data.
-  NodeId LongestLog(Nanos now) const;
+  // The primary by the restore rule. kNoNode if a member is silent, or if the
+  // chosen member has lost data and the last resort does not apply.
+  NodeId AfterRestore(Nanos now) const;
   bool Silent(Nanos now, Nanos heard_at,
               const failure_detector::PhiEstimator& arrivals) const;
   // True if the primary has stopped, or has never begun to lead its epoch.

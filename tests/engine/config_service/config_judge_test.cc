@@ -124,6 +124,17 @@ TEST_F(JudgeTest, ARestoredServiceWaitsForAllMembers) {
   EXPECT_EQ(command->above, Epoch{2});
 }
 
+TEST_F(JudgeTest, ARestoredServiceKeepsThePrimaryOfTheNewestEpoch) {
+  ConfigJudge judge(Options());
+  judge.Begin(0, false);
+  ConfigRequest primary = Beat(kB, 5, true);
+  primary.known = primary.kept = Epoch{2};
+  for (const ConfigRequest& request : {Beat(kA, 4), primary, Beat(kC, 7)}) {
+    judge.OnRequest(900 * kMs, request, view_);
+  }
+  EXPECT_EQ(judge.OnTick(900 * kMs, view_).value().primary, kB);
+}
+
 TEST_F(JudgeTest, NoOtherPrimaryIsAppointedDuringALease) {
   ConfigServiceOptions options = Options();
   options.lease = 1 * kSecond;
