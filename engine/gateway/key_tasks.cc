@@ -128,6 +128,7 @@ class Renames final : public KeyTask {
     plan_ = run_;
     now_ = WallMs();
     returned_ = copied_ = 0;
+    pending_.clear();
     std::size_t bytes = run_.bytes;
     Batch batch{.expects = run_.watched, .ops = {}};
     batch.expects.insert(batch.expects.end(), tags_.begin(), tags_.end());
@@ -141,6 +142,7 @@ class Renames final : public KeyTask {
         batch.ops.push_back(op);
       }
     }
+    ApplyPending();
     if (returned_ > txn::kMostReturnedBytes) return Refuse(kReturnsTooMuch);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
@@ -148,6 +150,7 @@ class Renames final : public KeyTask {
 
   // Replaces a RENAME by a delete and a put. Returns the size of the value.
   std::size_t Move(Run::Item* item) {
+    ApplyPending();
     const bool if_free =
         item->request.command->id == resp::CommandId::kRenamenx;
     const std::vector<Op> keys = std::exchange(item->request.ops, {});
@@ -186,14 +189,24 @@ class Renames final : public KeyTask {
   }
 
   // Applies `op` to the local copy `state_`, so that later commands see its
-  // effect.
+  // effect. Consecutive operations on fields of one hash are applied together,
+  // so that the hash is decoded only once.
   void Foresee(const Op& op) {
     if (!state_.contains(op.key)) return;
-    const std::optional<std::string>& value = state_[op.key].value;
-    copied_ += value ? value->size() : 0;
+    const bool joins = !pending_.empty() && pending_.back().key == op.key &&
+                       !pending_.back().fields.empty() && !op.fields.empty();
+    if (!joins) {
+      ApplyPending();
+      const std::optional<std::string>& value = state_[op.key].value;
+      copied_ += value ? value->size() : 0;
+    }
     if (op.end.from_now) given_[op.key] = op.end.time;
+    pending_.push_back(op);
+  }
+
+  void ApplyPending() {
     const absl::StatusOr<txn::BatchResult> done = txn::Execute(
-        {.expects = {}, .ops = {op}, .now = now_},
+        {.expects = {}, .ops = std::exchange(pending_, {}), .now = now_},
         [this](Slice key) -> absl::StatusOr<txn::Version> {
           return state_.find(key)->second;
         },
@@ -201,7 +214,10 @@ class Renames final : public KeyTask {
           state_.find(key)->second = version;
         });
     WR_CHECK(done.ok());
-    returned_ += done->results[0].value.size();
+    // Operations on one hash can exceed only the limit for returned values.
+    if (done->too_large) returned_ += txn::kMostReturnedBytes + 1;
+    for (const txn::OpResult& one : done->results)
+      returned_ += one.value.size();
   }
 
   void OnWritten(const txn::BatchResult& result) override {
@@ -229,6 +245,7 @@ class Renames final : public KeyTask {
   Run plan_;
   StringMap<txn::Version> state_;
   StringMap<std::int64_t> given_;  // times to live, in ms
+  std::vector<Op> pending_;        // not yet applied to `state_`
   std::int64_t now_ = 0;
   std::size_t returned_ = 0;
   std::size_t copied_ = 0;  // bytes of the values that Foresee has worked on

@@ -112,7 +112,8 @@ class Execution {
     Held& held = it->second;
     const std::size_t size = held.size();
     if (held.fields && !held.stays_decoded) {
-      held.stays_decoded = ++decoded_ <= kMostDecoded;
+      held.stays_decoded = size >= kLongField * held.fields->size() ||
+                           ++decoded_ <= kMostDecoded;
       if (!held.stays_decoded) {
         work_ += size + kWorkOfField * held.fields->size();
         held.Encoded();
@@ -143,9 +144,10 @@ class Execution {
   }
 
  private:
-  // At most this many records stay decoded, because a decoded record takes up
-  // to 20 times the memory of its bytes.
+  // At most this many records with short fields stay decoded, because such a
+  // record takes up to 20 times the memory of its bytes.
   static constexpr std::size_t kMostDecoded = 64;
+  static constexpr std::size_t kLongField = 64;  // bytes, on average
   // The work to decode and encode a field, and to parse a byte of a number.
   static constexpr std::size_t kWorkOfField = 512;
   static constexpr std::size_t kWorkOfDigit = 8;

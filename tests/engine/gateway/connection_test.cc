@@ -561,6 +561,13 @@ TEST(Transaction, WithRenameCopiesALargeValueOnlyAFewTimes) {
   for (int i = 0; i < 100; ++i) client.Ask({"APPEND", "a", "x"});
   client.Ask({"RENAME", "a", "b"});
   EXPECT_TRUE(absl::StrContains(client.Ask({"EXEC"}), "64 MiB of values"));
+  client.Ask({"MULTI"});  // A hash that is built field by field counts once.
+  for (int i = 0; i < 1000; ++i) {
+    client.Ask({"HSET", "new", std::to_string(i), std::string(150, 'v')});
+  }
+  client.Ask({"RENAME", "new", "live"});
+  client.Ask({"EXEC"});
+  EXPECT_EQ(client.Ask({"HLEN", "live"}), ":1000\r\n");
 }
 
 TEST(Transaction, CountsTheMemoryOfItsOperations) {

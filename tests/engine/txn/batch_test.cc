@@ -120,8 +120,9 @@ TEST(Batch, ShortOperationsCannotWorkWithoutLimit) {
       IsTooLarge({}, {}, {fill, Make(Op::Kind::kDelete, 2, "k")}, 1100));
 }
 
-TEST(Batch, OnlyTheFirstRecordsStayDecoded) {
-  const Fields fields = {{"long", std::string(900'000, 'x')}};
+TEST(Batch, OnlyTheFirstRecordsWithShortFieldsStayDecoded) {
+  Fields fields;
+  for (int i = 0; i < 999; ++i) fields[std::to_string(i)] = "x";
   Store store;
   std::vector<Op> add;
   for (int i = 0; i <= 64; ++i) {
@@ -130,8 +131,11 @@ TEST(Batch, OnlyTheFirstRecordsStayDecoded) {
     add.back().fields = {{"n"}};
   }
   // Each operation on the last record decodes it again, which counts as work.
-  EXPECT_FALSE(IsTooLarge(store, add, {add[63]}, 1300));
-  EXPECT_TRUE(IsTooLarge(store, add, {add[64]}, 1300));
+  EXPECT_FALSE(IsTooLarge(store, add, {add[63]}, 2200));
+  EXPECT_TRUE(IsTooLarge(store, add, {add[64]}, 2200));
+  Store other = store;
+  other["64"].value = EncodeRecord({{"long", std::string(900'000, 'x')}});
+  EXPECT_FALSE(IsTooLarge(other, add, {add[64]}, 2200));
   add.push_back(add.back());
   Executor{&store}({.expects = {}, .ops = add});
   EXPECT_EQ(DecodeRecord(store["64"].value.value()).at("n"), "2");
