@@ -377,11 +377,26 @@ class Quorum final : public Design {
   bool HasWeakQuorums(const Scenario& s) const override { return IsWeak(s); }
   bool WithstandsOneWayLinks(const Scenario&) const override { return true; }
 
+  // A node that has lost its data does not help others to rebuild theirs. So
+  // several such nodes may wait for each other forever.
+  std::string WhyNoService(const Scenario&,
+                           const ClusterState& state) const override {
+    std::vector<NodeId> waiting = Remaining(state.Replicas(), state);
+    std::erase_if(waiting, [&](NodeId node) {
+      return state.StatusOf(node) == nullptr || !state.StatusOf(node)->forgot;
+    });
+    if (waiting.size() < 2) return "";
+    return absl::StrCat(NodeNames(waiting),
+                        " lost stored data, and each waits for the data of the "
+                        "others");
+  }
+
   // Only anti-entropy reaches every key: hints can be lost, and a read repairs
   // only the key that it reads.
   std::string WhyExcused(const Scenario& s,
                          const ClusterState& state) const override {
     std::string refused = RefusedText(state);
+    if (refused.empty()) refused = WhyNoService(s, state);
     const bool must_agree = s.replication.quorum.anti_entropy > 0 ||
                             s.expect.consistency == Consistency::kEventual;
     if (!refused.empty() || must_agree) return refused;

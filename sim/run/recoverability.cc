@@ -98,8 +98,12 @@ bool Recoverability::HasLeader() const {
 }
 
 bool Recoverability::CoreAgrees() const {
+  if (cluster_->stores() != nullptr) {
+    const Group& group = *groups_.front();
+    return (cluster_->Converged() || StoresAgree(Core())) &&
+           DesignOf(*scenario_).WhyNoService(*scenario_, group).empty();
+  }
   if (cluster_->Converged()) return true;
-  if (cluster_->stores() != nullptr) return StoresAgree(Core());
   return absl::c_all_of(
       groups_, [this](const auto& group) { return GroupAgrees(*group); });
 }
