@@ -23,6 +23,8 @@ DirectoryClient::DirectoryClient(ClientOptions options, shard::Table born,
                                  NextOp next_op, env::Env* env)
     : next_op_(std::move(next_op)),
       write_level_(options.register_level),
+      deadline_(options.deadline),
+      env_(env),
       client_(Fit(std::move(options), next_op_ != nullptr), env, this),
       born_(std::move(born)),
       known_(born_) {}
@@ -61,7 +63,14 @@ void DirectoryClient::OnRead(const Completion& completion) {
   bool more = false;
   const absl::Status status = TakeAnswer(completion, &more);
   if (status.ok() && more) return SendRead(completion.called);
-  if (status.ok()) known_ = read_->result();
+  if (status.ok()) {
+    if (read_->result().table().epoch() >= table().epoch()) {
+      forgotten_.reset();
+    } else if (!forgotten_) {
+      forgotten_ = known_.table();
+    }
+    known_ = read_->result();
+  }
   for (const shard::GroupMembers& row : known_.groups()) {
     if (row.group == kClusterGroup) client_.SetNodes(row.Places());
   }
@@ -86,7 +95,10 @@ absl::Status DirectoryClient::TakeAnswer(const Completion& completion,
 
 void DirectoryClient::Change(Edit edit, Done done) {
   WR_CHECK(next_op_ != nullptr);
-  changes_.push_back({std::move(edit), std::move(done), {}});
+  changes_.push_back({std::move(edit),
+                      std::move(done),
+                      env_->clock->Monotonic() + deadline_,
+                      {}});
   if (changes_.size() == 1) Begin();
 }
 
@@ -106,6 +118,10 @@ void DirectoryClient::Write() {
   next_ = known_;
   const absl::Status edited = work.edit(&next_);
   if (!edited.ok() || next_ == known_) return EndChange(edited);
+  if (!written.empty() && env_->clock->Monotonic() >= work.deadline) {
+    return EndChange(
+        absl::UnavailableError("group 1 does not take the change"));
+  }
   work.written.push_back(next_op_());
   client_.Submit(BatchOperation(work.written.back(),
                                 next_.ChangeFrom(known_, work.written.back()),

@@ -51,21 +51,30 @@ class DirectoryClient final : private CompletionSink {
 
   // The directory as it was last read.
   const shard::Directory& known() const { return known_; }
+  // The table for routing: that of known(), unless group 1 was restored and has
+  // forgotten a newer one. The data groups may still follow the newer table.
+  const shard::Table& table() const {
+    return forgotten_ ? *forgotten_ : known_.table();
+  }
+  // Makes table() that of known(). Call it if a group has refused table().
+  void DropForgottenTable() { forgotten_.reset(); }
 
   // Reads the newest directory. `called` is the monotonic time at which the
   // caller began to wait; 0 means now. `done` gets kUnavailable if no answer
   // comes within the client's deadline.
   void Refresh(Nanos called, Done done);
-  // Changes are made one after the other. A failed write is repeated, without a
-  // deadline. `done` gets the status that `edit` returned, or the error of a
-  // read, usually kUnavailable. After such an error the directory may or may
-  // not have been changed. REQUIRES: `next_op` was given to the constructor.
+  // Changes are made one after the other. A failed write is repeated until the
+  // client's deadline has passed since this call. `done` gets the status that
+  // `edit` returned, or another error, usually kUnavailable. After such an
+  // error the directory may or may not have been changed.
+  // REQUIRES: `next_op` was given to the constructor.
   void Change(Edit edit, Done done);
 
  private:
   struct Work {
     Edit edit;
     Done done;
+    Nanos deadline = 0;
     std::vector<OpId> written;  // batches sent for this change
   };
 
@@ -82,9 +91,12 @@ class DirectoryClient final : private CompletionSink {
 
   const NextOp next_op_;
   const wire::WriteLevel write_level_;
+  const Nanos deadline_;
+  env::Env* const env_;
   Client client_;
   const shard::Table born_;
   shard::Directory known_;
+  std::optional<shard::Table> forgotten_;
   std::optional<shard::DirectoryRead> read_;
   std::vector<Done> readers_;                    // wait for the current read
   std::vector<std::pair<Nanos, Done>> waiting_;  // wait for the next read

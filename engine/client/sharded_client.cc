@@ -70,7 +70,7 @@ Client& ShardedClient::LaneOf(GroupId group) const {
 }
 
 const shard::Table& ShardedClient::Table() const {
-  return sharded() ? directory_->known().table() : options_.born;
+  return sharded() ? directory_->table() : options_.born;
 }
 
 std::vector<GroupId> ShardedClient::Groups() const {
@@ -137,7 +137,9 @@ void ShardedClient::OnCompleted(Completion& completion) {
                          completion.reason == wire::Outcome::kWrongShard;
   if (completion.operation.to_group) {
     if (elsewhere) {
-      directory_->Refresh(/*called=*/0, [](const absl::Status&) {});
+      directory_->Refresh(/*called=*/0, [this](const absl::Status&) {
+        directory_->DropForgottenTable();
+      });
     }
     return sink_->OnCompleted(completion);
   }
@@ -161,6 +163,7 @@ void ShardedClient::OnTimer(std::uint64_t cookie) {
   if (cookie == kMembers) return LookForMembers();
   directory_->Refresh(refused_.front().called, [this](const absl::Status&) {
     looking_ = false;
+    directory_->DropForgottenTable();
     SendRefused();
   });
 }

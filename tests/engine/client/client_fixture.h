@@ -72,6 +72,7 @@ class ClientTest : public ::testing::Test,
     reply.attempt = sent.request.attempt;
     reply.outcome = outcome;
     reply.boot = boot;
+    reply.value = std::exchange(next_value_, {});
     reply.hint = hint;
     reply.tag = sent.request.command.op;
     reply.token.index = token;
@@ -101,6 +102,7 @@ class ClientTest : public ::testing::Test,
   ClientOptions options_;
   std::unique_ptr<Client> client_;
   env::MessageReceiver* receiver_ = nullptr;
+  std::string next_value_;  // the value of the next answer
   std::vector<Sent> sent_;
   std::vector<Completion> done_;
 };

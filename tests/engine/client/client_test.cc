@@ -6,6 +6,7 @@
 
 #include "engine/base/marks.h"
 #include "engine/client/batches.h"
+#include "engine/client/directory_client.h"
 #include "engine/client/spread_client.h"
 #include "tests/engine/client/client_fixture.h"
 
@@ -645,6 +646,62 @@ TEST_F(ClientTest, ASessionReadOfManyKeysAsksTheLeaderAfterTwoMoves) {
   EXPECT_EQ(level_of({"x", "y"}), ReadLevelKind::kSession);
   EXPECT_EQ(level_of({"a", "n"}), ReadLevelKind::kStrong);
   EXPECT_EQ(level_of({"a", "n", "x"}), ReadLevelKind::kStrong);
+}
+
+TEST_F(ClientTest, AForgottenTableIsUsedUntilAGroupRefusesIt) {
+  DirectoryClient directory(options_, shard::Table(), nullptr, node_.env());
+  directory.Start();
+  const auto answer = [this](const txn::MultiReadResult& result) {
+    txn::EncodeMultiReadResult(result, &next_value_);
+    Answer(Take());
+  };
+  shard::Directory moved;
+  ASSERT_TRUE(moved.Add({shard::Order::Kind::kMove, "k", GroupId{3}}).ok());
+  moved.Publish(moved.tasks().front().epoch);
+  txn::MultiReadResult rows;
+  for (const txn::Op& op : moved.ChangeFrom(shard::Directory(), OpId{7}).ops) {
+    rows.items.push_back({op.key, true, op.op, op.value});
+  }
+  directory.Refresh(0, [](const absl::Status&) {});
+  txn::MultiReadResult head;
+  head.items = {rows.items.front()};
+  answer(head);
+  answer(rows);
+  // Group 1 is restored to before its first change.
+  head.items = {txn::ReadItem()};
+  for (int i = 0; i < 2; ++i) {
+    directory.Refresh(0, [](const absl::Status&) {});
+    answer(head);
+    EXPECT_EQ(directory.known().table(), shard::Table());
+    EXPECT_EQ(directory.table(), moved.table());
+  }
+  directory.DropForgottenTable();
+  EXPECT_EQ(directory.table(), shard::Table());
+}
+
+TEST_F(ClientTest, AChangeOfTheDirectoryEndsIfItsWritesKeepFailing) {
+  OpId op;
+  DirectoryClient directory(
+      options_, shard::Table(), [&op] { return ++op; }, node_.env());
+  directory.Start();
+  Answer(Take());
+  absl::Status ended;
+  directory.Change(
+      [](shard::Directory* next) {
+        next->set_paused(true);
+        return absl::OkStatus();
+      },
+      [&ended](const absl::Status& status) { ended = status; });
+  txn::MultiReadResult head;
+  head.items.emplace_back();
+  for (Nanos t = 0; t < 3 * options_.deadline; t += 10 * kMillisecond) {
+    Wait(10 * kMillisecond);
+    if (sent_.empty()) continue;
+    const bool reads = sent_[0].request.command.kind == wire::OpKind::kRead;
+    if (reads) txn::EncodeMultiReadResult(head, &next_value_);
+    Answer(Take(), reads ? wire::Outcome::kOk : wire::Outcome::kNoSpace);
+  }
+  EXPECT_EQ(ended, absl::UnavailableError("group 1 does not take the change"));
 }
 
 TEST(ClientOptionsTest, AreValidated) {
