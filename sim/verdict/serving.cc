@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/design/design.h"
 #include "sim/verdict/evidence.h"
@@ -319,10 +320,51 @@ class Serving {
   std::string counts_;
 };
 
+// Final reads begin when the cluster has settled, so all should succeed.
+void JudgeFinalReads(const Scenario& scenario, const RunResult& result,
+                     Verdict* verdict) {
+  if (!result.converged_after) return;
+  const Nanos settled = result.load_ended + *result.converged_after;
+  std::uint64_t failed = 0;
+  const reports::Operation* shown = nullptr;
+  bool unowned = false;
+  for (const reports::Operation& op : result.history.ops()) {
+    if (op.kind != reports::OpKind::kGet || op.call_ns < settled ||
+        op.outcome == reports::Outcome::kOk) {
+      continue;
+    }
+    ++failed;
+    if (unowned) continue;
+    shown = &op;
+    unowned = result.history.name(op.error) == "wrong shard";
+  }
+  if (shown == nullptr) return;
+  std::string text =
+      absl::StrCat(Counted(failed, "final read"), " failed, such as that of \"",
+                   result.history.key_name(shown->key), "\"");
+  const bool dead =
+      unowned && absl::c_any_of(result.ledger.entries(), [](const auto& entry) {
+        return entry.effect.silent_losses > 0;
+      });
+  if (dead) {
+    text +=
+        ": disks lost data unnoticed, and now the directory names a group that "
+        "does not own the key";
+  }
+  if (!dead || !scenario.expect.survives) {
+    return verdict->lines.push_back(
+        {LineSign::kWarning, "final reads", text, kNotJudged});
+  }
+  verdict->lines.push_back(
+      {LineSign::kViolated, "final reads", text, "LIVENESS"});
+  verdict->violations.push_back({"liveness/dead", text});
+}
+
 }  // namespace
 
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
+  JudgeFinalReads(scenario, result, verdict);
   const auto unserved = [&](const Quiet& quiet) {
     const Serving serving(scenario, result, streams, quiet);
     if (!serving.served()) serving.Judge(verdict);

@@ -39,6 +39,9 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 // and is inconclusive. It only warns if an overload began later without a
 // fault, if the cluster served again after a later fault, or if the load ended
 // during a fault or within the repair time.
+//
+// It also warns if final reads fail after the cluster has settled. If a restore
+// has left their keys without an owner, that is the violation liveness/dead.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 
