@@ -48,8 +48,9 @@
 // epoch, or else the one with the longest log, even if that one is not in the
 // set. The others must catch up to be in sync again.
 // The service does not notice the restore if all members that know the newer
-// epoch are down, or if that epoch looks like one of a promotion by hand (see
-// kEpochsPerRound). Acknowledged writes may then be lost.
+// epoch are down, or have since taken an epoch by hand. Acknowledged writes may
+// then be lost. To prevent that, the service would have to wait for all members
+// after each of its own starts, and one dead member would block the failover.
 //
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge

@@ -28,9 +28,11 @@ ClusterView FirstView(const std::vector<NodeId>& members, NodeId primary) {
 namespace {
 
 Epoch NextEpoch(Epoch epoch, Epoch above) {
-  if (above <= epoch) return epoch.next();
-  const std::uint64_t round = above.value() / replication::kEpochsPerRound + 1;
-  return Epoch(round * replication::kEpochsPerRound);
+  // The second half of each round belongs to promotions by hand.
+  constexpr std::uint64_t kRound = replication::kEpochsPerRound;
+  const bool own = epoch.next().value() % kRound < kRound / 2;
+  if (above <= epoch && own) return epoch.next();
+  return Epoch((std::max(epoch, above).value() / kRound + 1) * kRound);
 }
 
 }  // namespace

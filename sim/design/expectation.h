@@ -35,7 +35,9 @@ inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 
 // The design may also violate these properties if a disk loses the synced end
 // of a log. No checksum detects this loss, because it looks like a write that a
-// crash interrupted. So the node loses state that it has acknowledged.
+// crash interrupted. So the node loses state that it has acknowledged. The
+// same holds after a restore of a whole group from old disks, also of the
+// config service: it may then appoint a primary that lacks acknowledged writes.
 inline constexpr std::uint8_t kSilentLoss = kLose | kConv;
 
 struct Expectation {

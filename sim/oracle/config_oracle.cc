@@ -36,7 +36,11 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
   const replication::ClusterView& view = *installed.view;
   const auto [it, first] = views_.emplace(view.epoch, view);
   if (!first) {
-    if (it->second == view || view.epoch <= forgettable_) return;
+    if (it->second == view) return;
+    if (view.epoch <= forgettable_) {
+      if (!before_regrant_) before_regrant_ = log_->findings().size();
+      return;
+    }
     log_->Add(installed.node, "view",
               absl::StrCat("installed a view of epoch ", view.epoch.value(),
                            " that differs from the one installed before"));
@@ -57,8 +61,8 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
 void ConfigOracle::CheckStep(NodeId node,
                              const replication::ClusterView& before,
                              const replication::ClusterView& view) {
-  // An operator may have granted epochs by hand. The config service then jumps
-  // to the next multiple of kEpochsPerRound.
+  // After a promotion by hand, and in the middle of a round, the config service
+  // jumps to the next multiple of kEpochsPerRound.
   const bool jumps = view.epoch > before.epoch &&
                      view.epoch.value() % replication::kEpochsPerRound == 0;
   if (view.epoch != before.epoch.next() && !jumps) {

@@ -11,7 +11,9 @@
 #ifndef WR_SIM_ORACLE_CONFIG_ORACLE_H_
 #define WR_SIM_ORACLE_CONFIG_ORACLE_H_
 
+#include <cstddef>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "sim/oracle/by_node.h"
@@ -43,6 +45,11 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
     if (leader->leads) CheckLeader(node, *status, leader);
   }
 
+  // Set if a config service that had lost data granted an epoch a second time:
+  // how many findings the log had then. All rules for replicas assume that
+  // epochs are unique, so later findings prove nothing.
+  std::optional<std::size_t> before_regrant() const { return before_regrant_; }
+
  private:
   struct Voters {
     Term term;
@@ -64,6 +71,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
   FindingLog* const log_;
   std::map<Epoch, replication::ClusterView> views_;
   Epoch forgettable_;  // the service may have lost the views up to this one
+  std::optional<std::size_t> before_regrant_;
   ByNode<Leader> leaders_;
 };
 

@@ -98,7 +98,8 @@ class Runner {
   void FindWhyStuck();
   bool TermWasReused() const {
     return absl::c_any_of(oracles_, [](const auto& oracles) {
-      return oracles->states().term_reused();
+      return oracles->states().term_reused() ||
+             oracles->configs().before_regrant().has_value();
     });
   }
   void ReadReplicas(FinalLook* look);
@@ -741,7 +742,8 @@ void Runner::Collect() {
     result_.conflicts = oracles_.front()->CountConflicts(result_.history);
   }
   for (const auto& oracles : oracles_) {
-    const std::vector<Finding>& found = oracles->findings().findings();
+    std::vector<Finding> found = oracles->findings().findings();
+    found.resize(oracles->configs().before_regrant().value_or(found.size()));
     result_.findings.insert(result_.findings.end(), found.begin(), found.end());
     const std::vector<NodeId> losers = oracles->SilentLosers();
     result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),

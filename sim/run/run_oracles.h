@@ -79,6 +79,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   GroupId group() const { return group_.group; }
   const FindingLog& findings() const { return findings_; }
   const PromiseOracle& promises() const { return promises_; }
+  const ConfigOracle& configs() const { return configs_; }
   const StateOracle& states() const { return states_; }
   // Statistics of write conflicts; nullopt unless several leaders accept
   // writes.

@@ -248,6 +248,7 @@ class Judgement {
       JudgeEvidence();
     }
     JudgePlanted(cut_short);
+    TellConfigLoss();
     TellStalls();
     TellKeptLog();
     TellConflicts();
@@ -652,6 +653,22 @@ class Judgement {
                           absl::StartsWith(violation.id, "liveness/");
       if (stated) violation.excused = Named(violation.id);
     }
+  }
+
+  void TellConfigLoss() {
+    const auto lost = [](const LedgerEntry& entry) {
+      return entry.effect.silent_losses > 0 &&
+             absl::c_any_of(entry.nodes, IsConfigNode);
+    };
+    if (absl::c_none_of(result_.ledger.entries(), lost)) return;
+    verdict_.lines.push_back(
+        {LineSign::kWarning, "config service",
+         absl::StrCat("it lost data, so it may appoint a primary that lacks "
+                      "acknowledged writes",
+                      result_.term_reused
+                          ? "; an epoch began twice, and oracles ended there"
+                          : ""),
+         ""});
   }
 
   // Reports how long writes waited for the storage engine, if that was more

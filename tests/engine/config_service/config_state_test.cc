@@ -105,6 +105,14 @@ TEST(ConfigState, CommandsRoundTrip) {
 
 // An operator has promoted a replica by hand. The next granted epoch must be
 // higher, and must leave room in its round for the next promotion by hand.
+TEST(ConfigState, TheServiceSkipsTheEpochsOfPromotionsByHand) {
+  ClusterView view = Three();
+  view.epoch = Epoch{replication::kEpochsPerRound / 2 - 1};
+  ASSERT_EQ(Execute({Kind::kAppoint, view.epoch, kB, {kB}}, &view),
+            ConfigVerdict::kInstalled);
+  EXPECT_EQ(view.epoch, Epoch{replication::kEpochsPerRound});
+}
+
 TEST(ConfigState, TheNextEpochExceedsOneTakenByHand) {
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   ClusterView view = Three();
