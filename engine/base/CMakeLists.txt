@@ -22,6 +22,7 @@ wringer_library(
     group.h
     format.h
     mul_div.h
+    node_list.h
     planted.h
     presence.h
     quantities.h

@@ -3,13 +3,12 @@
 #include <algorithm>
 
 #include "engine/base/check.h"
+#include "engine/base/node_list.h"
 #include "engine/replication/entry_codec.h"
 
 namespace wringer::config_service {
 
 using replication::ClusterView;
-using replication::DecodeNodes;
-using replication::EncodeNodes;
 
 bool Contains(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();

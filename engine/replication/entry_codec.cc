@@ -31,17 +31,6 @@ LogPosition DecodePosition(Reader& r) {
   return position;
 }
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
-  w.Varint(nodes.size());
-  for (const NodeId node : nodes) w.Id(node);
-}
-
-std::vector<NodeId> DecodeNodes(Reader& r) {
-  std::vector<NodeId> nodes(r.Count(1));
-  for (NodeId& node : nodes) node = r.As<NodeId>();
-  return nodes;
-}
-
 void EncodeEntries(const std::vector<LogEntry>& entries, Writer& w) {
   w.Varint(entries.size());
   for (const LogEntry& entry : entries) EncodeEntry(entry, w);

@@ -1,4 +1,4 @@
-// Encodes log entries, positions and lists of nodes, for models with a log.
+// Encodes log entries and positions, for models with a log.
 #ifndef WR_ENGINE_REPLICATION_ENTRY_CODEC_H_
 #define WR_ENGINE_REPLICATION_ENTRY_CODEC_H_
 
@@ -12,8 +12,6 @@ namespace wringer::replication {
 
 void EncodePosition(LogPosition position, Writer& w);
 LogPosition DecodePosition(Reader& r);
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w);
-std::vector<NodeId> DecodeNodes(Reader& r);
 
 // Encodes contiguous entries. Indexes are not stored: they follow from the
 // position before the first entry. REQUIRES: entries are contiguous.

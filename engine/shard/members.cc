@@ -3,17 +3,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "engine/base/node_list.h"
+
 namespace wringer::shard {
 namespace {
 
-void EncodeNodes(const std::vector<NodeId>& nodes, Writer& out) {
-  out.Varint(nodes.size());
-  for (const NodeId node : nodes) out.Id(node);
-}
-
-std::vector<NodeId> DecodeNodes(Reader& in) {
-  std::vector<NodeId> nodes(in.Count(1));
-  for (NodeId& node : nodes) node = in.As<NodeId>();
+std::vector<NodeId> DecodeAscending(Reader& in) {
+  std::vector<NodeId> nodes = DecodeNodes(in);
   const auto not_ascending = std::adjacent_find(
       nodes.begin(), nodes.end(), [](NodeId a, NodeId b) { return a >= b; });
   if (not_ascending != nodes.end()) in.Fail();
@@ -56,8 +52,8 @@ void EncodeRow(const GroupMembers& row, Writer& out) {
 
 void DecodeRow(Reader& in, GroupMembers* row) {
   row->version = in.Varint();
-  row->members = DecodeNodes(in);
-  row->wanted = DecodeNodes(in);
+  row->members = DecodeAscending(in);
+  row->wanted = DecodeAscending(in);
   if (row->members.empty()) in.Fail();
 }
 
@@ -98,7 +94,7 @@ absl::Status DecodeReports(Slice bytes, std::vector<GroupReport>* reports) {
     GroupReport& report = reports->emplace_back();
     report.group = in.As<GroupId>();
     report.term = in.As<Term>();
-    report.voters = DecodeNodes(in);
+    report.voters = DecodeAscending(in);
     if (report.voters.empty()) in.Fail();
   }
   return in.Finish("report of a node");
@@ -116,8 +112,8 @@ absl::Status DecodeAnswer(Slice bytes, MembersAnswer* answer) {
   Reader in(bytes);
   answer->question = in.Varint();
   answer->term = in.As<Term>();
-  answer->voters = DecodeNodes(in);
-  answer->others = DecodeNodes(in);
+  answer->voters = DecodeAscending(in);
+  answer->others = DecodeAscending(in);
   return in.Finish("members of a group");
 }
 

@@ -6,7 +6,7 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
-#include "engine/replication/entry_codec.h"
+#include "engine/base/node_list.h"
 #include "engine/replication/majority.h"
 
 namespace wringer::replication::primary_backup {
