@@ -41,33 +41,44 @@ void DirectoryMirror::OnAppended(const replica::EntriesAppended& appended) {
 void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
   const LogPosition at = applied.position;
   shown_ = std::max(shown_, at);
-  if (items_.contains(at)) return;
+  if (step_at_.contains(at)) return;
   const auto before = before_.find(at.term);
   const bool begins =
       before != before_.end() && before->second.index.next() == at.index;
   const std::optional<txn::Batch> batch = ExecutedBatch(applied);
   if (!begins && !batch) return;
-  Items& items = items_[at] = Items(ItemsAt(begins ? before->second : at));
+  GoTo(StepAt(begins ? before->second : at));
+  Items& written = steps_.emplace_back(Step{step_, {}}).written;
+  step_at_[at] = step_ = steps_.size() - 1;
   if (batch) {
     // Fails only if the group has lost entries that it had executed.
     txn::Execute(
         *batch,
-        [&items](Slice key) -> absl::StatusOr<txn::Version> {
-          const auto item = items.find(key);
-          return item == items.end() ? txn::Version() : item->second;
+        [this](Slice key) -> absl::StatusOr<txn::Version> {
+          const auto item = items_.find(key);
+          return item == items_.end() ? txn::Version() : item->second;
         },
-        [&items](Slice key, const txn::Version& version) {
-          items[std::string(key)] = version;
+        [&](Slice key, const txn::Version& version) {
+          written[std::string(key)] = items_[std::string(key)] = version;
         })
         .IgnoreError();
   }
   if (at == shown_) Publish();
 }
 
+void DirectoryMirror::GoTo(std::size_t step) {
+  if (std::exchange(step_, step) == step) return;
+  items_.clear();
+  // The newest write of a key comes first, and `insert` keeps it.
+  for (; step != 0; step = steps_[step].before) {
+    items_.insert(steps_[step].written.begin(), steps_[step].written.end());
+  }
+}
+
 // Forgets the data of `term`, because the group may write different entries
 // with the same term number.
 void DirectoryMirror::OnEntriesLost(Term term) {
-  std::erase_if(items_,
+  std::erase_if(step_at_,
                 [term](const auto& one) { return one.first.term == term; });
   shown_ = {term, LogIndex()};
 }
@@ -114,7 +125,6 @@ void DirectoryMirror::NoteMembers() {
 
 txn::MultiReadResult DirectoryMirror::Answer(
     const txn::MultiRead& request) const {
-  const Items& items = ItemsAt(shown_);
   txn::MultiReadResult result;
   const auto add = [&](const std::string& key, const txn::Version& version) {
     result.items.push_back({.key = key,
@@ -123,12 +133,12 @@ txn::MultiReadResult DirectoryMirror::Answer(
                             .value = version.value.value_or("")});
   };
   for (const std::string& key : request.keys) {
-    const auto item = items.find(key);
-    add(key, item == items.end() ? txn::Version() : item->second);
+    const auto item = items_.find(key);
+    add(key, item == items_.end() ? txn::Version() : item->second);
   }
   if (!request.keys.empty()) return result;
-  for (auto item = items.lower_bound(request.begin);
-       item != items.end() && item->first < request.end; ++item) {
+  for (auto item = items_.lower_bound(request.begin);
+       item != items_.end() && item->first < request.end; ++item) {
     if (item->second.value.has_value()) add(item->first, item->second);
   }
   return result;

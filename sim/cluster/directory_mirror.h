@@ -5,6 +5,7 @@
 #define WR_SIM_CLUSTER_DIRECTORY_MIRROR_H_
 
 #include <algorithm>
+#include <cstddef>
 #include <functional>
 #include <iterator>
 #include <map>
@@ -48,11 +49,19 @@ class DirectoryMirror final : public Oracle {
  private:
   using Items = StringMap<txn::Version>;
 
-  // The data of group 1 after the entry at `position`.
-  const Items& ItemsAt(LogPosition position) const {
-    return std::prev(items_.upper_bound(position))->second;
+  // What one entry has written, and the step whose data it has changed.
+  struct Step {
+    std::size_t before = 0;
+    Items written{};
+  };
+
+  // The step that has made the data of group 1 after the entry at `position`.
+  std::size_t StepAt(LogPosition position) const {
+    return std::prev(step_at_.upper_bound(position))->second;
   }
-  // Makes `directory_` equal to the data at `shown_`, and reports the change.
+  // Makes `items_` the data after `step`.
+  void GoTo(std::size_t step);
+  // Makes `directory_` equal to `items_`, and reports the change.
   void Publish();
   void NoteMembers();
   // Converts world time `at` to scenario time. Returns 0 if `at` is before the
@@ -69,9 +78,12 @@ class DirectoryMirror final : public Oracle {
   // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
-  // The data after the first entry of each term, and after each change. Old
-  // data are kept, because a restored group continues from them.
-  std::map<LogPosition, Items> items_ = {{LogPosition(), Items()}};
+  // One step for the first entry of each term, and one for each change. Old
+  // steps are kept, because a restored group continues from them.
+  std::vector<Step> steps_ = {Step{0, {}}};
+  std::map<LogPosition, std::size_t> step_at_ = {{LogPosition(), 0}};
+  Items items_;
+  std::size_t step_ = 0;                // `items_` are the data after this step
   std::map<Term, LogPosition> before_;  // the entry before each term's first
   LogPosition shown_;                   // the newest executed entry
 };
