@@ -105,11 +105,11 @@ class Moment {
   }
 
   // Returns the leader, the old leader or the drawn node. It is always the
-  // drawn node if the design cannot change its leader or if `trigger.node` is
-  // set.
+  // drawn node if the design cannot change its leader or if the trigger waits
+  // for that node.
   Target Victim() {
     const std::uint32_t whom = draw_.Count(0, 99);
-    const bool own = fault_.trigger.node.has_value();
+    const bool own = fault_.trigger.node == Target::Node(node_);
     if (!LeaderChanges(s_) || own || whom >= 60) return Target::Node(node_);
     return Target::Of(whom < 50 ? Role::kLeader : Role::kOldLeader);
   }

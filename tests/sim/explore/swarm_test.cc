@@ -162,6 +162,18 @@ TEST(Swarm, EveryKindOfTriggerIsDrawn) {
                       FaultEvent::kShardFrozen, FaultEvent::kShardGranted}));
 }
 
+TEST(Swarm, FaultsAfterAnElectionAimAtTheLeaderWithSeveralGroupsToo) {
+  const Target leader = Target::Of(Role::kLeader);
+  int aimed = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+      aimed +=
+          fault.trigger.node == leader && fault.nodes == std::vector{leader};
+    }
+  }
+  EXPECT_GT(aimed, 0);
+}
+
 // Without syncs nothing tells damage from a torn tail.
 TEST(Swarm, PlacesAreDamagedOnlyWhereTheWalSyncs) {
   std::size_t rot = 0;
