@@ -58,8 +58,9 @@ auto MembershipOracle::VotersBy(const replication::LogView& log) const
     -> const Voters& {
   for (auto it = changes_.rbegin(); it != changes_.rend(); ++it) {
     const auto& [index, term] = it->first;
-    const bool held = index < log.base().index ? it->second.executed
-                                               : log.Holds({term, index});
+    const bool held = index < log.base().index
+                          ? it->second.executed && term <= log.base().term
+                          : log.Holds({term, index});
     if (held) return it->second;
   }
   return first_;
