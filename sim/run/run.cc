@@ -603,7 +603,10 @@ void Runner::LastLook() {
   look.Write(result_.load_ended, result_.converged_after,
              scenario_.expect.converges, ReferenceReplica(core));
   const bool log = cluster_->capabilities().has_log;
-  if (result_.converged_after && !oracles_.empty()) CountLost(core);
+  // Leaderless stores may agree although nodes wait forever for a rebuild.
+  const bool agree = result_.converged_after ||
+                     (!log && !result_.dead.empty() && cluster_->Converged());
+  if (agree && !oracles_.empty()) CountLost(core);
   if (result_.converged_after) {
     result_.txn_versions = look.TxnVersions(&result_.txn_expired);
   }
