@@ -22,7 +22,6 @@ wringer_library(
     group.h
     format.h
     mul_div.h
-    node_list.h
     planted.h
     presence.h
     quantities.h

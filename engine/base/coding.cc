@@ -106,4 +106,15 @@ std::optional<std::int64_t> ParseLongInteger(Slice text) {
   return value;
 }
 
+void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
+  w.Varint(nodes.size());
+  for (const NodeId node : nodes) w.Id(node);
+}
+
+std::vector<NodeId> DecodeNodes(Reader& r) {
+  std::vector<NodeId> nodes(r.Count(1));
+  for (NodeId& node : nodes) node = r.As<NodeId>();
+  return nodes;
+}
+
 }  // namespace wringer

@@ -13,10 +13,12 @@
 #include <cstring>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
+#include "engine/base/types.h"
 
 namespace wringer {
 
@@ -205,6 +207,10 @@ class Reader {
   Slice rest_;
   bool ok_ = true;
 };
+
+// A list of nodes: its length, then the ids.
+void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w);
+std::vector<NodeId> DecodeNodes(Reader& r);
 
 // Reads a decimal integer as Redis does. Accepts only a 64-bit integer in its
 // shortest form: no space, no '+', no leading zero.

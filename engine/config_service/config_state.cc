@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "engine/base/check.h"
-#include "engine/base/node_list.h"
 #include "engine/replication/entry_codec.h"
 
 namespace wringer::config_service {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "engine/base/node_list.h"
-
 namespace wringer::shard {
 namespace {
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "engine/base/coding.h"
-#include "engine/base/node_list.h"
 #include "engine/replication/entry_codec.h"
 
 namespace wringer::replication::primary_backup {

@@ -6,7 +6,6 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
-#include "engine/base/node_list.h"
 #include "engine/replication/majority.h"
 
 namespace wringer::replication::primary_backup {

@@ -8,7 +8,6 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
-#include "engine/base/node_list.h"
 
 namespace wringer::replication::raft {
 namespace {
