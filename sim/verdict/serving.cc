@@ -48,7 +48,41 @@ struct Quiet {
   bool after_burst = false;
   // `time` is only the last part of a quiet time. The cluster served before it.
   bool served_at_first = false;
+  // Slight faults (IsSlight) may be active in `time`, and are not in `faults`.
+  bool skips_slight = false;
 };
+
+// Whether a fault is a pause, a clock step or a delay that is far shorter than
+// the timeouts. It may start an outage, but it cannot explain a long one.
+bool IsSlight(const Scenario& scenario, const LedgerEntry& entry) {
+  Nanos most = std::min(10 * kMillisecond, scenario.workload.timeout / 10);
+  const Nanos patience = DesignOf(scenario).PatienceOf(scenario).wait;
+  if (patience > 0) most = std::min(most, patience / 10);
+  const FaultSpec& fault = entry.fault;
+  if (fault.kind == FaultKind::kPause) {
+    return entry.ended_at >= 0 && entry.ended_at - entry.fired_at <= most;
+  }
+  if (fault.kind == FaultKind::kClockStep) return std::abs(fault.by) <= most;
+  // The limit for links is lower, because one request needs several messages.
+  const LinkParams& link = fault.link;
+  return fault.kind == FaultKind::kLink && !link.hold && link.bandwidth == 0 &&
+         link.loss == 0 && link.duplicate == 0 && link.reorder == 0 &&
+         link.delay.high + link.delay.tail <= most / 10;
+}
+
+// Also returns false if the slight pauses together take much of the load.
+bool HasSlightFaults(const Scenario& scenario, const RunResult& result) {
+  bool any = false;
+  Nanos paused = 0;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (!entry.fired || !IsSlight(scenario, entry)) continue;
+    any = true;
+    if (entry.fault.kind == FaultKind::kPause) {
+      paused += entry.ended_at - entry.fired_at;
+    }
+  }
+  return any && 50 * paused <= result.load_ended;
+}
 
 // Such damage is permanent, because no other node has a copy.
 bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
@@ -73,7 +107,8 @@ std::vector<Interval> Bursts(const Scenario& scenario, Nanos end,
 // beginning.
 std::vector<Interval> Disturbances(const Scenario& scenario,
                                    const RunResult& result,
-                                   const std::vector<Interval>& bursts) {
+                                   const std::vector<Interval>& bursts,
+                                   bool skips_slight) {
   std::vector<Interval> times = bursts;
   // Omit a halt if too little of the load remains after it to judge the
   // cluster. Such a halt excuses an outage instead (Serving::NodeWasHalted).
@@ -84,6 +119,7 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
   }
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
+    if (skips_slight && IsSlight(scenario, entry)) continue;
     const FaultSpec& fault = entry.fault;
     if (fault.kind == FaultKind::kClockDrift &&
         std::abs(fault.rate) <= kHarmlessDrift) {
@@ -104,12 +140,13 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
 // the earlier faults have ended. If the latest is too short to judge, appends
 // an `early` quiet time, which begins as soon as the last fault ends.
 std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
-                              Nanos repair) {
+                              Nanos repair, bool skips_slight) {
   const Nanos end = result.load_ended;
   const std::vector<Interval> bursts = Bursts(scenario, end, repair);
   std::vector<Quiet> times;
   std::optional<Interval> past;
-  for (const Interval& fault : Disturbances(scenario, result, bursts)) {
+  for (const Interval& fault :
+       Disturbances(scenario, result, bursts, skips_slight)) {
     const Interval before = past.value_or(Interval{fault.from_ns, 0});
     times.push_back(
         {{before.to_ns + repair, std::min(fault.from_ns, end)}, past});
@@ -122,6 +159,7 @@ std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
     times.push_back({{past->to_ns, end}, past, /*early=*/true});
   }
   for (Quiet& quiet : times) {
+    quiet.skips_slight = skips_slight;
     quiet.after_burst = absl::c_any_of(bursts, [&](const Interval& burst) {
       return quiet.faults && quiet.faults->to_ns == burst.to_ns;
     });
@@ -197,8 +235,13 @@ class Serving {
     // The design may need more time, or a later fault may have been the repair,
     // such as an operator's command.
     if (filled_up || quiet_.early || ServedLater() || OperatorActsLater()) {
-      if (!excused) AddLine(LineSign::kWarning, Text(why), kNotJudged, verdict);
-      return;
+      if (excused) return;
+      // The overload may be metastable, so the run must not pass.
+      const bool suspect = why.kind == Reason::Kind::kOverload && !filled_up &&
+                           !scenario_.expect.violation && EndsInLongOutage();
+      verdict->inconclusive |= suspect;
+      return AddLine(LineSign::kWarning, Text(why),
+                     suspect ? "INCONCLUSIVE" : kNotJudged, verdict);
     }
     if (excused) return AddLine(LineSign::kNeutral, Text(why), "", verdict);
     if (overload && !ServedBefore()) {
@@ -237,6 +280,13 @@ class Serving {
     });
   }
 
+  // Whether the outage at the end would be long enough to judge without faults.
+  bool EndsInLongOutage() const {
+    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    return UnservedEnd(streams_, {0, result_.load_ended}, repair + kLongEnough)
+        .has_value();
+  }
+
   bool OperatorActsLater() const {
     return absl::c_any_of(result_.ledger.entries(), [&](const auto& entry) {
       return entry.fired && entry.fired_at >= quiet_.time.to_ns &&
@@ -264,8 +314,10 @@ class Serving {
     if (quiet_.faults && quiet_.faults->to_ns > from) {
       cause = "but a fault was active in that time";
     } else if (quiet_.faults) {
+      const char* fault =
+          quiet_.skips_slight ? "last serious fault" : "last fault";
       cause = absl::StrCat("though the ",
-                           quiet_.after_burst ? "burst of load" : "last fault",
+                           quiet_.after_burst ? "burst of load" : fault,
                            " ended at ", ShortDuration(quiet_.faults->to_ns));
     }
     return absl::StrCat(counts_, " succeeded", when, ", ", cause, ": ",
@@ -286,7 +338,8 @@ class Serving {
     // Look at the time before the first real fault. If only bursts came before
     // the quiet time, look at the time before the first burst.
     Nanos first = quiet_.time.from_ns;
-    for (const Interval& fault : Disturbances(scenario_, result_, {})) {
+    for (const Interval& fault :
+         Disturbances(scenario_, result_, {}, quiet_.skips_slight)) {
       first = std::min(first, fault.from_ns);
     }
     const Interval before{
@@ -296,7 +349,8 @@ class Serving {
     // at the times between the faults.
     const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
     return absl::c_any_of(
-        QuietTimes(scenario_, result_, repair), [&](const Quiet& other) {
+        QuietTimes(scenario_, result_, repair, quiet_.skips_slight),
+        [&](const Quiet& other) {
           return other.faults && other.time.to_ns <= quiet_.time.from_ns &&
                  other.time.length() >= kLongEnough && ServedIn(other.time);
         });
@@ -360,18 +414,17 @@ void JudgeFinalReads(const Scenario& scenario, const RunResult& result,
   verdict->violations.push_back({"liveness/dead", text});
 }
 
-}  // namespace
-
-void JudgeServing(const Scenario& scenario, const RunResult& result,
-                  const Streams& streams, Verdict* verdict) {
-  JudgeFinalReads(scenario, result, verdict);
+void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,
+                     const Streams& streams, bool skips_slight,
+                     Verdict* verdict) {
   const auto unserved = [&](const Quiet& quiet) {
     const Serving serving(scenario, result, streams, quiet);
     if (!serving.served()) serving.Judge(verdict);
     return !serving.served();
   };
   const Nanos repair = DesignOf(scenario).RepairTime(scenario);
-  const std::vector<Quiet> times = QuietTimes(scenario, result, repair);
+  const std::vector<Quiet> times =
+      QuietTimes(scenario, result, repair, skips_slight);
   for (const Quiet& quiet : times) {
     // A load without faults is judged even if it is short.
     if (times.front().faults && quiet.time.length() < kLongEnough) continue;
@@ -387,6 +440,21 @@ void JudgeServing(const Scenario& scenario, const RunResult& result,
   if (!end) return;
   unserved(
       {*end, times.front().faults, /*early=*/true, times.front().after_burst});
+}
+
+}  // namespace
+
+void JudgeServing(const Scenario& scenario, const RunResult& result,
+                  const Streams& streams, Verdict* verdict) {
+  JudgeFinalReads(scenario, result, verdict);
+  // Slight faults are skipped only if that shows a violation. Otherwise they
+  // count, because one of them may have started a metastable overload.
+  Verdict trial;
+  if (HasSlightFaults(scenario, result)) {
+    JudgeQuietTimes(scenario, result, streams, /*skips_slight=*/true, &trial);
+  }
+  JudgeQuietTimes(scenario, result, streams,
+                  /*skips_slight=*/!trial.violations.empty(), verdict);
 }
 
 }  // namespace wringer::sim

@@ -23,7 +23,8 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 // and the design has had time to repair itself (Design::RepairTime), and ends
 // with the next fault. If there are faults, parts shorter than 2 s are skipped.
 // A burst of load counts as a fault if enough time follows to judge the
-// cluster.
+// cluster. A pause or a delay that is far shorter than the timeouts excuses no
+// outage.
 //
 // A stream (streams.h) is not served if it has enough operations to judge, and
 // at most a tenth of them succeed. If that holds for a whole part, or for at
@@ -38,7 +39,8 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 // outage. If the load was too high from the beginning, the run proves nothing
 // and is inconclusive. It only warns if an overload began later without a
 // fault, if the cluster served again after a later fault, or if the load ended
-// during a fault or within the repair time.
+// during a fault or within the repair time. But if such a load ends with a long
+// outage and an overload, the run is inconclusive.
 //
 // It also warns if final reads fail after the cluster has settled. If a restore
 // has left their keys without an owner, that is the violation liveness/dead.

@@ -252,6 +252,32 @@ TEST_F(ServingTest, ASmallDriftExcusesNothing) {
   EXPECT_NE(Judged().failing(), nullptr);
 }
 
+TEST_F(ServingTest, SlightFaultsExcuseNothing) {
+  AddFault(1000, kLoad);
+  FaultSpec& wire = result_.ledger.entries().back().fault;
+  wire.kind = FaultKind::kLink;
+  wire.link.delay = {.high = kMillisecond / 10};
+  for (std::uint64_t t = 3000; t < kLoad; t += 5000) {
+    AddFault(t, t + 10);
+    result_.ledger.entries().back().fault.kind = FaultKind::kPause;
+  }
+  AddFault(kFaultAt, kFaultAt + 1000);
+  WriteUntil(kFaultAt);
+  EXPECT_EQ(WordOf(Judged()), "LIVENESS");
+  result_.ledger.entries().front().fault.link.loss = 500'000;
+  EXPECT_EQ(WordOf(Judged()), "NOT JUDGED");
+  result_.curves.nodes[1].waiting.assign(40, 5000);
+  EXPECT_TRUE(Judged().undecided()) << "a long overload does not pass";
+}
+
+TEST_F(ServingTest, ASlightFaultMayStartAnOverload) {
+  AddFault(kFaultAt, kFaultAt + 10);
+  result_.ledger.entries().back().fault.kind = FaultKind::kPause;
+  WriteUntil(kFaultAt);
+  result_.curves.nodes[1].waiting.assign(40, 5000);
+  EXPECT_EQ(WordOf(Judged()), "LIVENESS");
+}
+
 TEST_F(ServingTest, ALateFaultExcusesNoEarlierOutage) {
   AddFault(kFaultAt, kFaultAt + 1000);
   AddFault(kLoad - 1000, kLoad - 900);
