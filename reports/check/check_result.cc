@@ -85,6 +85,11 @@ void ShownAtTheEnd(const History& history, Finding* finding) {
   finding->at_ns = end.converged_ns == kNeverNs
                        ? end.healed_ns
                        : std::max(end.healed_ns, end.converged_ns);
+  // The replicas may agree before the last clients of the load are answered.
+  for (const Operation& op : history.ops()) {
+    if (op.outcome != Outcome::kOk || op.call_ns >= end.healed_ns) continue;
+    finding->at_ns = std::max(finding->at_ns, op.return_ns + 1);
+  }
   if (finding->ops.empty()) return;
   finding->faults =
       FaultsIn(history, history.op(finding->ops[0]).call_ns, finding->at_ns);

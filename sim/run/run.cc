@@ -66,6 +66,33 @@ bool WantsDiskEvents(const std::vector<FaultSpec>& plan) {
   });
 }
 
+// Measures how long the replicas need to agree after the load. The time that a
+// client waits for its timeout must not count. But its write may arrive late
+// and make equal replicas differ again. So the result is the longest period in
+// which they differed.
+class AgreementTimer {
+ public:
+  explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
+
+  // `now` counts from the end of the load.
+  void Look(Nanos now, bool agree) {
+    if (agree && differed_) {
+      const Nanos length = now - agreed_at_;
+      // The report of a violation names the moment at which they agreed.
+      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
+    }
+    if (agree) agreed_at_ = now;
+    differed_ = !agree;
+  }
+  Nanos took() const { return took_; }
+
+ private:
+  const std::optional<Nanos> limit_;
+  Nanos agreed_at_ = 0;
+  Nanos took_ = 0;
+  bool differed_ = true;
+};
+
 class Runner {
  public:
   Runner(const Scenario& scenario, const RunOptions& options)
@@ -422,9 +449,12 @@ void Runner::Settle() {
   cluster_->StopSupervisor();
   HealCore();
   StartCore();
-  const auto settled = [this] {
-    return cluster_->ClientsIdle() && cluster_->ShardsRest() &&
-           !core_->HasLocks() && core_->CoreConverged();
+  AgreementTimer timer(scenario_.expect.converges);
+  const auto settled = [this, &timer] {
+    const bool agree =
+        cluster_->ShardsRest() && !core_->HasLocks() && core_->CoreConverged();
+    timer.Look(world_.scenario_now() - result_.load_ended, agree);
+    return agree && cluster_->ClientsIdle();
   };
   RunUntil(NotBeyondUntil(std::max(LastFailures(), LinksFreeAt())), settled);
   StartCore();
@@ -441,7 +471,7 @@ void Runner::Settle() {
     deadline = world_.now() + patience;
     agreed = RunUntil(NotBeyondUntil(deadline), settled);
   }
-  const Nanos agreed_at = world_.scenario_now();
+  const Nanos took = timer.took();
   // The checks that follow send messages, so wait until no delayed message
   // blocks a link.
   if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));
@@ -463,7 +493,7 @@ void Runner::Settle() {
     result_.stuck_on += "; the disks are busy all the time";
   }
   if (agreed) {
-    result_.converged_after = agreed_at - result_.load_ended;
+    result_.converged_after = took;
     AwaitDetectors();
   } else if (!over()) {
     result_.end =

@@ -163,8 +163,8 @@ struct RunResult {
   Nanos load_began = 0;
   Nanos load_ended = 0;
   Nanos ended = 0;  // simulated time since the boot
-  // How long after load_ended the replicas were equal and the clients idle.
-  // Unset: this never happened.
+  // How long the replicas needed to become equal after load_ended, or after a
+  // late write. Unset: they were never equal while the clients were idle.
   std::optional<Nanos> converged_after;
   // Nodes that failed permanently when the load ended; empty if all were
   // healed.

@@ -73,5 +73,23 @@ TEST(SettlingTest, ASlowSnapshotIsAwaited) {
   EXPECT_GT(*result.converged_after, 3 * kSecond);
 }
 
+// The write of a client arrives 2 s after the load, when the replicas are
+// equal. They pass it on quickly, so it does not delay the convergence.
+TEST(SettlingTest, ALateWriteDoesNotCountFromTheEndOfTheLoad) {
+  Scenario scenario = Small();
+  scenario.run.length = 2 * kSecond;
+  scenario.replication.model = ReplicationModel::kRaft;
+  scenario.workload.timeout = 3 * kSecond;
+  scenario.faults.timeline = {
+      At("down", FaultKind::kCrash, kSecond,
+         {Target::Node(NodeId(1)), Target::Node(NodeId(2)),
+          Target::Node(NodeId(3))},
+         100 * kMillisecond)};
+  const RunResult result = MustRun(scenario);
+  ExpectHealthy(result);
+  EXPECT_GT(result.ended - result.load_began, 4 * kSecond);
+  EXPECT_LT(*result.converged_after, kSecond);
+}
+
 }  // namespace
 }  // namespace wringer::sim
