@@ -6,8 +6,10 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "engine/base/marks.h"
 #include "reports/report/figures.h"
 #include "reports/stats/throughput.h"
 #include "sim/design/design.h"
@@ -248,24 +250,51 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       held, verdict);
 }
 
+// A replica has not caught up if its lag only dips below the limit, as it does
+// after each snapshot. So this joins two spells if the break between them is
+// shorter than each of them, and shorter than a second.
+std::vector<LagSpell> Joined(const std::vector<LagSpell>& spells) {
+  std::vector<LagSpell> joined;
+  for (LagSpell next : spells) {
+    // Look past very short spells: the lag may cross the limit several times.
+    for (std::size_t i = joined.size(); i-- > 0;) {
+      const LagSpell& earlier = joined[i];
+      const Nanos gap = next.first - earlier.last;
+      if (gap >= std::min(kSecond, next.last - next.first)) break;
+      if (gap >= earlier.last - earlier.first) continue;
+      next.first = earlier.first;
+      for (; joined.size() > i; joined.pop_back()) {
+        next.greatest = std::max(next.greatest, joined.back().greatest);
+      }
+    }
+    joined.push_back(next);
+  }
+  return joined;
+}
+
 // The longest time for which one replica was too far behind.
 struct Behind {
   NodeId node;
   reports::Interval time;
   std::uint64_t greatest = 0;  // the greatest lag in that time
+  bool breaks = false;         // the lag dipped below the limit in that time
 };
 
 Behind LongestBehind(const RunResult& result,
                      const std::vector<reports::Interval>& judged) {
   Behind longest;
   for (const NodeCurve& curve : result.curves.nodes) {
-    for (const LagSpell& spell : curve.lag_spells) {
+    for (const LagSpell& spell : Joined(curve.lag_spells)) {
       for (const reports::Interval& time : judged) {
         // Add 1, because a spell includes the time of its last sample.
         const reports::Interval both{std::max(spell.first, time.from_ns),
                                      std::min(spell.last + 1, time.to_ns)};
         if (both.length() <= longest.time.length()) continue;
-        longest = {curve.node, both, spell.greatest};
+        const auto begins_inside = [&](const LagSpell& part) {
+          return both.from_ns < part.first && part.first < both.to_ns;
+        };
+        longest = {curve.node, both, spell.greatest,
+                   absl::c_any_of(curve.lag_spells, begins_inside)};
       }
     }
   }
@@ -309,11 +338,40 @@ void JudgeLag(const Scenario& scenario, const RunResult& result,
   AddLine("lag",
           absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
                        length, " from ",
-                       reports::ShortDuration(behind.time.from_ns),
-                       " on, up to ", reports::CountText(behind.greatest),
+                       reports::ShortDuration(behind.time.from_ns), " on",
+                       behind.breaks ? " with short breaks" : "", ", up to ",
+                       reports::CountText(behind.greatest),
                        JudgedText(spec.outside_faults, result), "   (limit ",
                        reports::ShortDuration(spec.catch_up), ")"),
           behind.time.length() <= spec.catch_up, verdict);
+}
+
+// Adds a remark if a node received snapshots for much of the load, and the
+// faults do not explain their number. Clients often do not notice that.
+void TellSnapshotLoop(const RunResult& result, Verdict* verdict) {
+  std::uint64_t count = 0;
+  for (const auto& [mark, times] : result.marks) {
+    if (mark == Mark::kRaftSnapshotInstalled ||
+        mark == Mark::kPrimaryBackupSnapshot) {
+      count += times;
+    }
+  }
+  if (count < 5 + result.ledger.entries().size()) return;
+  for (const NodeCurve& curve : result.curves.nodes) {
+    const Nanos busy = result.curves.bucket *
+                       absl::c_count_if(curve.work, [](const NodeWork& work) {
+                         return work.received > 0;
+                       });
+    if (4 * busy < result.load_ended) continue;
+    return verdict->lines.push_back(
+        {LineSign::kNeutral, kSnapshotLoop,
+         absl::StrCat("replicas needed ", count, " snapshots, and ",
+                      NodeName(curve.node), " spent ",
+                      reports::ShortDuration(busy),
+                      " receiving them: the leader may delete its log faster "
+                      "than a snapshot arrives; see replication.keep_log"),
+         ""});
+  }
 }
 
 void JudgeDisks(const Scenario& scenario, const RunResult& result,
@@ -350,6 +408,7 @@ void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
       reports::FaultTimes(result.history);
   JudgeThroughput(scenario, result, faults, verdict);
   JudgeLag(scenario, result, faults, verdict);
+  TellSnapshotLoop(result, verdict);
   JudgeDisks(scenario, result, verdict);
   JudgeLatency(scenario.expect.latency, result, verdict);
 }

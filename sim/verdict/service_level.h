@@ -10,6 +10,9 @@
 
 namespace wringer::sim {
 
+// The name of the remark about a replica that needs one snapshot after another.
+inline constexpr char kSnapshotLoop[] = "snapshots";
+
 // Checks the limits that the scenario sets in [expect]. For each expectation
 // below that the scenario sets, adds a line of text to `*verdict`. If it is not
 // met, also adds the violation "expectation/NAME".
@@ -24,6 +27,7 @@ namespace wringer::sim {
 //                 The time of planned pauses of the load does not count.
 //   lag           A replica may be more than `max` log entries behind (keys,
 //                 if there is no log), but not for longer than `catch_up`.
+//                 A short dip below `max` does not count as catching up.
 //   space         At least the share `disk_free` of each disk is always free.
 //   latency       Half of the successful operations take at most `p50`, 99%
 //                 take at most `p99`, and all take at most `max`.

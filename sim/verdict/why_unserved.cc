@@ -340,6 +340,11 @@ void AddConditions(const Scenario& scenario, const RunResult& result,
   }
 }
 
+std::string WaitedText(Nanos timeout) {
+  return absl::StrCat("clients waited for their timeout of ",
+                      reports::ShortDuration(timeout), " (workload.timeout)");
+}
+
 // A client that has sent a request to a node that goes down waits for its whole
 // timeout. Returns an empty text unless this explains the length of `time`. If
 // the design has a leader, only leaders count, because clients ask them.
@@ -371,9 +376,8 @@ std::string TimeoutsText(const Scenario& scenario, const RunResult& result,
   if (std::abs(time.length() - explained) > timeout / 2 || down.empty()) {
     return "";
   }
-  return absl::StrCat(absl::StrJoin(down, ", "),
-                      " went down, and clients waited for their timeout of ",
-                      reports::ShortDuration(timeout));
+  return absl::StrCat(absl::StrJoin(down, ", "), " went down, and ",
+                      WaitedText(timeout));
 }
 
 // The leaders of a group during an interval.
@@ -416,6 +420,22 @@ std::string FailoverText(const Away& away, const Leaders& leaders) {
                         reports::ShortDuration(next.from_ns));
   }
   return absl::StrCat(text, "no other node took over");
+}
+
+// Clients look for a new leader only when their attempt times out. Returns an
+// empty text unless this made `time` clearly longer than the failover.
+std::string LateClientsText(Nanos timeout, const Leaders& leaders,
+                            const Interval& time) {
+  if (leaders.next.empty()) return "";
+  const Nanos failover = leaders.next.back().from_ns - time.from_ns;
+  const Nanos waited = (failover + timeout - 1) / timeout * timeout;
+  if (5 * (waited - failover) < time.length() ||
+      std::abs(time.length() - waited) > timeout / 4) {
+    return "";
+  }
+  return absl::StrCat(WaitedText(timeout), ": the new leader began ",
+                      reports::ShortDuration(time.length() - failover),
+                      " before they were served");
 }
 
 struct Queue {
@@ -746,7 +766,11 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const std::string missing = MissingText(
       scenario, stream.reads, members.size(), away, leaders, splits);
   if (!missing.empty()) {
-    return Told({missing, config}, suspects,
+    const std::string late =
+        away.nodes.size() > 1
+            ? ""
+            : LateClientsText(scenario.workload.timeout, leaders, time);
+    return Told({missing, late, config}, suspects,
                 {Reason::Kind::kNodesAway, "", /*vague=*/true}, wait);
   }
   const NodeCurves curves = CurvesOf(result, stream.group);

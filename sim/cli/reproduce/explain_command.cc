@@ -28,6 +28,7 @@
 #include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/run_and_judge.h"
+#include "sim/verdict/service_level.h"
 #include "sim/verdict/slow_spells.h"
 
 namespace wringer::cli {
@@ -348,6 +349,9 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
        SlowSpells(scenario, *result, sim::Streams(*result),
                   &explanation.slow_left_out)) {
     explanation.slow.push_back({spell.time.from_ns, "", spell.what, spell.why});
+  }
+  for (const reports::VerdictLine& line : verdict.lines) {
+    if (line.name == sim::kSnapshotLoop) explanation.snapshots = {line.text};
   }
   if (!failure.happened()) {
     if (verdict.undecided()) explanation.undecided = sim::WhyUndecided(verdict);

@@ -188,23 +188,25 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
         "\nThis run is inconclusive, so there is no failure to explain. ",
         e.undecided, "\n");
   }
+  const std::string snapshots =
+      Part(style, "Repeated snapshots", Lines(e.snapshots));
   if (e.violation.empty()) {
     const std::string slow = Part(style, "Why it was slow", SlowText(e));
     if (e.excused.empty()) {
       return absl::StrCat(
           "\nNothing is broken in this run.\n",
-          slow.empty() ? "  Clients were served evenly.\n" : slow);
+          slow.empty() ? "  Clients were served evenly.\n" : slow, snapshots);
     }
     return absl::StrCat(
         "\nThis run passes, because its design or its scenario allows what "
         "went wrong.\n",
-        Part(style, "What went wrong", Lines(e.excused)), slow);
+        Part(style, "What went wrong", Lines(e.excused)), slow, snapshots);
   }
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
       e.story, Part(style, "What was seen", RulesText(e.rules)),
       Part(style, "Faults until then, and what they did", FaultsText(e)),
-      Part(style, "When clients waited, and why", SlowText(e)),
+      Part(style, "When clients waited, and why", SlowText(e)), snapshots,
       Part(style, "Candidates that were not elected",
            ElectionsText(e.elections)),
       Part(style, "Events on the nodes shortly before", EventsText(e.events)),
@@ -226,6 +228,7 @@ std::string ExplanationJson(const Explanation& e) {
   json.Field("excused", e.excused);
   WriteSteps("slow", e.slow, "what", "why", &json);
   json.Field("slow_left_out", std::uint64_t{e.slow_left_out});
+  json.Field("snapshots", e.snapshots);
   json.Field("because", e.because);
   WriteSteps("rules", e.rules, "rule", "text", &json);
   WriteFaults(e.faults, &json);

@@ -48,6 +48,7 @@ struct Explanation {
   std::vector<std::string> excused;  // violations that do not fail the run
   std::vector<ExplainedStep> slow;   // when clients waited, and why
   std::size_t slow_left_out = 0;
+  std::vector<std::string> snapshots;  // replicas that needed many of them
   std::string story;                   // the clients' operations, as text
   std::vector<std::string> because;    // the numbered sentences of the story
   std::vector<ExplainedStep> rules;    // broken rules, found by the oracles

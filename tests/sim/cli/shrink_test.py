@@ -213,6 +213,12 @@ class Explain(Cli):
             self.assertIn("none of them had anything to check",
                           done.stdout + done.stderr)
 
+    def test_it_names_a_replica_that_needs_snapshots_again_and_again(self):
+        done = self.wringer("explain", "tests/testdata/cases/"
+                            "lag-dips-after-each-snapshot.toml",
+                            "--set", "expect.lag.max=100000")
+        self.assertIn("Repeated snapshots", done.stdout)
+
     def test_where_nothing_broke_it_says_why_it_was_slow(self):
         done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
                             "--seed", "5")

@@ -137,6 +137,22 @@ TEST_F(ServiceLevelTest, AReplicaMayBeBehindForAShortTime) {
   EXPECT_EQ(Failing(), "expectation/lag");
 }
 
+TEST_F(ServiceLevelTest, ADipOfTheLagIsNotCatchingUp) {
+  scenario_.expect.lag = {.max = 1000, .catch_up = 3 * kSecond};
+  const auto failing = [&](std::vector<std::pair<Nanos, Nanos>> spells_ms) {
+    std::vector<LagSpell>& spells = result_.curves.nodes[2].lag_spells;
+    spells.clear();
+    for (const auto& [first, last] : spells_ms) {
+      spells.push_back({first * kMillisecond, last * kMillisecond, 2000});
+    }
+    return !Failing().empty();
+  };
+  EXPECT_TRUE(failing({{0, 2000}, {2500, 4500}}));
+  EXPECT_TRUE(failing({{0, 2000}, {2200, 2200}, {2500, 4500}}));
+  EXPECT_FALSE(failing({{0, 2000}, {3000, 5000}}));
+  EXPECT_FALSE(failing({{0, 2900}, {3200, 3210}, {3500, 3510}}));
+}
+
 TEST_F(ServiceLevelTest, LagDuringAFaultCountsOnlyIfTheScenarioSaysSo) {
   result_.curves.nodes[2].lag_spells = {
       {.first = 12 * kSecond, .last = 12'990 * kMillisecond, .greatest = 2000}};
@@ -256,9 +272,24 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
   Leads("n1", 8100 * kMillisecond, 1, reports::NodeEventKind::kUp);
   Leads("n2", 8200 * kMillisecond, 2);
   scenario_.workload.timeout = 2 * kSecond;
-  EXPECT_EQ(Why(), "n1 went down, and clients waited for their timeout of 2 s");
+  EXPECT_EQ(Why(),
+            "n1 went down, and clients waited for their timeout of 2 s "
+            "(workload.timeout)");
   scenario_.workload.timeout = 100 * kMillisecond;
   EXPECT_EQ(Why(), "no answer came in time");
+}
+
+TEST_F(ServiceLevelTest, AFastFailoverIsNotBlamedForTheTimeoutOfTheClients) {
+  Leads("n1", 0, 1);
+  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kPaused);
+  Leads("n2", 8200 * kMillisecond, 2);
+  scenario_.workload.timeout = 2 * kSecond;
+  EXPECT_TRUE(
+      Why().ends_with("(workload.timeout): the new leader began 1.8 s "
+                      "before they were served"))
+      << Why();
+  scenario_.workload.timeout = 100 * kMillisecond;
+  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 8.2 s");
 }
 
 TEST_F(ServiceLevelTest, ClientsDoNotWaitForTheTimeoutOfAFollower) {
