@@ -1,8 +1,10 @@
 #include "sim/design/risk.h"
 
 #include <iterator>
+#include <limits>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/design/design.h"
@@ -70,17 +72,93 @@ void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
   if (isolation == txn::Isolation::kSnapshot && mix.multi + mix.pair > 0) {
     risk->stale |= Risk::kWriteSkew;
   }
+  if (mix.lock > 0 && !workload.fencing) risk->loses |= Risk::kNoFencing;
+}
+
+bool HasClockVersions(const Scenario& s) {
+  const Design& design = DesignOf(s);
+  return !design.facts().has_log && design.PromisesOfCopies(s).clock_versions;
+}
+
+bool DropsTombstones(const Scenario& s) {
+  return HasClockVersions(s) && s.replication.quorum.gc_grace > 0 &&
+         s.workload.mix.del > 0;
 }
 
 // True if a long partition can lose writes: tombstones expire, and so do hints
 // that are the only copy of a write.
 bool ForgetsInAPartition(const Scenario& s) {
-  const Design& design = DesignOf(s);
-  if (design.facts().has_log || !design.PromisesOfCopies(s).clock_versions) {
-    return false;
+  return DropsTombstones(s) ||
+         (HasClockVersions(s) &&
+          s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny);
+}
+
+// A setting that makes a loss more likely or larger.
+struct Weakness {
+  // Greater is worse; 0: the design does not have this weakness.
+  std::int64_t size = 0;
+  std::string text{};
+};
+constexpr std::int64_t kWorst = std::numeric_limits<std::int64_t>::max();
+
+Weakness WeakIf(bool has, const char* text) { return {has ? 1 : 0, text}; }
+
+// A weakness that grows when `time` gets shorter.
+Weakness WeakAfter(bool has, const char* text, Nanos time) {
+  return {has ? kWorst - 1 - time : 0, absl::StrCat(text, DurationText(time))};
+}
+
+Weakness LateSync(const Scenario& s) {
+  if (SyncsBeforeAck(s.wal)) {
+    return WeakIf(AsksForMemory(s.workload.levels.write),
+                  "acknowledges writes before it syncs them");
   }
-  return s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny ||
-         (s.replication.quorum.gc_grace > 0 && s.workload.mix.del > 0);
+  if (s.wal.sync == SyncPolicy::kNone) {
+    return {kWorst,
+            "does not sync its WAL, so a power loss may cost many writes"};
+  }
+  return {2 + s.wal.delay,
+          absl::StrCat("syncs its WAL only every ", DurationText(s.wal.delay))};
+}
+
+// Returns the same kinds of weaknesses, in the same order, for every design.
+std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
+  const Design& design = DesignOf(s);
+  const WriteLevelSpec& write = s.workload.levels.write;
+  const PrimaryBackupOptions& pb = s.replication.primary_backup;
+  const QuorumOptions& quorum = s.replication.quorum;
+  const bool leaderless = !design.facts().has_log;
+  const bool lowers = design.LowersCopies(s);
+  const bool alone = AcknowledgesAlone(write) ||
+                     (!lowers && design.CopiesWhenAcknowledged(s) <= 1);
+  const bool cached = s.replication.model == ReplicationModel::kPrimaryBackup &&
+                      pb.acked_by == AckedBy::kRemoteWrite;
+  const bool fears_partitions =
+      (risk.loses & BitOf(FaultClass::kPartition)) != 0;
+  return {
+      LateSync(s),
+      WeakIf(write.kind == WriteLevelSpec::Kind::kMem,
+             "acknowledges writes that are only in the memory of a process"),
+      WeakIf(!KeepsDurableWrites(s.storage, !leaderless),
+             "has a storage engine that may lose writes at a power loss"),
+      alone ? Weakness{kWorst, "acknowledges writes that only one node has"}
+            : WeakAfter(lowers, "stops waiting for a backup after ",
+                        pb.degrade_after),
+      // For `alone`, the text above says enough.
+      WeakIf(alone || cached,
+             alone ? "" : "counts copies that the backups have not synced"),
+      WeakIf(fears_partitions && !design.Promises(s).one_leader,
+             "may have two primaries at once"),
+      WeakIf(
+          HasClockVersions(s) && !design.PromisesOfCopies(s).keeps_concurrent,
+          "lets the clocks decide which write stays"),
+      WeakAfter(leaderless &&
+                    (quorum.sloppy || write.kind == WriteLevelSpec::Kind::kAny),
+                "counts hints as copies but drops them after ",
+                quorum.hint_ttl),
+      WeakAfter(DropsTombstones(s), "forgets deletions after ",
+                quorum.gc_grace),
+  };
 }
 
 }  // namespace
@@ -122,9 +200,32 @@ Risk RiskOf(const Scenario& scenario) {
     risk.loses |= Risk::kNoOverlap;
     risk.stale |= Risk::kNoOverlap | BitOf(FaultClass::kNone);
   }
-  risk.one_stops = scenario.cluster.nodes > 1 &&
-                   !design.WhyOneStops(scenario, /*reads=*/false).ok();
+  const bool no_failover =
+      design.facts().has_leader && design.PatienceOf(scenario).wait == 0;
+  risk.one_stops =
+      scenario.cluster.nodes > 1 &&
+      (no_failover || !design.WhyOneStops(scenario, /*reads=*/false).ok());
   return risk;
+}
+
+std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
+  std::vector<Risk> risks;
+  std::vector<std::vector<Weakness>> weak;
+  for (const Scenario& design : designs) {
+    risks.push_back(RiskOf(design));
+    weak.push_back(WeaknessesOf(design, risks.back()));
+  }
+  for (std::size_t i = 0; i < risks.size(); ++i) {
+    for (std::size_t kind = 0; kind < weak[i].size(); ++kind) {
+      const Weakness& own = weak[i][kind];
+      const auto better = absl::c_count_if(
+          weak, [&](const auto& other) { return other[kind].size < own.size; });
+      risks[i].ranks.push_back(static_cast<std::uint32_t>(better));
+      if (better > 0 && !own.text.empty())
+        risks[i].weaknesses.push_back(own.text);
+    }
+  }
+  return risks;
 }
 
 const char* TextOf(FaultClass fault_class) {
@@ -139,6 +240,10 @@ std::string RiskText(const Risk& risk) {
   if (loses != 0) {
     parts.push_back(
         absl::StrCat("may lose acknowledged writes ", WhenText(loses)));
+  }
+  parts.insert(parts.end(), risk.weaknesses.begin(), risk.weaknesses.end());
+  if ((risk.loses & Risk::kNoFencing) != 0) {
+    parts.push_back("may let the former holder of a lock overwrite newer data");
   }
   if ((risk.loses & Risk::kLostWrite) != 0) {
     parts.push_back(

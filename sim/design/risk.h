@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "sim/design/expectation.h"
 #include "sim/scenario/scenario.h"
@@ -27,11 +28,22 @@ struct Risk {
   // Set in `stale` if the isolation level allows write skew in this workload:
   // two transactions commit, although each missed the write of the other.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;
+  // Set in `loses` if the clients use locks without fencing tokens.
+  static constexpr std::uint32_t kNoFencing = 1u << 19;
   // The design has several nodes, but cannot write while one of them is down.
   bool one_stops = false;
+  // Only RisksOf sets these. `ranks` has, for each kind of weakness, the number
+  // of designs that are better in it. `weaknesses` describes those above 0.
+  std::vector<std::uint32_t> ranks;
+  std::vector<std::string> weaknesses;
 };
 
 Risk RiskOf(const Scenario& scenario);
+
+// The risks of designs that are compared with each other. Two designs may lose
+// writes under the same classes of faults, but one of them has a weakness: it
+// loses more writes, or more often, for example because it never syncs.
+std::vector<Risk> RisksOf(const std::vector<Scenario>& designs);
 
 // "a power loss".
 const char* TextOf(FaultClass fault_class);
