@@ -557,7 +557,7 @@ std::vector<std::string> GuaranteeNotes(const Comparison& comparison) {
       held.push_back(title);
     } else if (tested > 0) {
       partly.push_back(absl::StrCat(title, " (", tested, " of ", runs, ")"));
-    } else if (i < kGuaranteeCount - kTransactionGuarantees) {
+    } else if (i < kGuaranteeCount - kRareGuarantees) {
       untested.push_back(title);
     }
   }

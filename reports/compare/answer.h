@@ -54,7 +54,7 @@ std::vector<Measure> MeasuresShown(const Comparison& comparison);
 std::vector<std::size_t> GuaranteesShown(const Comparison& comparison);
 // Sentences about the guarantees that are not in the table. At most three: held
 // in every run, held in the runs that tested them, tested in no run. The last
-// one omits the guarantees about transactions.
+// one omits the guarantees about scans and transactions.
 std::vector<std::string> GuaranteeNotes(const Comparison& comparison);
 
 // The number of runs of `cell` in which `guarantee` has this `state`.

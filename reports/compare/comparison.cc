@@ -1,5 +1,6 @@
 #include "reports/compare/comparison.h"
 
+#include <functional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -186,7 +187,9 @@ bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
 }
 
 bool IsSafer(const ComparedCell& a, const ComparedCell& b) {
-  return (a.loses & ~b.loses) == 0 && a.loses != b.loses;
+  if (a.loses != b.loses) return (a.loses & ~b.loses) == 0;
+  return a.risk_ranks != b.risk_ranks &&
+         absl::c_equal(a.risk_ranks, b.risk_ranks, std::less_equal());
 }
 
 }  // namespace wringer::reports

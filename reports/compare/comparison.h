@@ -42,8 +42,8 @@ struct ComparedRun {
   // Why the cluster did not recover after the last fault; empty if it did. This
   // is not a bug if the faults exceeded the design's tolerance.
   std::string dead{};
-  // The first service level (a target in the scenario's [expect], such as a
-  // latency limit) that the run did not meet or could not measure; empty if
+  // The first entry of the scenario's [expect], such as a guarantee or a
+  // latency limit, that the run did not meet or could not measure; empty if
   // there is none.
   std::string unmet{};
   bool unmeasured() const { return unmet.find(": not measured") != unmet.npos; }
@@ -63,6 +63,9 @@ struct ComparedCell {
   // One bit for each cause (mostly a class of faults) for which the design may
   // lose acknowledged writes.
   std::uint32_t loses = 0;
+  // For each kind of weakness that makes a loss more likely or larger, such as
+  // late syncs: the number of designs that are better in it.
+  std::vector<std::uint32_t> risk_ranks{};
   // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
   std::string design{};
   std::string load{};
@@ -122,7 +125,8 @@ std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
 // all service levels.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
 // True if `b` loses acknowledged writes under all classes of faults under which
-// `a` does, and under at least one more.
+// `a` does, and under at least one more. If the classes are equal: true if `a`
+// is better in some rank, and worse in none.
 bool IsSafer(const ComparedCell& a, const ComparedCell& b);
 
 }  // namespace wringer::reports

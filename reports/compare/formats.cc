@@ -129,6 +129,9 @@ class JsonDocument {
     json_.Field("eligible", Eligible(c_, cell));
     json_.Field("missed", MissedLimit(c_, cell));
     json_.Field("risk", cell.risk).Field("loses", std::uint64_t{cell.loses});
+    json_.Key("risk_ranks").Array();
+    for (const std::uint32_t rank : cell.risk_ranks) json_.Uint(rank);
+    json_.End();
     json_.Key("values").Object();
     for (const Measure measure : MeasuresShown(c_)) {
       json_.Key(Info(measure).id).Array();

@@ -28,6 +28,7 @@ namespace wringer::reports {
 //   cells: [{name, labels, command, eligible, risk: sentence,
 //            missed: see MissedLimit
 //            loses: bits, one for each class of faults
+//            risk_ranks: see ComparedCell
 //            values: {write_p99: [one for each seed; null: none], ..},
 //            guarantees: {linearizable: "+.-?", ..}   a sign for each seed:
 //              holds, not checked, violated, undecided

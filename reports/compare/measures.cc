@@ -207,8 +207,10 @@ const std::array<GuaranteeInfo, kGuaranteeCount>& Guarantees() {
       {"phantoms", "nothing read that was not written"},
       {"at-most-once", "no write applied twice"},
       {"convergence", "replicas become equal"},
+      {"scans", "scans see one point in time"},
       {"transactions", "transactions one by one"},
       {"sums", "accounts keep their sum"},
+      {"fencing", "a lock has only one user"},
   }};
   return kGuarantees;
 }

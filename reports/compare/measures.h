@@ -101,10 +101,10 @@ struct GuaranteeInfo {
   const char* id;
   const char* title;
 };
-inline constexpr std::size_t kGuaranteeCount = 11;
-// The number of guarantees, at the end of the list, that are about
-// transactions. Most workloads have no transactions.
-inline constexpr std::size_t kTransactionGuarantees = 2;
+inline constexpr std::size_t kGuaranteeCount = 13;
+// The number of guarantees, at the end of the list, that are about scans or
+// transactions. Most workloads have neither.
+inline constexpr std::size_t kRareGuarantees = 4;
 const std::array<GuaranteeInfo, kGuaranteeCount>& Guarantees();
 // The index in Guarantees().
 std::optional<std::size_t> FindGuarantee(Slice id);

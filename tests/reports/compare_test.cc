@@ -217,6 +217,20 @@ TEST(Advice, ADesignThatMayLoseWritesElsewhereIsNeverTheFirstAnswer) {
   EXPECT_TRUE(RiskierCells(c).empty());
 }
 
+TEST(Advice, ClassesOfFaultsCountFirstAndThenRanks) {
+  const auto cell = [](std::uint32_t loses, std::vector<std::uint32_t> ranks) {
+    ComparedCell made;
+    made.loses = loses;
+    made.risk_ranks = std::move(ranks);
+    return made;
+  };
+  const ComparedCell weak = cell(0b01, {1, 1});
+  EXPECT_TRUE(IsSafer(weak, cell(0b11, {0, 0})));
+  EXPECT_TRUE(IsSafer(cell(0b01, {0, 1}), weak));
+  EXPECT_FALSE(IsSafer(cell(0b01, {0, 2}), weak));
+  EXPECT_FALSE(IsSafer(weak, weak));
+}
+
 TEST(Advice, ADeadClusterIsOutWhateverItsReason) {
   Comparison c = TwoEngines();
   c.cells[1].runs[2].dead = "n2 and n3 lost their disks";

@@ -161,7 +161,7 @@ function App({ doc }: { doc: Comparison }) {
             {columns.map((m) => <th scope="col" title={m.about}>{m.title}</th>)}</tr></thead>
           <tbody>
             {good.map(row)}
-            {riskier.length > 0 && <tr><td class="t" colSpan={99}>These may lose acknowledged writes under more kinds of faults</td></tr>}
+            {riskier.length > 0 && <tr><td class="t" colSpan={99}>These may lose acknowledged writes more easily, or under more kinds of faults</td></tr>}
             {riskier.map(row)}
             {bad.length > 0 && <tr><td class="t" colSpan={99}>These did not serve again, broke something you need, or were not tested for it</td></tr>}
             {bad.map(row)}

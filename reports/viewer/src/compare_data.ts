@@ -19,6 +19,7 @@ export interface Design {
   dead: Record<string, string>;  // why the cluster did not recover, by seed
   risk: string;   // "may lose acknowledged writes after a power loss"
   loses: number;  // bit mask of fault classes that may lose writes
+  risk_ranks: number[];  // for each kind of weakness, the number of better designs
 }
 export interface Comparison {
   title: string; head: string; axes: string[]; loads: string[]; baseline: number;
@@ -113,9 +114,10 @@ export const meets = (design: Design, needed: ReadonlySet<string>) =>
 
 // Returns the safest designs. A design is left out if another design keeps
 // acknowledged writes under the same kinds of faults and under at least one
-// more.
-export const safest = (designs: Design[]) => designs.filter((a) =>
-  !designs.some((b) => (b.loses & ~a.loses) === 0 && b.loses !== a.loses));
+// more. If the kinds are equal, the ranks decide, as in IsSafer of comparison.h.
+const isSafer = (a: Design, b: Design) => a.loses !== b.loses ? (a.loses & ~b.loses) === 0
+  : a.risk_ranks.some((rank, i) => rank < b.risk_ranks[i]) && a.risk_ranks.every((rank, i) => rank <= b.risk_ranks[i]);
+export const safest = (designs: Design[]) => designs.filter((a) => !designs.some((b) => isSafer(b, a)));
 
 // Returns the Pareto front: the designs for which no other design is better in
 // one measure and at least as good in the other.

@@ -49,26 +49,24 @@ constexpr Measure kUsualBest[] = {
     Measure::kWriteAmplification};
 
 // Returns the default conditions, which are added to those of the user
-// (`given`). The best design must keep all acknowledged writes, and transfers
-// between accounts must keep the sum of the accounts. A condition is left out
-// if `given` has one on the same subject. Both are left out if `given` allows
-// lost writes.
+// (`given`). The best design must keep all acknowledged writes, transfers
+// between accounts must keep the sum of the accounts, and a lock must have one
+// user at a time. A condition is left out if `given` has one on the same
+// subject. All are left out if `given` allows lost writes.
 std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   ComparedRun one_lost;
   one_lost.values[std::size_t(Measure::kLostAcks)] = 1;
-  bool losses = true;
-  bool sums = true;
+  std::vector<std::string> texts = {"lost_acks==0", "sums", "fencing"};
   for (const reports::Need& need : given) {
-    if (absl::StartsWith(need.text, "lost_acks")) {
-      losses = false;
-      if (reports::Meets(one_lost, need)) sums = false;
-    }
-    if (need.text == "lost-acks") losses = false;
-    if (need.text == "sums") sums = false;
+    const bool counts = absl::StartsWith(need.text, "lost_acks");
+    if (counts && reports::Meets(one_lost, need)) return {};
+    const bool losses = counts || need.text == "lost-acks";
+    std::erase(texts, losses ? "lost_acks==0" : need.text);
   }
   std::vector<reports::Need> usual;
-  if (losses) reports::ParseNeed("lost_acks==0", &usual.emplace_back());
-  if (sums) reports::ParseNeed("sums", &usual.emplace_back());
+  for (const std::string& text : texts) {
+    reports::ParseNeed(text, &usual.emplace_back());
+  }
   return usual;
 }
 
@@ -188,8 +186,18 @@ class Compare {
     for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
       if (IsLoad(matrix_.axes[i])) c_.loads.push_back(i);
     }
+    AddCells();
+    return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
+  }
+
+  void AddCells() {
+    std::vector<sim::Scenario> designs;
     for (const DesignCell& cell : matrix_.cells) {
-      const sim::Risk risk = sim::RiskOf(cell.scenario);
+      designs.push_back(cell.scenario);
+    }
+    const std::vector<sim::Risk> risks = sim::RisksOf(designs);
+    for (const DesignCell& cell : matrix_.cells) {
+      const sim::Risk& risk = risks[c_.cells.size()];
       c_.cells.push_back(
           {.name = NameOfCell(matrix_.axes, cell.labels),
            .values = cell.values,
@@ -199,11 +207,11 @@ class Compare {
                                    SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
            .loses = risk.loses,
+           .risk_ranks = risk.ranks,
            .design = NameOfPart(cell, /*loads=*/false),
            .load = NameOfPart(cell, /*loads=*/true),
            .runs = std::vector<ComparedRun>(seeds_)});
     }
-    return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
   }
 
   // The cell's name, built only from its load axes (see IsLoad) if `loads` is

@@ -1,6 +1,7 @@
 #include "sim/cli/compare/compared_run.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -14,6 +15,7 @@
 #include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
+#include "sim/design/spare.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/synced_store.h"
 #include "sim/verdict/evidence.h"
@@ -64,6 +66,7 @@ void JudgeGuarantees(const sim::Scenario& scenario,
   reports::CheckOptions options;
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
+  if (!result.history.scans().empty()) options.checks.push_back(Check::kScans);
   options.may_stay_apart = (may & sim::kConv) != 0;
   options.weak_quorums = sim::DesignOf(scenario).HasWeakQuorums(scenario);
   options.effects_may_be_undone =
@@ -151,19 +154,53 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
-// Returns the promise of its design that a run broke, or "".
+// Returns the promise of its design that a run broke, or "". It uses the
+// verdict of `wringer run`, so it covers every check, also those not in
+// Guarantees().
 std::string BrokenPromise(const sim::Scenario& scenario,
-                          const sim::RunResult& result,
-                          const ComparedRun& run) {
-  if (!absl::c_linear_search(run.guarantees, GuaranteeState::kViolated))
-    return "";
+                          const sim::RunResult& result, bool dead) {
   sim::Scenario judged = scenario;
   judged.expect = {};
   const sim::Verdict verdict = Judge(judged, result);
-  const auto* const failing = verdict.failing();
-  if (failing == nullptr || !absl::StartsWith(failing->id, "safety/"))
-    return "";
-  return absl::StrCat(failing->id, ": ", failing->summary);
+  for (const reports::Violation& broken : verdict.violations) {
+    // These are no bugs. UnmetOf, the need "fencing" and DeadOf report them.
+    const bool no_bug =
+        broken.id == "safety/late-convergence" ||
+        (broken.id == "safety/stale-holder" && !scenario.workload.fencing) ||
+        (dead && absl::StartsWith(broken.id, "liveness/"));
+    if (broken.excused || no_bug) continue;
+    return absl::StrCat(broken.id, ": ", broken.summary);
+  }
+  return "";
+}
+
+// How long an outage at the end of the load must be to rule out a design.
+Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
+  // A shorter outage may be only a failover.
+  constexpr Nanos kFailover = 2 * kSecond;
+  // Applies instead if the design cannot spare the nodes that failed for good.
+  constexpr Nanos kNoSpare = 200 * kMillisecond;
+  const Nanos end = result.load_ended;
+  Nanos last_change = 0;
+  std::set<NodeId> lost;
+  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.verdict() != sim::FaultVerdict::kEffective) continue;
+    const bool ended = entry.ended_at >= 0 && entry.ended_at < end;
+    if (!ended && !entry.fault.duration) {
+      last_change = std::max(last_change, entry.fired_at);
+      lost.insert(entry.nodes.begin(), entry.nodes.end());
+    } else if (entry.ended_at <= end - kFailover) {
+      last_change = std::max(last_change, entry.ended_at);
+    }
+  }
+  const Nanos repair =
+      sim::DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
+  // The outage cannot be longer than the time since the fault that caused it.
+  // And the first calls after a fault may still succeed.
+  const Nanos since_fault = (end - last_change) * 3 / 4;
+  return std::max(
+      lost.size() > sim::NodesItCanLose(scenario) ? kNoSpare : kFailover,
+      std::min({end / 2, repair, since_fault}));
 }
 
 // A stream is the reads or the writes of one group. Describes a stream that got
@@ -173,13 +210,10 @@ std::string BrokenPromise(const sim::Scenario& scenario,
 std::string UnservedAtTheEnd(const sim::Scenario& scenario,
                              const sim::RunResult& result,
                              const sim::Streams& streams) {
-  // A shorter outage, or fewer failed calls, may be only a failover.
-  constexpr Nanos kShortest = 2 * kSecond;
+  // Fewer failed calls may be only a failover.
   constexpr std::uint64_t kFewestCalls = 5;
   const Nanos end = result.load_ended;
-  const Nanos repair =
-      sim::DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
-  const Nanos length = std::max(kShortest, std::min(end / 2, repair));
+  const Nanos length = LongOutage(scenario, result);
   if (length > end) return "";
   const reports::Interval last{end - length, end};
   // A temporary fault may still be active in the interval `last`. It excuses
@@ -261,6 +295,36 @@ std::string UnmetOf(const sim::Scenario& scenario, const sim::RunResult& result,
   return "";
 }
 
+// Describes a guarantee of [expect], such as linearizability, that the run
+// broke or could not decide. Returns "" if there is none.
+std::string UnmetGuarantee(const sim::Scenario& scenario,
+                           const sim::RunResult& result) {
+  sim::Scenario judged = scenario;
+  sim::ExpectSpec& expect = judged.expect;
+  // These entries describe one design, not what the user needs.
+  expect.violation.reset();
+  expect.also.clear();
+  expect.marks.clear();
+  expect.survives = true;
+  // UnmetOf judges these.
+  expect.availability = {};
+  expect.latency = {};
+  expect.throughput = {};
+  expect.lag = {};
+  expect.disk_free.reset();
+  if (expect == sim::ExpectSpec()) return "";
+  const sim::Verdict verdict = Judge(judged, result);
+  if (const reports::Violation* broken = verdict.failing()) {
+    return absl::StrCat(broken->id, ": ", broken->summary);
+  }
+  for (const CheckResult& check : verdict.checks) {
+    if (check.promised && check.status == reports::CheckStatus::kInconclusive) {
+      return absl::StrCat(check.name, ": undecided, ", check.summary);
+    }
+  }
+  return "";
+}
+
 // True if a client's timeout may have set the length of the outage: the outage
 // is about as long as `timeout`, and a retry after that timeout ended it. Then
 // the cluster may have recovered earlier.
@@ -314,10 +378,15 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   run.digest = result->digest;
   run.defect = DefectOf(scenario, *result);
   JudgeGuarantees(scenario, *result, &run);
-  if (run.defect.empty()) run.defect = BrokenPromise(scenario, *result, run);
   const sim::Streams streams(*result);
   run.dead = DeadOf(scenario, *result, streams);
-  run.unmet = UnmetOf(scenario, *result, streams);
+  if (run.defect.empty()) {
+    run.defect = BrokenPromise(scenario, *result, !run.dead.empty());
+  }
+  if (run.defect.empty() && run.dead.empty()) {
+    run.unmet = UnmetGuarantee(scenario, *result);
+  }
+  if (run.unmet.empty()) run.unmet = UnmetOf(scenario, *result, streams);
   MeasureStreams(streams, *result, scenario.workload.timeout, &run);
   reports::MeasureHistory(
       result->history, /*from_ns=*/0, result->load_ended,

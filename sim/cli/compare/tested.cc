@@ -101,16 +101,10 @@ std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
   return absl::StrJoin(missing, ", ");
 }
 
-// True if `expect` has entries that a comparison ignores. It uses only the five
-// targets below.
-bool ExpectsMore(const sim::ExpectSpec& expect) {
-  sim::ExpectSpec levels;
-  levels.availability = expect.availability;
-  levels.latency = expect.latency;
-  levels.throughput = expect.throughput;
-  levels.lag = expect.lag;
-  levels.disk_free = expect.disk_free;
-  return expect != levels;
+// True if `expect` has entries that a comparison ignores.
+bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
+  return expect.violation || !expect.marks.empty() || !expect.survives ||
+         expect.lost_acks > 0u;
 }
 
 }  // namespace
@@ -118,7 +112,8 @@ bool ExpectsMore(const sim::ExpectSpec& expect) {
 bool IsLoad(Slice key) {
   for (const char* design :
        {"workload.levels.", "workload.route", "workload.through",
-        "workload.timeout", "workload.retries", "workload.backoff"}) {
+        "workload.timeout", "workload.retries", "workload.backoff",
+        "workload.fencing"}) {
     if (absl::StartsWith(key, design)) return false;
   }
   return absl::StartsWith(key, "workload.") ||
@@ -161,10 +156,10 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
   if (!missing.empty()) {
     lines.push_back(absl::StrCat("Not tried: ", missing, "."));
   }
-  if (ExpectsMore(cells[0].scenario.expect)) {
+  if (IsPartlyIgnored(cells[0].scenario.expect)) {
     lines.push_back(
-        "Of [expect], only availability, throughput, latency, lag and "
-        "disk_free apply. Use --where for guarantees.");
+        "Of [expect], violation, also, marks and survives do not apply, and "
+        "only --where can allow lost writes.");
   }
   return lines;
 }

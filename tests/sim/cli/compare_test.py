@@ -229,6 +229,56 @@ class Cases(house.InScratch):
         self.assertIn("no writes succeeded in the last 2.5", data["refused"][0])
         self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
 
+    def test_a_primary_that_dies_late_and_is_not_replaced_is_out(self):
+        for length, at in (("10s", "7s"), ("2s", "1500ms")):
+            _, data = compare(
+                self.tiny, "--seeds", "1", "--set", f"run.length={length}",
+                "--set", "replication.primary_backup.ack=semi-sync",
+                "--set", "workload.levels.read=leader",
+                "--set", f'faults.timeline.a={{at="{at}",do="crash",node="n1"}}',
+                "--axis", "replication.primary_backup.failover=none,fenced")
+            self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
+            self.assertIn("none: did not serve again", data["refused"][0])
+
+    def test_an_unsynced_wal_is_riskier_although_both_designs_may_lose_writes(self):
+        _, data = compare(self.tiny, "--seeds", "1", "--axis", "wal.sync=none,group",
+                          "--set", "replication.primary_backup.ack=async")
+        self.assertRegex(data["head"], "^Take group")
+        self.assertRegex(data["riskier"][0], "^none .* a power loss")
+
+    def test_a_broken_lock_is_out(self):
+        done, data = compare("scenarios/gallery/lock-without-fencing.toml", "--seeds", "1",
+                             "--axis", "workload.fencing=false,true")
+        self.assertRegex(data["head"], "^Take fencing: only this design")
+        self.assertIn('"a lock has only one user" failed', data["refused"][0])
+        self.assertEqual(done.returncode, 0, "it is no defect")
+
+    def test_a_check_of_run_counts_although_the_table_does_not_list_it(self):
+        _, data = compare("scenarios/mutants/expiry_lost_at_boot.toml", "--seeds", "1",
+                          "--axis", "storage.engine=lsm")
+        self.assertIn("safety/no-expiry", "".join(data["cells"][0]["defects"].values()))
+
+    def test_the_guarantees_of_expect_apply(self):
+        for expect in ("consistency=linearizable", "consistency=regular", "staleness=1us",
+                       'sessions=["read-your-writes"]'):
+            done, data = compare(
+                self.tiny, "--seeds", "1", "--set", f"expect.{expect}",
+                "--set", "run.length=2s", "--set", "replication.model=raft",
+                "--set", "workload.route=random", "--set", "workload.keys.count=4",
+                "--axis", "workload.levels.read=local,strong")
+            self.assertEqual([cell["missed"] for cell in data["cells"]], ["[expect]", ""], expect)
+            self.assertEqual(done.returncode, 0)
+
+    def test_late_convergence_is_a_missed_limit_and_no_defect(self):
+        done, data = compare(
+            self.tiny, "--seeds", "1", "--set", "expect.converges=1s", "--set", "run.settle=30s",
+            "--set", "replication.model=quorum", "--set", "replication.quorum.hints=false",
+            "--set", "workload.keys.count=2000",
+            "--set", 'faults.timeline.f={at="50ms",do="crash",node="n2",for="140ms"}',
+            "--axis", "replication.quorum.anti_entropy=10s,200ms")
+        self.assertEqual([cell["missed"] for cell in data["cells"]], ["[expect]", ""])
+        self.assertEqual(done.returncode, 0)
+
     def test_a_late_fault_that_ends_makes_no_design_dead(self):
         late = FAILOVER.replace('for = "1s"', 'for = "3900ms"').replace('"3s"', '"5s"')
         _, data = compare(self.write("late.toml", late), "--seeds", "1",
