@@ -472,6 +472,7 @@ void Runner::Settle() {
     agreed = RunUntil(NotBeyondUntil(deadline), settled);
   }
   const Nanos took = timer.took();
+  result_.settled_at = world_.scenario_now();
   // The checks that follow send messages, so wait until no delayed message
   // blocks a link.
   if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));

@@ -166,6 +166,7 @@ struct RunResult {
   // How long the replicas needed to become equal after load_ended, or after a
   // late write. Unset: they were never equal while the clients were idle.
   std::optional<Nanos> converged_after;
+  Nanos settled_at = 0;  // with converged_after: when the clients were idle too
   // Nodes that failed permanently when the load ended; empty if all were
   // healed.
   std::vector<NodeId> lost;

@@ -378,12 +378,11 @@ class Serving {
 void JudgeFinalReads(const Scenario& scenario, const RunResult& result,
                      Verdict* verdict) {
   if (!result.converged_after) return;
-  const Nanos settled = result.load_ended + *result.converged_after;
   std::uint64_t failed = 0;
   const reports::Operation* shown = nullptr;
   bool unowned = false;
   for (const reports::Operation& op : result.history.ops()) {
-    if (op.kind != reports::OpKind::kGet || op.call_ns < settled ||
+    if (op.kind != reports::OpKind::kGet || op.call_ns < result.settled_at ||
         op.outcome == reports::Outcome::kOk) {
       continue;
     }
