@@ -66,8 +66,10 @@ TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
       << text;
 }
 
-TEST(Tested, SaysThatOnlyServiceLevelsOfExpectApply) {
+TEST(Tested, SaysIfAPartOfExpectDoesNotApply) {
   EXPECT_TRUE(
+      absl::StrContains(TestedIn({"expect.lost_acks = 5"}), "[expect]"));
+  EXPECT_FALSE(
       absl::StrContains(TestedIn({"expect.lost_acks = 0"}), "[expect]"));
   EXPECT_FALSE(absl::StrContains(TestedIn({"expect.lag.max = 9"}), "[expect]"));
 }
