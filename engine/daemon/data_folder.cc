@@ -48,14 +48,15 @@ std::string NotePath(const std::string& folder, GroupId group) {
   return absl::StrCat(folder, "/g", group.value(), "-committed");
 }
 std::string OriginPath(const std::string& folder) { return folder + "/origin"; }
+std::string StampPath(const std::string& folder) { return folder + "/stamp"; }
 
-// Returns the inode number and creation time of node.id, which distinguish it
+// Returns the inode number and creation time of a file, which distinguish it
 // from every copy. File systems reuse inode numbers, so the number alone is not
 // enough. Empty if unknown.
-std::string OriginOf(const std::string& folder) {
+std::string OriginOf(const Fd& file) {
   struct statx info{};
-  if (::statx(AT_FDCWD, IdPath(folder).c_str(), 0, STATX_INO | STATX_BTIME,
-              &info) != 0) {
+  if (!file.ok() || ::statx(file.get(), "", AT_EMPTY_PATH,
+                            STATX_INO | STATX_BTIME, &info) != 0) {
     return "";
   }
   return absl::StrCat(info.stx_ino, " ", info.stx_btime.tv_sec, ".",
@@ -108,6 +109,14 @@ absl::Status WriteNew(const std::string& path, Slice text) {
 // The first 128 bytes of a file of one line; empty if it cannot be read.
 std::string ReadLine(const std::string& path) {
   return posix::ReadFile(path, 128).value_or("");
+}
+
+// True if the stamp has the text of another file. A stamp is not synced, so it
+// may be incomplete after a power failure. That proves nothing.
+bool HasOtherStamp(const std::string& folder) {
+  const std::string text = ReadLine(StampPath(folder));
+  const std::string own = OriginOf(OpenFile(StampPath(folder), O_RDONLY));
+  return text.ends_with('\n') && !own.empty() && text != own;
 }
 
 }  // namespace
@@ -278,13 +287,13 @@ absl::Status DataFolder::SetHasServed() {
 }
 
 absl::Status DataFolder::NoticeCopy() {
-  const std::string now = OriginOf(path_);
+  const std::string now = OriginOf(OpenFile(IdPath(path_), O_RDONLY));
   const std::string before = ReadLine(OriginPath(path_));
   // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
   // The operator must then create one marker file, which counts for all groups.
   const std::string mark =
       absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
-  const bool marked = ::access(mark.c_str(), F_OK) == 0;
+  const bool marked = ::access(mark.c_str(), F_OK) == 0 || HasOtherStamp(path_);
   if (now == before && !marked) return absl::OkStatus();
   const bool other_files = !now.empty() && !before.empty() && now != before;
   copied_ = identity_.born && (marked || other_files);
@@ -301,6 +310,16 @@ absl::Status DataFolder::NoticeCopy() {
   // A crash before this point is harmless: the next start detects the copy
   // again.
   return posix::ReplaceFile(OriginPath(path_), now, posix::Owner::kThisUser);
+}
+
+void RenewStamp(const std::string& folder) {
+  const std::string draft = StampPath(folder) + ".tmp";
+  ::unlink(draft.c_str());
+  const Fd file = OpenFile(draft, O_WRONLY | O_CREAT | O_EXCL);
+  // After an error the former stamp stays, and it still matches its file.
+  if (file.ok() && posix::WriteAll(file.get(), OriginOf(file), draft).ok()) {
+    ::rename(draft.c_str(), StampPath(folder).c_str());
+  }
 }
 
 std::int64_t DataFolder::FirstStartMs() const {

@@ -13,6 +13,7 @@
 //               Its empty logs then mean missing data, not a new cluster
 //   g3-served   like `born` (see below), for each group other than 2
 //   origin      inode and creation time of node.id, see NoticeCopy
+//   stamp       its own inode and creation time, see RenewStamp
 //   split_at    how the keys are divided among groups, see KeepSplit
 //   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group
@@ -84,6 +85,13 @@ void NoteCommitted(const std::string& folder, GroupId group,
                    LogPosition committed);
 // Returns position zero if there is no valid note.
 LogPosition ReadCommitted(const std::string& folder, GroupId group);
+
+// Replaces the file `stamp` by a new file that contains its own inode and
+// creation time. A restore into the existing folder, as by rsync, may keep the
+// inode of node.id. But it brings back the text of an earlier stamp, which does
+// not match the file. chown and mv change neither. Call it only after
+// NoticeCopy. Any thread may call this function.
+void RenewStamp(const std::string& folder);
 
 class DataFolder {
  public:

@@ -8,10 +8,13 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/export.h"
 #include "engine/daemon/process.h"
@@ -92,13 +95,15 @@ absl::Status CheckOptions(const NodeFile& file, const Identity& identity) {
 
 absl::StatusOr<NewNode> NodeToFormat(const CommandLine& line) {
   NewNode node = FirstNode();
+  node.identity.born = line.lost;
   if (!line.like.empty()) {
     WR_ASSIGN_OR_RETURN(const Identity like, ReadIdentity(line.like));
     node.identity.cluster = like.cluster;
+    // The cluster has data, so an empty node must not vote at once.
+    node.identity.born |= like.born;
     WR_ASSIGN_OR_RETURN(node.secret, ReadSecret(line.like));
   }
   node.identity.node = NodeId(line.node);
-  node.identity.born = line.lost;
   NodeFile file;
   if (!line.config.empty()) {
     WR_RETURN_IF_ERROR(ReadOptions(line.config, &file));
@@ -117,6 +122,21 @@ int FormatNode(const CommandLine& line) {
   return made.ok() ? 0 : Complain(kExitNotOurs, made.message());
 }
 
+// The groups, such as "g2", in which the node had executed entries that the
+// other nodes have lost. Only then does a replica set its log aside.
+std::vector<std::string> DivergedGroups(const std::string& folder) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> groups;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end;
+       at.increment(error)) {
+    if (HasMark(at->path(), "log.damaged")) {
+      groups.push_back(at->path().filename());
+    }
+  }
+  return groups;
+}
+
 int ShowNode(const CommandLine& line) {
   const absl::StatusOr<Identity> identity = ReadIdentity(line.data);
   if (!identity.ok()) {
@@ -129,6 +149,8 @@ int ShowNode(const CommandLine& line) {
       NodeName(identity->node).c_str(),
       static_cast<unsigned long long>(identity->cluster), identity->lives,
       identity->born ? "true" : "false", identity->model.c_str());
+  const std::string diverged = absl::StrJoin(DivergedGroups(line.data), " ");
+  if (!diverged.empty()) std::printf("diverged = \"%s\"\n", diverged.c_str());
   return 0;
 }
 
@@ -289,9 +311,18 @@ int Serve(const CommandLine& line, Opened opened) {
   absl::Status alive = folder->NoticeCopy();
   alive.Update(folder->CountStart());
   if (!alive.ok()) return Complain(kExitDiskFailed, alive.message());
+  RenewStamp(line.data);
   const absl::StatusOr<Members> members =
       MembersOf(opened.options, folder->identity().node);
   Greet(folder->identity(), opened.options, members->size());
+  for (const std::string& group : DivergedGroups(line.data)) {
+    const std::string path = absl::StrCat(line.data, "/", group);
+    std::fprintf(stderr,
+                 "wringerd: the cluster has lost writes that this node had "
+                 "executed. They are kept in %s/log.damaged and "
+                 "%s/data.damaged\n",
+                 path.c_str(), path.c_str());
+  }
   RaiseDescriptorLimit();
   Process process(std::move(opened.options), std::move(opened.folder),
                   [&line] { return OptionsOf(line); });
@@ -301,6 +332,7 @@ int Serve(const CommandLine& line, Opened opened) {
           ? process.Run()
           : Complain(absl::IsUnavailable(started) ? kExitNotNow : kExitMistake,
                      started.message());
+  RenewStamp(line.data);
   // Exit without running destructors: see process.h.
   std::fflush(stderr);
   if (process.again() != Process::Again::kNo) StartAgain(line.words, process);
@@ -396,7 +428,8 @@ void AddFormat(CLI::App* app, CommandLine* line) {
                   "cluster begins");
   app->add_flag("--lost", line->lost,
                 "The cluster has data already, and this node has none of it: "
-                "it votes only after it has caught up with the others");
+                "it votes only after it has caught up with the others. Implied "
+                "if the node of --like has served");
 }
 
 void AddExport(CLI::App* app, CommandLine* line) {

@@ -27,6 +27,8 @@ constexpr Nanos kDrainStep = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
 // entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
+// A restore in place is noticed only if the stamp has changed since the copy.
+constexpr std::uint64_t kStampEverySeconds = 10;
 constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation id. It is random because a counter in the folder could
@@ -435,9 +437,12 @@ void Process::SetHasServed() {
 }
 
 void Process::Watch() {
-  for (;;) {
+  for (std::uint64_t seconds = 1;; ++seconds) {
     world_->loop().Sleep(kSecond);
     WatchSpace();
+    if (seconds % kStampEverySeconds == 0) {
+      world_->disk_pool().Run([this] { RenewStamp(folder_->path()); });
+    }
     if (!replica_->capabilities().has_log) continue;
     for (const auto& replica : node_->replicas()) {
       Progress& progress = progress_[replica->group()];
