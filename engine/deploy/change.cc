@@ -314,12 +314,15 @@ void ShowChange(const Order& order, const Deployment& after) {
 // the data of the existing nodes.
 std::optional<Refusal> CheckFolders(const Order& order) {
   const std::vector<NodeState> states = order.deployment.LookAtAll();
+  std::vector<DeployedNode> nodes = order.deployment.nodes;
   for (std::size_t i = 0; i < states.size(); ++i) {
-    const std::optional<Refusal> refusal =
-        CheckSplit(order.deployment.nodes[i], states[i]);
+    const std::optional<Refusal> refusal = CheckSplit(nodes[i], states[i]);
     if (refusal) return refusal;
+    if (nodes[i].number == order.change->removes) {
+      nodes[i].stay = DeployedNode::Stay::kLeaves;
+    }
   }
-  return std::nullopt;
+  return CheckIdentities(nodes, states);
 }
 
 }  // namespace

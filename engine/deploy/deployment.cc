@@ -8,15 +8,29 @@
 namespace wringer::deploy {
 namespace {
 
+// A stored key may be on only `before.w` nodes, and reads must still find it.
+// Settings with r + w <= n do not promise that, so they are accepted if n
+// stays.
+void CheckQuorum(const DeployedNode& node,
+                 const replication::QuorumOptions& before,
+                 std::vector<Refusal>* refusals) {
+  const replication::QuorumOptions& now = node.options.replication.quorum;
+  const auto least_r = std::max(before.n, now.n) - before.w + 1;
+  if (now.r >= least_r || (now.n == before.n && now.r + now.w <= now.n)) return;
+  refusals->push_back(
+      {absl::StrCat(node.name, " has stored keys with n = ", before.n,
+                    " and w = ", before.w, ", so reads with n = ", now.n,
+                    " and r = ", now.r, " may miss them"),
+       least_r > now.n
+           ? absl::StrCat("set replication.quorum.n = ", before.n)
+           : absl::StrCat(
+                 "set replication.quorum.r = ", least_r,
+                 ". Lower it only after all keys were written again")});
+}
+
 void CheckFolder(const DeployedNode& node, const NodeState& state,
                  std::vector<Refusal>* refusals) {
-  if (state.name.empty()) {
-    refusals->push_back(
-        {absl::StrCat("wringerd cannot read ", node.folder, ", the folder of ",
-                      node.name),
-         absl::StrCat("wringerd show --data ", node.folder, " says why")});
-    return;
-  }
+  if (state.name.empty()) return;  // CheckIdentities reports it
   if (state.name != node.name) {
     refusals->push_back({absl::StrCat(node.folder, " is the folder of ",
                                       state.name, ", not of ", node.name),
@@ -34,6 +48,9 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
   if (!state.served) return;  // nothing depends on its options yet
   if (const std::optional<Refusal> split = CheckSplit(node, state)) {
     refusals->push_back(*split);
+  }
+  if (state.options.model() == "quorum" && node.options.model() == "quorum") {
+    CheckQuorum(node, state.options.replication.quorum, refusals);
   }
   if (state.options.storage.engine != node.options.storage.engine) {
     refusals->push_back(
@@ -140,6 +157,31 @@ std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
   return {};
 }
 
+std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
+                                       const std::vector<NodeState>& states) {
+  StringMap<std::string> clusters;  // the names of their nodes
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const DeployedNode& node = nodes[i];
+    if (states[i].formatted && states[i].name.empty() &&
+        node.stay == DeployedNode::Stay::kStays) {
+      return Refusal{
+          absl::StrCat("wringerd cannot read ", node.folder, ", the folder of ",
+                       node.name),
+          absl::StrCat("wringerd show --data ", node.folder,
+                       " says why. The folder may have the newest data: bring "
+                       "its node.id back from a copy. To go on without that "
+                       "data, rename the folder")};
+    }
+    if (states[i].cluster.empty()) continue;
+    absl::StrAppend(&clusters[states[i].cluster], " ", node.name);
+  }
+  if (clusters.size() <= 1) return std::nullopt;
+  return Refusal{
+      absl::StrCat("the folders belong to different clusters: ",
+                   absl::StrJoin(clusters, ", ", absl::PairFormatter(" has"))),
+      "stop the nodes of the wrong cluster, and move their folders away"};
+}
+
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
                                   const NodeState& state) {
   if (!state.served || state.options.split_at == node.options.split_at) {
@@ -161,6 +203,9 @@ std::string ChangedOptions(const DeployedNode& node, const NodeState& state) {
 Plan MakePlan(const std::vector<DeployedNode>& nodes,
               const std::vector<NodeState>& states, std::size_t spare) {
   Plan plan;
+  if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
+    plan.refusals.push_back(*wrong);
+  }
   const bool served =
       std::any_of(states.begin(), states.end(),
                   [](const NodeState& state) { return state.served; });

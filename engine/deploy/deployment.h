@@ -82,6 +82,11 @@ Service ServiceOf(const std::vector<DeployedNode>& nodes,
                   const std::vector<NodeState>& states,
                   const std::function<std::size_t(std::size_t)>& spare);
 
+// Returns a refusal if a node that stays has no readable node.id, or if the
+// folders belong to different clusters.
+std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
+                                       const std::vector<NodeState>& states);
+
 // Returns a refusal if split_at differs from the split of the node's data.
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
                                   const NodeState& state);

@@ -68,6 +68,33 @@ Roster NewRoster(const Order& order) {
   return roster;
 }
 
+// Renames the folder of the deployment, and begins a new one with `roster`.
+absl::Status ReplaceFolder(const Order& order, const Roster& roster,
+                           const std::vector<Commands>& files, Slice why) {
+  std::vector<std::string> backups;
+  for (const Commands& commands : files) {
+    backups.push_back(std::filesystem::absolute(commands.file).parent_path());
+  }
+  // If an interrupted command has renamed the folder already, the present one
+  // has only what that command has imported.
+  const std::optional<std::string> earlier = NotedFormer(order);
+  WR_RETURN_IF_ERROR(NoteUnfinished(order, backups, earlier));
+  WR_ASSIGN_OR_RETURN(const std::string moved,
+                      MoveAway(OldAndNewNodes(order), order.spec.folder,
+                               earlier ? Slice("interrupted") : why));
+  // Save the roster now, so that a repeated command uses the same machines.
+  WR_RETURN_IF_ERROR(SaveRoster(order.spec.folder, roster));
+  const std::string former = earlier.value_or(moved);
+  if (!former.empty()) {
+    order.say(absl::StrCat("  the former data are now in ", former, "\n"));
+  }
+  if (earlier && !moved.empty()) {
+    order.say(absl::StrCat("  the files of the interrupted command are in ",
+                           moved, "\n"));
+  }
+  return NoteUnfinished(order, backups, former);
+}
+
 }  // namespace
 
 Deployment OldAndNewNodes(const Order& order) {
@@ -83,22 +110,15 @@ Deployment OldAndNewNodes(const Order& order) {
 
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
                   Slice why) {
-  std::vector<std::string> backups;
-  for (const Commands& commands : files) {
-    backups.push_back(std::filesystem::absolute(commands.file).parent_path());
-  }
-  const absl::Status noted = NoteUnfinished(order, backups);
-  if (!noted.ok()) return order.Fail(noted);
-  const absl::StatusOr<std::string> moved =
-      MoveAway(OldAndNewNodes(order), order.spec.folder, why);
-  if (!moved.ok()) return order.Fail(moved.status());
   Order fresh = order;
   fresh.roster = NewRoster(order);
-  // Save the roster now, so that a repeated command uses the same machines.
-  const absl::Status saved = SaveRoster(order.spec.folder, fresh.roster);
-  if (!saved.ok()) return order.Fail(saved);
-  if (!moved->empty()) {
-    order.say(absl::StrCat("  the former data are now in ", *moved, "\n"));
+  const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);
+  if (!replaced.ok()) return order.Fail(replaced);
+  if (order.roster.Voters().size() > order.first_nodes) {
+    order.say(absl::StrCat("  ! the cluster had ", order.roster.Voters().size(),
+                           " nodes; the new one has ", order.first_nodes,
+                           ", as cluster.nodes says. To add a node: ",
+                           order.CommandFor("add"), "\n"));
   }
   fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
   fresh.chosen.resize(fresh.deployment.nodes.size());

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -156,6 +157,21 @@ bool RunsIn(int pid, const std::string& folder) {
   return true;
 }
 
+// The time of the newest of the files committed, g3-committed, ...
+std::int64_t NotedAt(const std::string& folder) {
+  std::int64_t newest = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end;
+       !error && at != end; at.increment(error)) {
+    struct stat info{};
+    if (at->path().native().ends_with("committed") &&
+        ::stat(at->path().c_str(), &info) == 0) {
+      newest = std::max<std::int64_t>(newest, info.st_mtime);
+    }
+  }
+  return newest;
+}
+
 }  // namespace
 
 std::uint64_t NodeState::Sum(Slice begin) const {
@@ -288,20 +304,27 @@ int PidOf(const std::string& folder) {
 NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics) {
   NodeState state;
-  if (::access((folder + "/node.id").c_str(), F_OK) != 0) return state;
+  // A folder that has a log is not lost, even if its node.id is.
+  if (::access((folder + "/node.id").c_str(), F_OK) != 0 &&
+      ::access((folder + "/g2/log").c_str(), F_OK) != 0) {
+    return state;
+  }
   const Ended shown = RunProgram({.words = {binary, "show", "--data", folder}});
   state.formatted = true;
   state.uncertified = ::access((folder + "/ca.pem").c_str(), F_OK) != 0;
   for (const Slice line : absl::StrSplit(shown.out, '\n')) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(line, absl::MaxSplits('=', 1));
-    const Slice value = absl::StripAsciiWhitespace(parts.second);
-    if (absl::StartsWith(parts.first, "node")) {
-      state.name =
-          std::string(absl::StripPrefix(absl::StripSuffix(value, "\""), "\""));
-    }
-    if (absl::StartsWith(parts.first, "served")) state.served = value == "true";
+    const Slice key = absl::StripAsciiWhitespace(parts.first);
+    const Slice value = absl::StripPrefix(
+        absl::StripSuffix(absl::StripAsciiWhitespace(parts.second), "\""),
+        "\"");
+    if (key == "node") state.name = std::string(value);
+    if (key == "cluster") state.cluster = std::string(value);
+    if (key == "diverged") state.diverged = std::string(value);
+    if (key == "served") state.served = value == "true";
   }
+  state.noted_at = NotedAt(folder);
   const std::optional<daemon::NodeFile> options = ReadOptions(folder);
   // If the file is damaged, use the defaults: `up` writes the file again.
   state.options = options.value_or(daemon::NodeFile());

@@ -21,11 +21,17 @@ struct NodeState {
   // Why its machine is unreachable, or empty. If set, the other fields are
   // unknown.
   std::string unreachable{};
-  bool formatted = false;    // true if the folder has a node.id
-  std::string name;          // the node that the folder belongs to
+  bool formatted = false;    // true if the folder has a node.id or a log
+  std::string name;          // the node that the folder belongs to, if known
+  std::string cluster{};     // the id of its cluster, if known
   bool served = false;       // true if the folder may hold data
   bool uncertified = false;  // true if its last TLS file, ca.pem, is missing
   daemon::NodeFile options;  // node.toml
+  // The groups in which the node has set aside writes that the cluster has
+  // lost: "g2 g3".
+  std::string diverged{};
+  // When the node last noted a committed entry, in Unix seconds; 0 if unknown.
+  std::int64_t noted_at = 0;
   // The id of the node's process; 0 if it does not run.
   int pid = 0;
   // True if the process accepts connections but does not answer for several

@@ -43,7 +43,7 @@ bool LockDeployment(const std::string& folder) {
 }
 
 void NoteServed(const Order& order, const NodeState& state) {
-  if (!state.served || order.spec.hosts.empty()) return;
+  if (!state.served && !state.serves()) return;
   if (posix::ReadFile(ServedPath(order)).ok()) return;
   // An error is ignored, because the next command tries again.
   posix::ReplaceFile(ServedPath(order), "yes\n").IgnoreError();
@@ -51,20 +51,34 @@ void NoteServed(const Order& order, const NodeState& state) {
 
 std::optional<Refusal> CheckNeverServed(const Order& order) {
   if (!posix::ReadFile(ServedPath(order)).ok()) return {};
-  return Refusal{"this cluster has served before, but no node has data now",
-                 "check deployment.hosts and their order. To begin an empty "
-                 "cluster, remove " +
-                     ServedPath(order)};
+  return Refusal{
+      "this cluster has served before, but no node has data now",
+      absl::StrCat(order.spec.hosts.empty()
+                       ? ""
+                       : "check deployment.hosts and their order, or ",
+                   "bring the folders of the nodes back, or restore a backup. "
+                   "To begin an empty "
+                   "cluster, remove ",
+                   ServedPath(order))};
 }
 
 absl::Status NoteUnfinished(const Order& order,
-                            const std::vector<std::string>& backups) {
+                            const std::vector<std::string>& backups,
+                            const std::optional<std::string>& former) {
   std::error_code error;  // ignored: ReplaceFile reports a missing folder
   std::filesystem::create_directories(
       std::filesystem::path(order.spec.folder).parent_path(), error);
   std::string words;
   for (const std::string& backup : backups) words += " " + ShellQuoted(backup);
+  if (former) words += "\n" + *former;
   return posix::ReplaceFile(UnfinishedPath(order), words);
+}
+
+std::optional<std::string> NotedFormer(const Order& order) {
+  const std::string note = posix::ReadFile(UnfinishedPath(order)).value_or("");
+  const std::size_t line = note.find('\n');
+  if (line == std::string::npos) return {};
+  return note.substr(line + 1);
 }
 
 void NoteFinished(const Order& order) {
@@ -84,7 +98,8 @@ bool ComplainAboutUnfinished(const Order& order) {
       absl::StrCat("to finish it, and lose all writes since then: ",
                    order.CommandFor("down"), "; ",
                    order.CommandFor(backups->empty() ? "rescue" : "restore"),
-                   *backups, ". To keep the cluster as it is, remove ",
+                   backups->substr(0, backups->find('\n')),
+                   ". To keep the cluster as it is, remove ",
                    UnfinishedPath(order)));
   return true;
 }

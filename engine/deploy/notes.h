@@ -15,7 +15,7 @@ namespace wringer::deploy {
 // another process on this machine has the lock.
 bool LockDeployment(const std::string& folder);
 
-// Remembers that a node on another machine has served, if `state` says so.
+// Remembers that a node has served, if `state` says so.
 void NoteServed(const Order& order, const NodeState& state);
 // Returns a refusal if NoteServed has recorded that a node has served. A new,
 // empty cluster would then hide that the data is missing.
@@ -23,9 +23,13 @@ std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
 // they first write a note that lists the backups to restore. The list is empty
-// while `rescue` still collects the data.
+// while `rescue` still collects the data. `former` is the new name of the
+// folder, once it is renamed; "" if there was no folder.
 absl::Status NoteUnfinished(const Order& order,
-                            const std::vector<std::string>& backups);
+                            const std::vector<std::string>& backups,
+                            const std::optional<std::string>& former = {});
+// The `former` of the note.
+std::optional<std::string> NotedFormer(const Order& order);
 void NoteFinished(const Order& order);
 bool IsRescuing(const Order& order);
 // Reports an error and returns true if there is such a note.

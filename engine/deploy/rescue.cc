@@ -19,6 +19,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/export_summary.h"
@@ -136,6 +137,28 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   return commands;
 }
 
+// The remaining nodes may have been behind for a long time.
+void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
+                const Latest& latest) {
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    if (states[i].noted_at == 0) continue;
+    order.say(absl::StrCat(
+        "  the data of ", order.deployment.nodes[i].name, " are from ",
+        absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
+                         absl::FromUnixSeconds(states[i].noted_at),
+                         absl::UTCTimeZone()),
+        " or earlier\n"));
+  }
+  order.say(
+      "  warning: acknowledged writes are lost if only the lost disks had "
+      "them. A backup may have newer data\n");
+  if (latest.groups.size() > 1) {
+    order.say(
+        "  warning: if only the lost disks had a part of a transaction over "
+        "several groups, that transaction is incomplete\n");
+  }
+}
+
 // True if all nodes run, but a witness seems to prevent an election. A witness
 // has no data, so it cannot lead. It votes only for a node whose log is as new
 // as its own, and the only such node may have lost its disk.
@@ -169,6 +192,9 @@ Outcome Rescue(const Order& order) {
                         "is lost");
   }
   states.resize(nodes.size());
+  if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
+    return order.Refuse(wrong->what, wrong->remedy);
+  }
   const auto served = [](const NodeState& state) { return state.served; };
   // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
@@ -191,11 +217,7 @@ Outcome Rescue(const Order& order) {
   const absl::StatusOr<Commands> commands =
       Merge(order, *latest, order.spec.folder + ".rescued");
   if (!commands.ok()) return order.Fail(commands.status());
-  if (latest->groups.size() > 1) {
-    order.say(
-        "  warning: if only the lost disks had a part of a transaction over "
-        "several groups, that transaction is incomplete\n");
-  }
+  WarnOfLoss(order, states, *latest);
   return BeginWith(order, {*commands}, "lost");
 }
 

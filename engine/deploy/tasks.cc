@@ -364,7 +364,8 @@ std::string EncodeState(const NodeState& state) {
   std::string text = absl::StrCat(
       "formatted ", int{state.formatted}, "\nname ", state.name, "\nserved ",
       int{state.served}, "\npid ", state.pid, "\nhangs ", int{state.hangs},
-      "\nuncertified ", int{state.uncertified}, "\n");
+      "\nuncertified ", int{state.uncertified}, "\ncluster ", state.cluster,
+      "\ndiverged ", state.diverged, "\nnoted_at ", state.noted_at, "\n");
   for (const auto& [name, value] : state.metrics) {
     absl::StrAppend(&text, "metric ", name, " ", value, "\n");
   }
@@ -381,6 +382,11 @@ NodeState DecodeState(Slice text) {
     const auto& [key, value] = parts;
     if (key == "formatted") state.formatted = value == "1";
     if (key == "name") state.name = std::string(value);
+    if (key == "cluster") state.cluster = std::string(value);
+    if (key == "diverged") state.diverged = std::string(value);
+    if (key == "noted_at" && !absl::SimpleAtoi(value, &state.noted_at)) {
+      state.noted_at = 0;
+    }
     if (key == "served") state.served = value == "1";
     if (key == "uncertified") state.uncertified = value == "1";
     if (key == "hangs") state.hangs = value == "1";

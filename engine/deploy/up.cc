@@ -42,7 +42,7 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
   const DeployedNode* like = nullptr;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     NoteServed(order, states[i]);
-    if (states[i].formatted && like == nullptr) like = &nodes[i];
+    if (!states[i].name.empty() && like == nullptr) like = &nodes[i];
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (plan.steps[i] == Step::kChange || plan.steps[i] == Step::kAway) {
@@ -99,9 +99,16 @@ Outcome AwaitService(const Order& order,
     return Outcome::kUnhealthy;
   }
   if (!done) {
+    const bool copies =
+        absl::c_any_of(deployment.LookAtAll(), [](const NodeState& state) {
+          return state.restored() && state.recovers();
+        });
     order.Complain(
         absl::StrCat("the nodes do not serve after ", kServeSeconds, " s"),
-        absl::StrCat("most of them must run: ", order.CommandFor("status")));
+        absl::StrCat(copies ? "nodes that were restored from copies may wait "
+                              "until all nodes run: "
+                            : "most of them must run: ",
+                     order.CommandFor("status")));
     return Outcome::kUnhealthy;
   }
   const auto took = std::chrono::steady_clock::now() - begin;

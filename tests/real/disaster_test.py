@@ -2,6 +2,7 @@
 
     disaster_test.py WRINGER WRINGERD
 """
+import os
 import pathlib
 import shutil
 import signal
@@ -11,7 +12,7 @@ import time
 import unittest
 
 from deploy_test import WRINGERD, RealTest
-from real_cluster import Client, Node, free_ports, wait_for
+from real_cluster import LEADERLESS, Client, Node, free_ports, wait_for
 
 
 class ClusterTest(RealTest):
@@ -61,7 +62,10 @@ class ClusterTest(RealTest):
         shutil.rmtree(f"{cluster.folder}/n1")
         self.assertIn("that is enough", cluster.deploy("rescue", check=False)[1])
         self.assertNotEqual(cluster.deploy("up", check=False)[0], 0)
-        self.assertIn("1 key imported", cluster.deploy("rescue")[1])
+        text = cluster.deploy("rescue")[1]
+        self.assertIn("1 key imported", text)
+        self.assertRegex(text, r"the data of n2 are from 20.* UTC or earlier")
+        self.assertIn("A backup may have newer data", text)
         self.assertEqual(self.ask("n1", "GET", "a"), "old")
 
     def test_an_interrupted_rescue_loses_nothing_and_goes_on(self):
@@ -87,8 +91,9 @@ class ClusterTest(RealTest):
         self.assertIn("inside", cluster.deploy("restore", inside, check=False)[1])
         # The advice has the --set flags, without which it means another cluster.
         advice = text.split("since then: ")[1].split(". To keep")[0]
-        subprocess.run(advice, shell=True, check=True, capture_output=True,
-                       timeout=200)
+        done = subprocess.run(advice, shell=True, check=True, text=True,
+                              capture_output=True, timeout=200)
+        self.assertIn(f"former data are now in {cluster.folder}.lost-1", done.stdout)
         self.assertEqual(self.ask("n1", "GET", "k"), "v")
         cluster.deploy("up")
 
@@ -100,6 +105,122 @@ class ClusterTest(RealTest):
                                      stderr=subprocess.PIPE) for _ in range(2)]
             said = "".join(one.communicate(timeout=100)[1] for one in both)
         self.assertEqual(said.count("another `deploy` command"), 1, said)
+
+
+class FolderTest(RealTest):
+    """Mistakes of an operator with the folders of nodes."""
+
+    def refusal(self, *words):
+        code, text = self.cluster.deploy(*words, check=False)
+        self.assertEqual(code, 2, text)
+        return text
+
+    def write_without_n3(self):
+        self.cluster.deploy("up", "n1", "n2")
+        for i in range(20):
+            self.assertEqual(self.ask("n1", "SET", f"k{i}", "v"), "OK")
+        self.cluster.deploy("down")
+
+    def expect_n1_to_wait_for_n2(self):
+        cluster = self.cluster
+        with subprocess.Popen(cluster.command("up", "n1", "n3"),
+                              stdout=subprocess.DEVNULL) as up:
+            self.addCleanup(up.kill)
+            wait_for("n3", lambda: cluster.status()["n3"]["pid"])
+            time.sleep(3)  # several election timeouts
+            up.kill()
+        self.assertIsNone(cluster.leader())
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "GET", "k19"), "v")
+
+    def setUp(self):
+        super().setUp()
+        self.cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "SET", "old", "v"), "OK")
+        self.cluster.await_copies()
+        self.n1 = pathlib.Path(self.cluster.folder, "n1")
+
+    def test_a_restore_into_the_existing_files_is_noticed(self):
+        cluster = self.cluster
+        cluster.deploy("down", "n3")
+        copy = pathlib.Path(cluster.folder + ".copy")
+        cluster.kill("n1")
+        shutil.copytree(self.n1, copy, ignore=shutil.ignore_patterns("*.sock"))
+        self.write_without_n3()
+        shutil.rmtree(self.n1 / "g2")
+        shutil.copytree(copy, self.n1, dirs_exist_ok=True)  # keeps the inodes
+        self.expect_n1_to_wait_for_n2()
+
+    def test_chown_and_mv_are_no_restore(self):
+        cluster = self.cluster
+        cluster.deploy("down")
+        subprocess.run(["chown", "-R", str(os.getuid()), self.n1], check=True)
+        self.n1.rename(f"{self.n1}.moved").rename(self.n1)
+        (self.n1.parent / "n2/stamp").write_bytes(b"")  # after a power failure
+        cluster.deploy("up")
+        cluster.deploy("status")
+
+    def test_a_node_that_is_formatted_like_a_used_one_does_not_vote(self):
+        self.cluster.deploy("down", "n3")
+        self.write_without_n3()
+        old = self.n1.rename(f"{self.n1}.old")
+        subprocess.run([WRINGERD, "format", "--data", self.n1, "--config",
+                        old / "node.toml", "--like", self.n1.parent / "n3"],
+                       check=True, timeout=100)
+        self.expect_n1_to_wait_for_n2()
+
+    def test_status_reports_lost_writes_but_not_repaired_damage(self):
+        (self.n1 / "g2/data.damaged").mkdir()
+        self.cluster.deploy("status")
+        (self.n1 / "g2/log.damaged").mkdir()
+        code, text = self.cluster.deploy("status", check=False)
+        self.assertEqual(code, 1)
+        self.assertIn(f"{self.n1}/g2/log.damaged", text)
+        self.cluster.deploy("restart", "n1")
+        self.assertIn(f"{self.n1}/g2/log.damaged",
+                      (self.n1 / "log.txt").read_text(encoding="utf-8"))
+
+    def test_foreign_unreadable_and_missing_folders_are_refused(self):
+        cluster = self.cluster
+        cluster.deploy("down")
+        shutil.rmtree(self.n1.parent / "n2")
+        (self.n1 / "node.id").unlink()
+        for verb in ("up", "rescue"):
+            self.assertIn(f"cannot read {self.n1}", self.refusal(verb))
+        shutil.rmtree(self.n1)
+        subprocess.run([WRINGERD, "format", "--data", self.n1], check=True)
+        for verb in ("up", "rescue", "add"):
+            self.assertRegex(self.refusal(verb), "different clusters.* has n3")
+        for name in ("n1", "n3"):
+            shutil.rmtree(self.n1.parent / name)
+        self.assertIn(f"remove {cluster.folder}/served", self.refusal("up"))
+        os.remove(f"{cluster.folder}/served")
+        cluster.deploy("up")
+
+    def test_restore_says_that_added_nodes_are_gone(self):
+        cluster = self.cluster
+        cluster.deploy("add")
+        cluster.deploy("backup", cluster.folder + ".saved")
+        cluster.deploy("down")
+        self.assertIn("had 4 nodes; the new one has 3",
+                      cluster.deploy("restore", cluster.folder + ".saved")[1])
+
+
+class QuorumTest(RealTest):
+    scenario = LEADERLESS
+
+    def test_new_settings_must_find_the_stored_keys(self):
+        def up(**numbers):
+            words = [f"--set=replication.quorum.{key}={value}"
+                     for key, value in numbers.items()]
+            return self.cluster.deploy("up", *words, check=False)
+
+        self.assertEqual(up(n=1, w=1, r=1)[0], 0)
+        self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
+        self.cluster.deploy("down")
+        self.assertIn("set replication.quorum.r = 3", up(n=3, w=2, r=2)[1])
+        self.assertEqual(up(n=3, w=2, r=3)[0], 0)
+        self.assertEqual(self.ask("n1", "GET", "k"), "v")
 
 
 class SingleNodeTest(RealTest):

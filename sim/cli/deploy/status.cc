@@ -4,6 +4,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/deploy/notes.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
@@ -92,6 +93,29 @@ std::string LineOf(const Order& order, const DeployedNode& node,
   return line;
 }
 
+// Describes what needs a decision of the operator, even if all nodes serve.
+std::string Alarms(const Order& order, const std::vector<NodeState>& states) {
+  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
+  std::string text;
+  if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
+    absl::StrAppend(&text, "  ! ", wrong->what, "\n    ", wrong->remedy, "\n");
+  }
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    for (const Slice group :
+         absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
+      const std::string path = absl::StrCat(nodes[i].folder, "/", group);
+      absl::StrAppend(&text, "  ! the cluster has lost writes that ",
+                      nodes[i].name,
+                      " had executed. They may have been acknowledged.\n    "
+                      "They are kept in ",
+                      path, "/log.damaged and ", path,
+                      "/data.damaged.\n    To end this remark, move both out "
+                      "of the folder of the node\n");
+    }
+  }
+  return text;
+}
+
 // Describes the problems of the cluster, and the commands that fix them.
 std::string Remarks(const Order& order, const std::vector<NodeState>& states,
                     const Service& service) {
@@ -151,7 +175,8 @@ Outcome ShowStatus(const Order& order, bool as_json) {
   // other nodes have brought it up to date since.
   const bool restored = absl::c_any_of(
       states, [](const NodeState& state) { return state.restored(); });
-  const bool well = !ComplainAboutUnfinished(order) &&
+  const std::string alarms = Alarms(order, states);
+  const bool well = !ComplainAboutUnfinished(order) && alarms.empty() &&
                     service.serving == nodes.size() && !restored &&
                     !order.roster.changing();
   if (as_json) {
@@ -165,7 +190,7 @@ Outcome ShowStatus(const Order& order, bool as_json) {
     text += LineOf(order, nodes[i], states[i],
                    RoleOf(nodes[i], states[i], leader), newest);
   }
-  order.say(text + Remarks(order, states, service));
+  order.say(text + Remarks(order, states, service) + alarms);
   return well ? Outcome::kDone : Outcome::kUnhealthy;
 }
 
