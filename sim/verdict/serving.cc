@@ -167,7 +167,10 @@ std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
   return times;
 }
 
-bool HardlyAny(const Tally& tally) {
+bool HardlyAny(const ServedStream& stream, const Tally& tally) {
+  // A transaction also fails because of its other groups. So one success shows
+  // that this group serves.
+  if (stream.transactions) return tally.ok == 0 && tally.all >= kEnoughIfSome;
   if (tally.ok == 0) return tally.all >= kEnoughIfNone;
   return tally.all >= kEnoughIfSome && tally.ok * 10 <= tally.all;
 }
@@ -187,7 +190,7 @@ std::optional<Interval> UnservedEnd(const Streams& streams,
     // Clients that begin to call just before the end have not waited long.
     const bool asked =
         service.Open({last.from_ns, last.to_ns - length / 2}).all > 0;
-    if (asked && HardlyAny(service.Open(end))) return end;
+    if (asked && HardlyAny(stream, service.Open(end))) return end;
   }
   return std::nullopt;
 }
@@ -206,7 +209,7 @@ class Serving {
       : scenario_(scenario), result_(result), streams_(streams), quiet_(quiet) {
     for (const ServedStream& stream : streams.all()) {
       const Tally tally = stream.service.Open(quiet.time);
-      if (!HardlyAny(tally)) continue;
+      if (!HardlyAny(stream, tally)) continue;
       unserved_.push_back(&stream);
       absl::StrAppend(&counts_, counts_.empty() ? "" : " and ",
                       CountedText(tally, streams.NameOf(stream)));

@@ -1,6 +1,8 @@
 #include "sim/verdict/streams.h"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/workload/load_curve.h"
@@ -25,6 +27,35 @@ Streams::Streams(const RunResult& result) {
   all_ = reports::MeasureService(
       result.history, load,
       [this](reports::KeyId key, std::int64_t ns) { return GroupOf(key, ns); });
+  std::map<std::uint32_t, std::vector<reports::ClientCall>> by_group;
+  for (const reports::Transaction& txn : result.history.transactions()) {
+    if (!load.Holds(txn.call_ns)) continue;
+    for (const std::uint32_t group : GroupsUsedBy(result.history, txn)) {
+      by_group[group].push_back(
+          {txn.call_ns, txn.return_ns, txn.outcome, txn.client});
+    }
+  }
+  for (auto& [group, calls] : by_group) {
+    all_.push_back({.group = group,
+                    .service = reports::Service(std::move(calls), load),
+                    .transactions = true});
+  }
+}
+
+std::set<std::uint32_t> Streams::GroupsUsedBy(
+    const reports::History& history, const reports::Transaction& txn) const {
+  // A conflict (it has no error text) or a lock is an answer of the group, so
+  // it does not show an outage.
+  const Slice error = history.name(txn.error);
+  const bool conflict = txn.outcome == reports::Outcome::kFail &&
+                        (error.empty() || error == "locked");
+  if (conflict || txn.ReadsOnly()) return {};
+  std::set<std::uint32_t> groups;
+  for (const reports::TxnAccess& access : txn.accesses) {
+    groups.insert(GroupOf(access.key, txn.call_ns));
+  }
+  groups.erase(0);
+  return groups;
 }
 
 std::uint32_t Streams::GroupOf(reports::KeyId key, Nanos ns) const {
@@ -36,11 +67,22 @@ std::uint32_t Streams::GroupOf(reports::KeyId key, Nanos ns) const {
 
 bool Streams::IsOf(const reports::Operation& op,
                    const reports::ServedStream& stream) const {
-  return reports::IsRead(op) == stream.reads &&
+  return !stream.transactions && reports::IsRead(op) == stream.reads &&
          GroupOf(op.key, op.call_ns) == stream.group;
 }
 
+bool Streams::IsOf(const reports::History& history,
+                   const reports::Transaction& txn,
+                   const reports::ServedStream& stream) const {
+  return stream.transactions
+             ? GroupsUsedBy(history, txn).contains(stream.group)
+             : stream.group == 0 && txn.ReadsOnly() == stream.reads;
+}
+
 std::string Streams::NameOf(const reports::ServedStream& stream) const {
+  if (stream.transactions) {
+    return absl::StrCat("transactions that use group ", stream.group);
+  }
   std::string name = stream.reads ? "reads" : "writes";
   if (stream.group != 0) {
     absl::StrAppend(&name, " of group ", stream.group);

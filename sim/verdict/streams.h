@@ -1,5 +1,10 @@
 // A stream is all reads, or all writes, of one group. This class measures how
 // well each stream was served during the load.
+//
+// With several groups, all transactions share the streams of group 0. There,
+// the transactions of healthy groups hide a dead group. So the writing
+// transactions that use a group are a stream too. An outage in that stream may
+// be due to another group that these transactions use.
 #ifndef WR_SIM_VERDICT_STREAMS_H_
 #define WR_SIM_VERDICT_STREAMS_H_
 
@@ -25,12 +30,19 @@ class Streams {
   // Whether the operation belongs to the stream.
   bool IsOf(const reports::Operation& op,
             const reports::ServedStream& stream) const;
-  // "writes", "writes of group 2", "writes over several groups".
+  bool IsOf(const reports::History& history, const reports::Transaction& txn,
+            const reports::ServedStream& stream) const;
+  // "writes", "writes of group 2", "writes over several groups", "transactions
+  // that use group 2".
   std::string NameOf(const reports::ServedStream& stream) const;
   // All groups whose replicas serve the stream; 0 if the cluster has one group.
   std::set<std::uint32_t> GroupsOf(const reports::ServedStream& stream) const;
 
  private:
+  // The groups in whose streams of transactions `txn` counts.
+  std::set<std::uint32_t> GroupsUsedBy(const reports::History& history,
+                                       const reports::Transaction& txn) const;
+
   // When each shard table became valid. Empty if there is one group.
   std::vector<Nanos> since_;
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key

@@ -329,7 +329,7 @@ void AddConditions(const Scenario& scenario, const RunResult& result,
   const auto restarted = [&](const reports::Transaction& txn) {
     return txn.attempts > 1 && wait.MayBeDueTo({txn.call_ns, txn.return_ns});
   };
-  if (stream.group == 0 &&
+  if ((stream.group == 0 || stream.transactions) &&
       absl::c_any_of(result.history.transactions(), restarted)) {
     suspects->push_back({"transactions conflicted and restarted", span});
   }
@@ -722,10 +722,11 @@ std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
   for (const reports::Operation& op : result.history.ops()) {
     if (streams.IsOf(op, stream)) add(op, op.error, op.attempts);
   }
-  if (stream.group != 0) return calls;
   for (const reports::Transaction& txn : result.history.transactions()) {
-    if (txn.ReadsOnly() == stream.reads) add(txn, txn.error, txn.attempts);
+    if (!streams.IsOf(result.history, txn, stream)) continue;
+    add(txn, txn.error, txn.attempts);
   }
+  if (stream.group != 0) return calls;
   for (const reports::Scan& scan : result.history.scans()) {
     if (stream.reads) add(scan, /*error=*/0, /*attempts=*/1);
   }
