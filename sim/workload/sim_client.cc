@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/client/batches.h"
+#include "sim/workload/load_curve.h"
 
 namespace wringer::sim {
 namespace {
@@ -87,8 +88,17 @@ void SimClient::ArmNext() {
   if (options_.operations && next_ordinal_ >= *options_.operations) return;
   if (!source_->Has(options_.number, next_ordinal_)) return;
   const Nanos elapsed = env_->clock->Monotonic() - origin_;
-  const Nanos pause =
-      source_->PauseBefore(options_.number, next_ordinal_, elapsed);
+  // An open loop keeps its rate: it also waits for the pauses of the operations
+  // that joined the last call.
+  std::uint64_t ordinal = next_ordinal_;
+  while (resp_ != nullptr && options_.open_loop && ordinal > 1 &&
+         source_->JoinsPrevious(options_.number, ordinal - 1)) {
+    --ordinal;
+  }
+  Nanos pause = 0;
+  for (; ordinal <= next_ordinal_ && pause < LoadCurve::kForever; ++ordinal) {
+    pause += source_->PauseBefore(options_.number, ordinal, elapsed + pause);
+  }
   due_ = elapsed + pause;
   source_->Scheduled(options_.number, due_);
   timer_ = env_->fibers->ArmTimer(pause, this, kNextCall);

@@ -110,10 +110,10 @@ bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
 }  // namespace
 
 bool IsLoad(Slice key) {
+  // workload.through is a load, because RESP clients pipeline their requests.
   for (const char* design :
-       {"workload.levels.", "workload.route", "workload.through",
-        "workload.timeout", "workload.retries", "workload.backoff",
-        "workload.fencing"}) {
+       {"workload.levels.", "workload.route", "workload.timeout",
+        "workload.retries", "workload.backoff", "workload.fencing"}) {
     if (absl::StartsWith(key, design)) return false;
   }
   return absl::StartsWith(key, "workload.") ||

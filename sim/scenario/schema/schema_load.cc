@@ -270,7 +270,9 @@ const Table& WorkloadTable() {
        Value<ChoiceCodec<ClientRoute>, &S::route>("route",
                                                   "where a client tries first"),
        Value<ChoiceCodec<ClientPath>, &S::through>(
-           "through", "how the clients reach the cluster"),
+           "through",
+           "how the clients reach the cluster (resp sends about 3 operations "
+           "at once, so a closed loop makes more load)"),
        Value<DurationCodec, &S::timeout>("timeout", "timeout of one attempt")
            .AtLeast(kMicrosecond),
        Value<Count32, &S::retries>("retries",

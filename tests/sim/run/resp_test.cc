@@ -33,6 +33,14 @@ TEST(RespTest, CommandsThatAreSentTogetherShareLogEntries) {
   EXPECT_LT(places.size(), writes);
 }
 
+TEST(RespTest, AnOpenLoopKeepsItsRate) {
+  Scenario scenario = ThroughResp();
+  scenario.workload.pace = {.kind = PaceSpec::Kind::kOpen, .per_second = 500};
+  const RunResult result = MustRun(scenario);
+  EXPECT_GT(result.history.ops().size(), 750u);
+  EXPECT_LT(result.history.ops().size(), 1250u);
+}
+
 TEST(RespTest, ADeleteThatFoundNoValueIsARead) {
   const RunResult result = MustRun(ThroughResp());
   const std::vector<reports::Operation>& ops = result.history.ops();
