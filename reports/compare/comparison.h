@@ -50,6 +50,8 @@ struct ComparedRun {
   // True if the longest write outage lasted until a client's timeout. The
   // cluster may have recovered earlier.
   bool client_decides = false;
+  // True if the load ended during a write outage, so its length is unknown.
+  bool ends_in_outage = false;
 };
 
 struct ComparedCell {

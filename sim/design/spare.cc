@@ -1,5 +1,6 @@
 #include "sim/design/spare.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "sim/design/cluster_state.h"
@@ -39,9 +40,30 @@ class InSync final : public ClusterState {
   replication::Status status_;
 };
 
+// Design::CanSpareLost is too strict for a model without a log: it also
+// requires that a copy of each write remains.
+std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
+  const Design& design = DesignOf(scenario);
+  const CopyPromises copies = design.PromisesOfCopies(scenario);
+  if (copies.leaders_by_region) return 0;
+  const std::uint32_t owners = design.CopiesOfAKey(scenario);
+  const bool any_node =
+      copies.hints_count ||
+      scenario.workload.levels.write.kind == WriteLevelSpec::Kind::kAny;
+  const std::uint32_t spare = (any_node ? scenario.cluster.nodes : owners) -
+                              design.CopiesWhenAcknowledged(scenario);
+  // With these versions, a write first reads from R owners.
+  const bool reads_first = !copies.clock_versions || copies.keeps_concurrent;
+  return reads_first ? std::min(spare, owners - scenario.replication.quorum.r)
+                     : spare;
+}
+
 }  // namespace
 
 std::uint32_t NodesItCanLose(const Scenario& scenario) {
+  if (!DesignOf(scenario).facts().has_log) {
+    return NodesThatNoWriteNeeds(scenario);
+  }
   const std::uint32_t nodes = scenario.cluster.groups > 1
                                   ? scenario.cluster.copies
                                   : scenario.cluster.nodes;

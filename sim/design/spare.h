@@ -1,4 +1,4 @@
-// How many nodes a healthy cluster may lose before it stops serving.
+// How many nodes a healthy cluster may lose before it stops serving writes.
 #ifndef WR_SIM_DESIGN_SPARE_H_
 #define WR_SIM_DESIGN_SPARE_H_
 
@@ -10,7 +10,9 @@ namespace wringer::sim {
 
 // Calls Design::CanSpareLost for a cluster in which all replicas are in sync.
 // The nodes with the lowest ids are lost, which includes the first leader.
-// With several groups, the result is for the nodes of one group.
+// With several groups, the result is for the nodes of one group. For a
+// model without a log, the result follows from the sizes of the quorums. It is
+// 0 if the design guarantees no number, for example with unfenced failover.
 std::uint32_t NodesItCanLose(const Scenario& scenario);
 
 }  // namespace wringer::sim

@@ -74,9 +74,16 @@ std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
 // runs of `cell` do not show this cost, or "" if they show it.
 std::string WhyNoYear(const sim::Scenario& scenario,
                       const reports::ComparedCell& cell) {
-  if (sim::DesignOf(scenario).LowersCopies(scenario)) {
+  const sim::Design& design = sim::DesignOf(scenario);
+  if (design.LowersCopies(scenario)) {
     return "the formula needs a fixed number of copies, but this design goes "
            "on with fewer";
+  }
+  const bool spares = sim::NodesItCanLose(scenario) > 0;
+  if (!spares && design.CopiesOfAKey(scenario) > 1 &&
+      design.WhyOneStops(scenario, /*reads=*/false).ok()) {
+    return "the formula needs the number of nodes that may fail, but this "
+           "design guarantees none";
   }
   const bool stops_a_node =
       absl::c_any_of(scenario.faults.timeline, [](const sim::FaultSpec& fault) {
@@ -94,6 +101,16 @@ std::string WhyNoYear(const sim::Scenario& scenario,
     if (run.values[std::size_t(Measure::kWriteOutage)] == reports::kNoValue ||
         run.values[std::size_t(Measure::kLostAcks)] == reports::kNoValue) {
       return "a run did not measure write outages or lost writes";
+    }
+    if (run.ends_in_outage) {
+      return "an outage had not ended when the load ended; raise run.length";
+    }
+    // The formula assumes that the other nodes end the outage without help.
+    const auto& down = scenario.faults.timeline.front().duration;
+    if (spares && down &&
+        run.values[std::size_t(Measure::kWriteOutage)] >= down->low) {
+      return "the node may have returned before the others took over; let the "
+             "fault last longer";
     }
   }
   return "";

@@ -37,10 +37,9 @@ using reports::kNoValue;
 using reports::Measure;
 
 // The number of values before the texts: seed, digest, three fault fields,
-// `client_decides`, the lengths of the first two texts, guarantees and
-// measures.
+// two flags, the lengths of the first two texts, guarantees and measures.
 constexpr std::size_t kNumbers =
-    8 + reports::kGuaranteeCount + reports::kMeasureCount;
+    9 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -352,6 +351,8 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
         stream.reads ? Measure::kReadOutage : Measure::kWriteOutage)];
     const std::int64_t time = service.TimeServed(service.asked());
     served = served == kNoValue ? time : std::min(served, time);
+    run->ends_in_outage |=
+        !stream.reads && sim::OutageUntil(service, result.load_ended);
     if (service.longest_wait().length() <= outage) continue;
     outage = service.longest_wait().length();
     if (!stream.reads) {
@@ -403,10 +404,11 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text = absl::StrCat(
-      run.seed, " ", run.digest, " ", run.faults_planned, " ",
-      run.faults_effective, " ", run.faults_hash, " ",
-      run.client_decides ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size());
+  std::string text =
+      absl::StrCat(run.seed, " ", run.digest, " ", run.faults_planned, " ",
+                   run.faults_effective, " ", run.faults_hash, " ",
+                   run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0,
+                   " ", run.dead.size(), " ", run.unmet.size());
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
@@ -423,12 +425,14 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   if (words.size() != kNumbers + 1) return damaged;
   ComparedRun run;
   std::uint64_t client_decides = 0;
+  std::uint64_t ends_in_outage = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
-                                 &dead_bytes,         &unmet_bytes};
+                                 &ends_in_outage,     &dead_bytes,
+                                 &unmet_bytes};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -446,9 +450,10 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1)
+      client_decides > 1 || ends_in_outage > 1)
     return damaged;
   run.client_decides = client_decides == 1;
+  run.ends_in_outage = ends_in_outage == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);
   run.defect = texts.substr(dead_bytes + unmet_bytes);

@@ -17,7 +17,8 @@ namespace {
 TEST(Loads, AreWhatNobodyCanChoose) {
   for (const char* load :
        {"workload.clients", "workload.keys.count", "workload.mix.get",
-        "workload.pace", "faults.random", "clocks.drift", "run.length"}) {
+        "workload.pace", "workload.through", "faults.random", "clocks.drift",
+        "run.length"}) {
     EXPECT_TRUE(IsLoad(load)) << load;
   }
   for (const char* design :
@@ -109,6 +110,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       run.defect = defect;
       run.unmet = defect + dead;
       run.client_decides = !dead.empty();
+      run.ends_in_outage = !defect.empty();
       const auto back = DecodeComparedRun(EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
       EXPECT_EQ(back->seed, run.seed);
@@ -117,6 +119,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       EXPECT_EQ(back->defect, defect);
       EXPECT_EQ(back->unmet, run.unmet);
       EXPECT_EQ(back->client_decides, run.client_decides);
+      EXPECT_EQ(back->ends_in_outage, run.ends_in_outage);
       EXPECT_EQ(back->values, run.values);
       EXPECT_EQ(back->guarantees, run.guarantees);
     }

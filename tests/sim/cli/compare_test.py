@@ -279,6 +279,24 @@ class Cases(house.InScratch):
         self.assertEqual([cell["missed"] for cell in data["cells"]], ["[expect]", ""])
         self.assertEqual(done.returncode, 0)
 
+    def test_transactions_do_not_hide_a_dead_group(self):
+        _, data = compare("tests/testdata/cases/transactions-hide-a-dead-group.toml",
+                          "--seeds", "1", "--axis", "cluster.copies=3,5")
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
+
+    def test_a_year_needs_a_whole_failover(self):
+        def year(*settings):
+            settings += ("replication.model=primary_backup", "cluster.config_service=scripted",
+                         "faults.timeline.crash.node=leader", "workload.clients=4")
+            _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1",
+                              "--axis", "replication.primary_backup.ack=semi-sync",
+                              "--a-year", RATES, *(f"--set={one}" for one in settings))
+            return data["years"][0]
+        self.assertIn("a year without writes", year())
+        self.assertIn("had not ended", year("replication.primary_backup.failover_timeout=60s"))
+        self.assertIn("may have returned", year("faults.timeline.crash.for=100ms"))
+        self.assertIn("guarantees none", year("replication.primary_backup.failover=unfenced"))
+
     def test_a_late_fault_that_ends_makes_no_design_dead(self):
         late = FAILOVER.replace('for = "1s"', 'for = "3900ms"').replace('"3s"', '"5s"')
         _, data = compare(self.write("late.toml", late), "--seeds", "1",

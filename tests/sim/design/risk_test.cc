@@ -335,6 +335,15 @@ TEST(Spare, AQuorumLosesAsManyNodesAsItsSizesAllow) {
   quorum.w = 5;
   quorum.r = 1;
   EXPECT_EQ(NodesItCanLose(scenario), 0u) << "a write asks all five";
+  quorum.w = 1;
+  quorum.r = 2;
+  EXPECT_EQ(NodesItCanLose(scenario), 4u);
+  quorum.n = 3;
+  quorum.w = 2;
+  quorum.sloppy = true;
+  EXPECT_EQ(NodesItCanLose(scenario), 3u) << "any two nodes take a write";
+  quorum.versions = VersionScheme::kKeep;
+  EXPECT_EQ(NodesItCanLose(scenario), 1u) << "a write reads from two owners";
 }
 
 }  // namespace
