@@ -596,11 +596,11 @@ void Driver::OnDiverged() {
         SetDamagedCopyAside(files, parts_->options.log.directory);
     if (aside.ok()) aside = SetDamagedCopyAside(files, data);
     if (!aside.ok()) return ReportHalt(why);
-    ReportHalt(absl::DataLossError(
-        absl::StrCat(why.message(),
-                     "; the next start gets the data from them. The old data "
-                     "are kept in ",
-                     data, ".damaged")));
+    ReportHalt(absl::DataLossError(absl::StrCat(
+        why.message(),
+        "; the next start gets the data from them. The old data "
+        "are kept in ",
+        parts_->options.log.directory, ".damaged and ", data, ".damaged")));
   });
 }
 

@@ -52,6 +52,25 @@ struct Quiet {
   bool skips_slight = false;
 };
 
+// How long the design may need after a fault to serve again. Leaderless nodes
+// wait for their repair only if they have lost data. Otherwise they serve as
+// soon as they notice that the others answer.
+Nanos TimeToServe(const Scenario& scenario, const RunResult& result) {
+  const Design& design = DesignOf(scenario);
+  const Nanos repair = design.RepairTime(scenario);
+  const auto may_lose_data = [](const LedgerEntry& entry) {
+    const FaultClass breaks = InfoOf(entry.fault.kind).breaks;
+    return breaks == FaultClass::kDamage || breaks == FaultClass::kPowerLoss;
+  };
+  if (design.facts().has_log ||
+      absl::c_any_of(result.ledger.entries(), may_lose_data)) {
+    return repair;
+  }
+  const Nanos timeouts = design.PatienceOf(scenario).wait +
+                         scenario.replication.quorum.request_timeout;
+  return std::min(repair, 4 * kSecond + 2 * timeouts);
+}
+
 // Whether a fault is a pause, a clock step or a delay that is far shorter than
 // the timeouts. It may start an outage, but it cannot explain a long one.
 bool IsSlight(const Scenario& scenario, const LedgerEntry& entry) {
@@ -113,7 +132,7 @@ std::vector<Interval> Disturbances(const Scenario& scenario,
   // Omit a halt if too little of the load remains after it to judge the
   // cluster. Such a halt excuses an outage instead (Serving::NodeWasHalted).
   const Nanos latest =
-      result.load_ended - kLongEnough - DesignOf(scenario).RepairTime(scenario);
+      result.load_ended - kLongEnough - TimeToServe(scenario, result);
   for (const auto& [from, to] : result.halted) {
     if (to <= latest) times.push_back({from, to});
   }
@@ -276,7 +295,7 @@ class Serving {
 
   // Whether a node was halted in the quiet time, or in the repair time before.
   bool NodeWasHalted() const {
-    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    const Nanos repair = TimeToServe(scenario_, result_);
     return absl::c_any_of(result_.halted, [&](const auto& halt) {
       const auto& [from, to] = halt;
       return from < quiet_.time.to_ns && to > quiet_.time.from_ns - repair;
@@ -285,7 +304,7 @@ class Serving {
 
   // Whether the outage at the end would be long enough to judge without faults.
   bool EndsInLongOutage() const {
-    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    const Nanos repair = TimeToServe(scenario_, result_);
     return UnservedEnd(streams_, {0, result_.load_ended}, repair + kLongEnough)
         .has_value();
   }
@@ -350,7 +369,7 @@ class Serving {
     if (ServedIn(before)) return true;
     // The time before the first fault may be too short to judge. So also look
     // at the times between the faults.
-    const Nanos repair = DesignOf(scenario_).RepairTime(scenario_);
+    const Nanos repair = TimeToServe(scenario_, result_);
     return absl::c_any_of(
         QuietTimes(scenario_, result_, repair, quiet_.skips_slight),
         [&](const Quiet& other) {
@@ -424,7 +443,7 @@ void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,
     if (!serving.served()) serving.Judge(verdict);
     return !serving.served();
   };
-  const Nanos repair = DesignOf(scenario).RepairTime(scenario);
+  const Nanos repair = TimeToServe(scenario, result);
   const std::vector<Quiet> times =
       QuietTimes(scenario, result, repair, skips_slight);
   for (const Quiet& quiet : times) {

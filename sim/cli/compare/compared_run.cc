@@ -91,6 +91,13 @@ void JudgeGuarantees(const sim::Scenario& scenario,
           static_cast<std::int64_t>(check.violations);
     }
   }
+  // A scan is a read too, as for `consistency = "linearizable"` in [expect].
+  const auto state_of = [run](Slice id) -> GuaranteeState& {
+    return run->guarantees[*reports::FindGuarantee(id)];
+  };
+  if (state_of("scans") == GuaranteeState::kViolated) {
+    state_of("linearizable") = GuaranteeState::kViolated;
+  }
 }
 
 // The average `amount` per operation, times `scale`.
@@ -272,9 +279,9 @@ std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
   judged.expect = {};
   sim::Verdict verdict;
   JudgeServing(judged, result, streams, &verdict);
-  const bool dead =
-      !verdict.lines.empty() && verdict.lines.front().word != sim::kNotJudged;
-  if (dead) return verdict.lines.front().text;
+  for (const reports::VerdictLine& line : verdict.lines) {
+    if (line.word != sim::kNotJudged) return line.text;
+  }
   const std::string full = FullAtTheEnd(scenario, result, streams);
   return full.empty() ? UnservedAtTheEnd(scenario, result, streams) : full;
 }
@@ -349,8 +356,10 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
         stream.reads ? Measure::kCanRead : Measure::kCanWrite)];
     std::int64_t& outage = run->values[std::size_t(
         stream.reads ? Measure::kReadOutage : Measure::kWriteOutage)];
-    const std::int64_t time = service.TimeServed(service.asked());
-    served = served == kNoValue ? time : std::min(served, time);
+    const std::int64_t share =
+        service.Available(service.asked())
+            .value_or(service.TimeServed(service.asked()));
+    served = served == kNoValue ? share : std::min(served, share);
     run->ends_in_outage |=
         !stream.reads && sim::OutageUntil(service, result.load_ended);
     if (service.longest_wait().length() <= outage) continue;

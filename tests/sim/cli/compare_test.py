@@ -246,6 +246,22 @@ class Cases(house.InScratch):
         self.assertRegex(data["head"], "^Take group")
         self.assertRegex(data["riskier"][0], "^none .* a power loss")
 
+    def test_stale_scans_are_not_linearizable(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=raft",
+            "--set", "workload.route=random", "--set", "workload.keys.count=4",
+            "--set", "workload.mix={put=50,scan=50}", "--where", "linearizable",
+            "--axis", "workload.levels.read=local,strong")
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
+
+    def test_refused_writes_count_although_other_writes_succeed(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=quorum",
+            "--set", "cluster.nodes=5", "--set", "workload.retries=0", "--set", "workload.clients=32",
+            "--set", 'faults.timeline.f={at="50ms",do="crash",node="n2",for="1900ms"}',
+            "--where", "can_write>=70%", "--axis", "replication.quorum.w=2,3")
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
+
     def test_a_broken_lock_is_out(self):
         done, data = compare("scenarios/gallery/lock-without-fencing.toml", "--seeds", "1",
                              "--axis", "workload.fencing=false,true")
