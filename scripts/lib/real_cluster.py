@@ -163,7 +163,7 @@ class Node:
     """A single wringerd, on ports that the system chooses, and its log."""
 
     def __init__(self, wringerd, folder):
-        self.log = tempfile.TemporaryFile("a+")  # said() moves the offset
+        self.log = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
             [wringerd, "run", "--data", folder, "--create",
              "--clients", "127.0.0.1:0", "--metrics", "127.0.0.1:0"],
@@ -192,8 +192,10 @@ class Node:
         return False
 
     def said(self):
-        self.log.seek(0)
-        return self.log.read()
+        # The node shares the position in this file, so a seek would make it
+        # overwrite its earlier lines.
+        file = self.log.fileno()
+        return os.pread(file, os.fstat(file).st_size, 0).decode(errors="replace")
 
     def cli(self, *words, stdin=None):
         return subprocess.run(

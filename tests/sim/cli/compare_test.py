@@ -250,7 +250,7 @@ class Cases(house.InScratch):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=raft",
             "--set", "workload.route=random", "--set", "workload.keys.count=4",
-            "--set", "workload.mix={put=50,scan=50}", "--where", "linearizable",
+            "--set", "workload.mix.get=0", "--set", "workload.mix.scan=50", "--where", "linearizable",
             "--axis", "workload.levels.read=local,strong")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
 
