@@ -112,10 +112,11 @@ class Execution {
     Held& held = it->second;
     const std::size_t size = held.size();
     if (held.fields && !held.stays_decoded) {
-      held.stays_decoded = size >= kLongField * held.fields->size() ||
-                           ++decoded_ <= kMostDecoded;
+      const std::size_t fields = held.fields->size();
+      held.stays_decoded =
+          size >= kLongField * fields || (decoded_ += fields) <= kMostDecoded;
       if (!held.stays_decoded) {
-        work_ += size + kWorkOfField * held.fields->size();
+        work_ += size + kWorkOfField * fields;
         held.Encoded();
       }
     }
@@ -144,9 +145,9 @@ class Execution {
   }
 
  private:
-  // At most this many records with short fields stay decoded, because such a
-  // record takes up to 20 times the memory of its bytes.
-  static constexpr std::size_t kMostDecoded = 64;
+  // At most this many short fields stay decoded, because they take up to 20
+  // times the memory of their bytes.
+  static constexpr std::size_t kMostDecoded = 256'000;
   static constexpr std::size_t kLongField = 64;  // bytes, on average
   // The work to decode and encode a field, and to parse a byte of a number.
   static constexpr std::size_t kWorkOfField = 512;
@@ -432,7 +433,7 @@ class Execution {
   StringMap<Held> keys_;
   Held stored_;  // only for the mutant in Seen
   std::size_t returned_ = 0;
-  std::size_t decoded_ = 0;  // records that were decoded
+  std::size_t decoded_ = 0;  // short fields that were decoded
   bool overfull_ = false;    // a value did not fit into the answer
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept

@@ -125,20 +125,20 @@ TEST(Batch, OnlyTheFirstRecordsWithShortFieldsStayDecoded) {
   for (int i = 0; i < 999; ++i) fields[std::to_string(i)] = "x";
   Store store;
   std::vector<Op> add;
-  for (int i = 0; i <= 64; ++i) {
+  for (int i = 0; i <= 256; ++i) {
     store[std::to_string(i)] = {OpId{1}, EncodeRecord(fields), true};
     add.push_back(Make(Op::Kind::kAddField, 2, std::to_string(i), "", 1));
     add.back().fields = {{"n"}};
   }
   // Each operation on the last record decodes it again, which counts as work.
-  EXPECT_FALSE(IsTooLarge(store, add, {add[63]}, 2200));
-  EXPECT_TRUE(IsTooLarge(store, add, {add[64]}, 2200));
+  EXPECT_FALSE(IsTooLarge(store, add, {add[255]}, 2200));
+  EXPECT_TRUE(IsTooLarge(store, add, {add[256]}, 2200));
   Store other = store;
-  other["64"].value = EncodeRecord({{"long", std::string(900'000, 'x')}});
-  EXPECT_FALSE(IsTooLarge(other, add, {add[64]}, 2200));
+  other["256"].value = EncodeRecord({{"long", std::string(900'000, 'x')}});
+  EXPECT_FALSE(IsTooLarge(other, add, {add[256]}, 2200));
   add.push_back(add.back());
   Executor{&store}({.expects = {}, .ops = add});
-  EXPECT_EQ(DecodeRecord(store["64"].value.value()).at("n"), "2");
+  EXPECT_EQ(DecodeRecord(store["256"].value.value()).at("n"), "2");
 }
 
 TEST(Batch, ABlindPutReadsNothing) {
