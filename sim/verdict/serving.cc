@@ -62,13 +62,16 @@ Nanos TimeToServe(const Scenario& scenario, const RunResult& result) {
     const FaultClass breaks = InfoOf(entry.fault.kind).breaks;
     return breaks == FaultClass::kDamage || breaks == FaultClass::kPowerLoss;
   };
+  // An attempt from the time of the fault may wait during all the judged time.
+  const Nanos timeout = scenario.workload.timeout;
+  const Nanos least = timeout > kLongEnough ? timeout : 0;
   if (design.facts().has_log ||
       absl::c_any_of(result.ledger.entries(), may_lose_data)) {
-    return repair;
+    return std::max(least, repair);
   }
   const Nanos timeouts = design.PatienceOf(scenario).wait +
                          scenario.replication.quorum.request_timeout;
-  return std::min(repair, 4 * kSecond + 2 * timeouts);
+  return std::max(least, std::min(repair, 4 * kSecond + 2 * timeouts));
 }
 
 // Whether a fault is a pause, a clock step or a delay that is far shorter than

@@ -194,7 +194,9 @@ Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
     const bool ended = entry.ended_at >= 0 && entry.ended_at < end;
     if (!ended && !entry.fault.duration) {
       last_change = std::max(last_change, entry.fired_at);
-      lost.insert(entry.nodes.begin(), entry.nodes.end());
+      if (InfoOf(entry.fault.kind).causes != sim::NodeState::kRunning) {
+        lost.insert(entry.nodes.begin(), entry.nodes.end());
+      }
     } else if (entry.ended_at <= end - kFailover) {
       last_change = std::max(last_change, entry.ended_at);
     }
@@ -204,9 +206,13 @@ Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
   // The outage cannot be longer than the time since the fault that caused it.
   // And the first calls after a fault may still succeed.
   const Nanos since_fault = (end - last_change) * 3 / 4;
-  return std::max(
-      lost.size() > sim::NodesItCanLose(scenario) ? kNoSpare : kFailover,
-      std::min({end / 2, repair, since_fault}));
+  // With several groups, the nodes may belong to different ones.
+  const bool no_spare = scenario.cluster.groups <= 1 &&
+                        lost.size() > sim::NodesItCanLose(scenario);
+  const Nanos patience = sim::DesignOf(scenario).PatienceOf(scenario).wait;
+  const Nanos least =
+      no_spare ? std::clamp(2 * patience, kNoSpare, kFailover) : kFailover;
+  return std::max(least, std::min({end / 2, repair, since_fault}));
 }
 
 // A stream is the reads or the writes of one group. Describes a stream that got

@@ -262,6 +262,14 @@ class Cases(house.InScratch):
             "--where", "can_write>=70%", "--axis", "replication.quorum.w=2,3")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
 
+    def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=3s", "--set", "replication.model=raft",
+            "--set", "workload.timeout=1s", "--axis", "cluster.nodes=3,5",
+            "--set", 'faults.timeline.d={at="100ms",do="clock-drift",node="all",rate="10ppm"}',
+            "--set", 'faults.timeline.c={at="2600ms",do="crash",node="leader"}')
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, True])
+
     def test_a_broken_lock_is_out(self):
         done, data = compare("scenarios/gallery/lock-without-fencing.toml", "--seeds", "1",
                              "--axis", "workload.fencing=false,true")
