@@ -334,12 +334,12 @@ export const kLabs: Lab[] = [
         result: ({ seeds }) => `${seeds!.bad} of ${seeds!.all} runs go wrong.`,
       },
       {
-        text: 'Open one of them. What did each node believe, and when?', go: { rule: 'majority', bug: 'unmatched', faults: unrest, seed: 8 },
+        text: 'Open one of them. What did each node believe, and when?', go: { rule: 'majority', bug: 'unmatched', faults: unrest, seed: 5 },
         done: ({ design, film }) => design.bug === 'unmatched' && brokenIn(film).length > 0,
         result: ({ film }) => sentenceOf(brokenIn(film)[0]),
       },
       {
-        text: 'Take the planted bug out, with the same seed.', go: { rule: 'majority', bug: 'none', faults: unrest, seed: 8 },
+        text: 'Take the planted bug out, with the same seed.', go: { rule: 'majority', bug: 'none', faults: unrest, seed: 5 },
         done: ({ design, film }) => design.bug === 'none' && design.seed > 1 && brokenIn(film).length === 0,
         result: () => 'The same run, and all copies agree.',
       }],
