@@ -215,8 +215,8 @@ std::vector<NodeId> DecodeNodes(Reader& r);
 // Reads a decimal integer as Redis does. Accepts only a 64-bit integer in its
 // shortest form: no space, no '+', no leading zero.
 std::optional<std::int64_t> ParseLongInteger(Slice text);
-// The same, but faster for one digit. That case is common, because a Redis
-// command sends the length of each argument as a decimal number.
+// Like ParseLongInteger, but faster for one digit. One digit is common, because
+// a Redis command sends the length of each argument as a decimal number.
 inline std::optional<std::int64_t> ParseInteger(Slice text) {
   const bool digit = text.size() == 1 && text[0] >= '0' && text[0] <= '9';
   return digit ? text[0] - '0' : ParseLongInteger(text);

@@ -49,7 +49,7 @@ struct MarkInfo {
 };
 struct MutantInfo {
   Slice name;  // "wal_ack_before_sync", as scenarios write it
-  // The real bug that it imitates: "etcd#20418". "house": no known bug.
+  // The real bug that it imitates: "etcd#20418". "house": we invented it.
   Slice source;
   Slice about;
 };

@@ -39,9 +39,7 @@ std::size_t EditDistance(Slice a, Slice b) {
 
 std::optional<std::string> Nearest(Slice word,
                                    const std::vector<Slice>& known) {
-  if (word.empty() || word.size() > kLongestWord) {
-    return std::nullopt;
-  }
+  if (word.empty() || word.size() > kLongestWord) return std::nullopt;
   const std::string wanted = absl::AsciiStrToLower(word);
   std::size_t limit = std::max<std::size_t>(1, word.size() / 3);
   std::optional<std::string> best;
@@ -50,9 +48,7 @@ std::optional<std::string> Nearest(Slice word,
     const std::size_t distance = EditDistance(wanted, lower);
     if (distance <= limit) {
       best = std::string(candidate);
-      if (distance == 0) {
-        break;
-      }
+      if (distance == 0) break;
       limit = distance - 1;  // only a nearer one may replace it
     }
   }

@@ -14,11 +14,11 @@ namespace wringer {
 // neighbours (Damerau 1964; optimal string alignment). O(|a| |b|).
 std::size_t EditDistance(Slice a, Slice b);
 
-// Returns the word of `known` that needs the fewest edits, at most max(1,
-// |word| / 3); of several equal ones, the first. Ignores case. If there is
-// none, returns the first word that is a prefix of `word` or begins with it;
-// the prefix must have at least 4 bytes. Returns nothing for words of more than
-// 64 bytes.
+// Returns the first word of `known` with the smallest EditDistance to `word`,
+// ignoring case. The distance may be at most max(1, |word| / 3). If no word is
+// so near, returns the first one that is a prefix of `word` or begins with
+// `word`; the prefix needs 4 bytes or more. Returns nothing if `word` is longer
+// than 64 bytes.
 std::optional<std::string> Nearest(Slice word, const std::vector<Slice>& known);
 
 // `did you mean "NEAREST"?`, or `otherwise` if no word of `known` is near.

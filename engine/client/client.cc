@@ -380,9 +380,9 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   Retry(it, next, prompt);
 }
 
-// A session keeps only its newest results, and does not execute a request that
-// is older than these. So a request that has waited long for a lock gets a new
-// number. That is safe only if none of its attempts is open.
+// A session keeps only the results of its newest requests, and refuses a
+// request with an older number. So a request that has waited long for a lock
+// gets a new number. That is safe only if none of its attempts is open.
 Client::Requests::iterator Client::Renumber(Requests::iterator it) {
   constexpr std::uint64_t kMostOvertaken = 128;
   if (!it->second.open.empty() || it->second.client != client_ ||

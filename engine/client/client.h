@@ -13,7 +13,7 @@
 //  4. Without sessions, a write with an open attempt is never sent again: the
 //     cluster could execute it twice. Each attempt carries the boot number of
 //     the target node, so the node rejects a late copy after it restarts.
-//  5. Every answer has a token: how new the state is that the client has seen.
+//  5. Every answer has a token: the version of the state that it came from.
 //     The client merges all tokens and sends the result with every request.
 //     So a read of level `session` never returns an older state, and a
 //     leaderless coordinator gives each write a higher version than the last.
@@ -144,8 +144,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
-  // The epochs of shard moves to this group that are not newer than `token_`. A
-  // `session` read of any other moved shard is sent as a `strong` read.
+  // The shard moves to this group, by epoch, after which a `strong` read has
+  // succeeded. Until then, a `session` read of the shard is sent as `strong`.
   std::set<ShardEpoch> moves_seen_;
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.

@@ -130,8 +130,8 @@ void DirectoryClient::Write() {
 
 void DirectoryClient::OnWritten(const Completion& completion) {
   // After a conflict, a failure or an unknown outcome, read the directory
-  // again. Unless its last change is ours, `edit` then runs again, perhaps on a
-  // directory that already has our change.
+  // again. If its last change is ours, we are done. Otherwise `edit` runs
+  // again, perhaps on a directory that already has our change.
   if (completion.fate == Fate::kOk) {
     const absl::StatusOr<txn::BatchResult> result = BatchResultOf(completion);
     if (!result.ok()) return EndChange(result.status());

@@ -51,12 +51,15 @@ class DirectoryClient final : private CompletionSink {
 
   // The directory as it was last read.
   const shard::Directory& known() const { return known_; }
-  // The table for routing: that of known(), unless group 1 was restored and has
-  // forgotten a newer one. The data groups may still follow the newer table.
+  // The table for routing: usually known().table(). But if group 1 was restored
+  // from a backup, it may have "forgotten" a newer table that this client has
+  // read. Then that newer table is returned, because the data groups may still
+  // follow it.
   const shard::Table& table() const {
     return forgotten_ ? *forgotten_ : known_.table();
   }
-  // Makes table() that of known(). Call it if a group has refused table().
+  // Makes table() return known().table() again. Call it if a group has refused
+  // an operation that was routed with table().
   void DropForgottenTable() { forgotten_.reset(); }
 
   // Reads the newest directory. `called` is the monotonic time at which the

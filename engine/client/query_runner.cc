@@ -95,8 +95,8 @@ void QueryRunner::OnStep(const Completion& completion) {
     case txn::Pin::State::kRefused:
     case txn::Pin::State::kBroken:
       // A pin blocks writers, and it fails again and again if a transaction
-      // cannot end. So after each failure, let the query start more times
-      // without a pin. (Snapshot queries always need their pin.)
+      // cannot end. So after each failure, double the number of starts before
+      // the next pin. (Snapshot queries always need their pin.)
       pin_from_ = 2 * round_;
       return BeginAnew();
     case txn::Pin::State::kProbing:

@@ -19,8 +19,7 @@ Router::Router(const ClientOptions& options, NodeId self, RandomStream draws)
 }
 
 bool Router::Knows(NodeId node) const {
-  return std::find(options_.nodes.begin(), options_.nodes.end(), node) !=
-         options_.nodes.end();
+  return absl::c_linear_search(options_.nodes, node);
 }
 
 bool Router::AnyNodeAnswers(const Operation& operation) const {

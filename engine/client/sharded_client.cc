@@ -144,8 +144,8 @@ void ShardedClient::OnCompleted(Completion& completion) {
     return sink_->OnCompleted(completion);
   }
   // If the group executed the operation, it has owned the key since epoch
-  // `since`. Had the group lost the key and got it back after we read the
-  // table, it would have refused our epoch as too old.
+  // `since`. A group that got the key in a later epoch would have refused the
+  // operation.
   completion.reply.since = completion.operation.since;
   if (!elsewhere) return Return(completion);
   refused_.push_back(std::move(completion));
@@ -172,8 +172,9 @@ void ShardedClient::SendRefused() {
   const Nanos now = env_->clock->Monotonic();
   for (Completion& refused : std::exchange(refused_, {})) {
     // Return an operation on several keys to the caller, because its keys may
-    // now be in different groups. The epoch of the table cannot rule that out,
-    // because two moves may end in any order.
+    // now be in different groups. This is possible even if the table's epoch is
+    // unchanged: a move with a lower epoch may end after one with a higher
+    // epoch.
     const bool may_be_divided = refused.operation.several_keys;
     if (may_be_divided || now + PauseForMove(refused.attempts) >=
                               refused.called + options_.client.deadline) {

@@ -245,9 +245,9 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
       break;
   }
   Collect(run);
-  // If no expectation failed, a group's leader has ended the transaction: it
-  // believed that this client was dead, or it had reserved one of the keys for
-  // a request that waits for a lock. Then try again.
+  // If no expectation failed, a group's leader has aborted the transaction, so
+  // try again. The leader believed that this client was dead, or it had
+  // reserved one of the keys (engine/replica/lock_waiters.h).
   if (!run.result.batch.failed)
     return BeginAnew(id, run, Outcome::kUnavailable);
   Answer(run, Fate::kOk);

@@ -66,8 +66,8 @@ bool ConfigJudge::LeaseForbids(Nanos now, const View& view, NodeId primary,
     if (forbids) {
       awaited_ = in_sync;
       // The leaving members must get no new lease before the change is tried
-      // again. `2 * lease` may be too short for that, so withhold their leases
-      // for at least `failover_after`.
+      // again. The next try may come later than `2 * lease`, so withhold their
+      // leases for at least `failover_after`.
       awaited_until_ =
           now + std::max(2 * options_.lease, options_.failover_after);
     }
@@ -222,7 +222,8 @@ NodeId ConfigJudge::AfterRestore(Nanos now) const {
   }
   NodeId best = members_.begin()->first;
   for (const auto& [node, member] : members_) {
-    // This primary still acknowledges writes, so the positions are out of date.
+    // This primary still accepts writes, so its log is the longest, even if its
+    // last report does not show it.
     if (member.leads && member.known == newest && MayLead(node, now)) {
       return node;
     }

@@ -15,8 +15,8 @@
 // whose durable position went back, or that reports lost data, is no candidate
 // until it has caught up.
 //
-// With semi-synchronous replication, an acknowledged write is on the primary
-// and on `copies` of the in-sync backups only, so the chosen member might lack
+// With semi-synchronous replication, only the primary and `copies` in-sync
+// backups surely have an acknowledged write. So the chosen member might lack
 // it. Three rules prevent this:
 //   seal    A primary that is only cut off may continue to accept writes, so
 //           positions reported before it stopped prove nothing. So the service
@@ -46,19 +46,19 @@
 // then proves nothing. So the service grants no lease and no change of that
 // set. When all members report, it appoints the one that leads the newest
 // epoch, or else the one with the longest log, even if that one is not in the
-// set. The others must catch up to be in sync again.
-// The service does not notice the restore if all members that know the newer
-// epoch are down, or have since taken an epoch by hand. Acknowledged writes may
-// then be lost. To prevent that, the service would have to wait for all members
-// after each of its own starts, and one dead member would block the failover.
+// set. All other members must catch up to be in sync again. The service does
+// not notice the restore if all members that know the newer epoch are down, or
+// were since promoted by an operator. Acknowledged writes may then be lost. To
+// prevent that, the service would have to wait for all members after each of
+// its own starts, and one dead member would block the failover.
 //
 // Lease rule. A primary that claims to lead gets a lease: the service appoints
 // no other primary for `lease` from the time of the request. A new judge
 // assumes that the previous judge granted a lease just before the change.
 //
 // With `shared_leases`, every in-sync member gets a lease. A former primary
-// that stays in sync is harmless, because no write commits without its
-// acknowledgement. So the service waits for a member's lease to expire only
+// that stays in sync cannot serve stale reads, because no write commits without
+// its acknowledgement. So the service waits for a member's lease to expire only
 // before it removes that member from the in-sync set. While it waits, it does
 // not renew that lease.
 //

@@ -3,11 +3,12 @@
 //
 // The state is one view: the current epoch, its primary, the members, and which
 // of them are in sync. It changes only by commands. Each command begins the
-// next epoch. If an operator made a replica primary without the service, that
-// replica chose a higher epoch itself. The command then jumps past that epoch,
-// to the next multiple of kEpochsPerRound. It also jumps when the service has
-// used up its half of a round. All nodes that execute the same commands get the
-// same view. The config group replicates the commands through its log.
+// next epoch. Epochs come in ranges of kEpochsPerRound, called rounds. The
+// service grants the first half of a round; a replica that an operator promotes
+// takes an epoch in the second half. A command jumps to the start of a new
+// round after such a promotion, or when the first half is used up. All nodes
+// that execute the same commands get the same view. The config group replicates
+// the commands through its log.
 //
 // A command names the epoch that it replaces. If two commands replace the same
 // epoch, the second one has no effect. So each epoch is granted only once, to

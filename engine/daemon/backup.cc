@@ -38,7 +38,6 @@ absl::Status PutIfSpace(int fd, Slice bytes, std::uint64_t keep) {
       "its disk has no space for a copy of its data");
 }
 
-// Does the work on a disk thread, and waits for it.
 absl::Status OnDisk(posix::World* world,
                     absl::FunctionRef<absl::Status()> work) {
   absl::Status done;
@@ -65,7 +64,7 @@ absl::Status WriteFiles(
   int fd = -1;
   WR_RETURN_IF_ERROR(OnDisk(world, [&] { return Begin(folder, data, &fd); }));
   // By default, the node refuses writes if less than 256 MiB of the disk are
-  // free. The backup must not cause that, so it leaves `keep` bytes free.
+  // free. To avoid this, the backup leaves `keep` bytes free.
   const std::uint64_t free = FreeBytes(fd);
   const std::uint64_t floor = free > 256 * kMiB ? 256 * kMiB : 0;
   const std::uint64_t keep = std::min(320 * kMiB, (free + floor) / 2);

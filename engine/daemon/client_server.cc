@@ -52,7 +52,7 @@ class ClientServer::Link final : private posix::SocketUser,
     }
   }
   // The socket closes in the next turn of the event loop. Stop counting its
-  // memory now, so that it does not cause other clients to be disconnected.
+  // memory now. Otherwise OnHeld would disconnect more clients.
   void Close() {
     closing_ = true;
     server_->OnHeld(std::exchange(held_, 0), 0);

@@ -18,7 +18,7 @@
 namespace wringer::daemon {
 
 // 10,000, but at most half of the limit of open files. The node needs the other
-// half for its data files and peers, and halts if it cannot open its log.
+// half for data files and peers; it halts if it cannot open its log.
 std::size_t MostConnections();
 
 struct ClientServerOptions {
@@ -31,8 +31,8 @@ struct ClientServerOptions {
   // its commands wait.
   std::size_t waiting_bytes = 1 << 20;
   // While a client has more than this many bytes of unread replies, the server
-  // starts none of its commands. If memory allows, the server then still reads
-  // up to all_bytes / 8 of its commands.
+  // executes none of its commands. If memory allows, the server still receives
+  // and buffers up to all_bytes / 8 bytes of commands.
   std::size_t unread_bytes = 1 << 20;
   // A client that has unread replies and reads nothing for this long is
   // disconnected.

@@ -111,8 +111,8 @@ std::string ReadLine(const std::string& path) {
   return posix::ReadFile(path, 128).value_or("");
 }
 
-// True if the stamp has the text of another file. A stamp is not synced, so it
-// may be incomplete after a power failure. That proves nothing.
+// True if the text of `stamp` describes another file (see RenewStamp). Ignores
+// an incomplete text, which a power failure can leave.
 bool HasOtherStamp(const std::string& folder) {
   const std::string text = ReadLine(StampPath(folder));
   const std::string own = OriginOf(OpenFile(StampPath(folder), O_RDONLY));
@@ -290,7 +290,7 @@ absl::Status DataFolder::NoticeCopy() {
   const std::string now = OriginOf(OpenFile(IdPath(path_), O_RDONLY));
   const std::string before = ReadLine(OriginPath(path_));
   // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
-  // The operator must then create one marker file, which counts for all groups.
+  // The operator must create a marker in g2/log; it counts for all groups.
   const std::string mark =
       absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
   const bool marked = ::access(mark.c_str(), F_OK) == 0 || HasOtherStamp(path_);
@@ -316,7 +316,7 @@ void RenewStamp(const std::string& folder) {
   const std::string draft = StampPath(folder) + ".tmp";
   ::unlink(draft.c_str());
   const Fd file = OpenFile(draft, O_WRONLY | O_CREAT | O_EXCL);
-  // After an error the former stamp stays, and it still matches its file.
+  // Errors are harmless: the old stamp stays, and is still valid.
   if (file.ok() && posix::WriteAll(file.get(), OriginOf(file), draft).ok()) {
     ::rename(draft.c_str(), StampPath(folder).c_str());
   }

@@ -27,9 +27,9 @@
 //
 // `lives` counts the starts of the node. It can repeat after a restore from a
 // backup, so no code may rely on it being unique. `born` is true once the node
-// may have promised something to other nodes or clients. Before that, an empty
-// log is expected. After that, an empty log means that the node has lost its
-// data, and it does not vote until it has caught up.
+// may have promised something to other nodes or clients. While `born` is false,
+// an empty log is expected. If it is true, an empty log means that the node has
+// lost its data, and it does not vote until it has caught up.
 #ifndef WR_ENGINE_DAEMON_DATA_FOLDER_H_
 #define WR_ENGINE_DAEMON_DATA_FOLDER_H_
 
@@ -86,10 +86,11 @@ void NoteCommitted(const std::string& folder, GroupId group,
 // Returns position zero if there is no valid note.
 LogPosition ReadCommitted(const std::string& folder, GroupId group);
 
-// Replaces the file `stamp` by a new file that contains its own inode and
-// creation time. A restore into the existing folder, as by rsync, may keep the
-// inode of node.id. But it brings back the text of an earlier stamp, which does
-// not match the file. chown and mv change neither. Call it only after
+// Replaces the file `stamp` by a new file whose text is its own inode number
+// and creation time. This lets NoticeCopy detect a restore into the existing
+// folder, for example by rsync, which may keep the inode of node.id. Such a
+// restore brings back the text of an old stamp, so the text no longer matches
+// the file. chown and mv do not cause a mismatch. Call it only after
 // NoticeCopy. Any thread may call this function.
 void RenewStamp(const std::string& folder);
 
@@ -103,7 +104,6 @@ class DataFolder {
   // node.id or another process uses it.
   static absl::StatusOr<std::unique_ptr<DataFolder>> Open(
       const std::string& path);
-  // Whether the folder has an identity.
   static bool IsFormatted(const std::string& path);
   ~DataFolder();
   DataFolder(const DataFolder&) = delete;
@@ -115,13 +115,13 @@ class DataFolder {
   absl::Status CountStart();
   absl::Status SetHasServed();
   // Detects whether the folder was copied since the last start, for example
-  // restored from a backup. The data may then be out of date, and its contents
-  // do not show that. But a copied file has a different inode and creation
-  // time. If it finds a copy and the node is `born`, this function puts a
-  // marker file into each log folder (log_store/meta_cell.h), and the replica
-  // catches up from the other nodes before it votes. A disk snapshot keeps the
-  // inodes, so after a restore from one the operator must create the marker in
-  // g2/log. Call it before the replica starts.
+  // restored from a backup. The data of a copy may be out of date. A copied
+  // file is recognized by its different inode and creation time. If the folder
+  // is a copy and the node is `born`, this function puts a marker file into
+  // each log folder (log_store/meta_cell.h). The replica then catches up from
+  // the other nodes before it votes. A disk snapshot keeps the inodes, so after
+  // restoring a snapshot the operator must create the marker in g2/log. Call it
+  // before the replica starts.
   absl::Status NoticeCopy();
   bool copied() const { return copied_; }
   // When the node first started with this copy of the folder, in milliseconds

@@ -20,7 +20,6 @@ constexpr std::size_t kBufferBytes = 1 << 20;
 // Number of keys after which other fibers run.
 constexpr std::uint64_t kSlice = 1024;
 
-// Appends the Redis commands that create the value.
 void AppendValue(Slice key, const replica::StoredValue& stored,
                  std::string* out) {
   const std::string end = absl::StrCat(stored.expires);

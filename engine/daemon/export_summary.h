@@ -51,8 +51,8 @@ struct ExportedGroup {
 using ExportedGroups = std::map<GroupId, ExportedGroup>;
 
 // Returns the writes of transactions in which all groups have voted yes. These
-// are committed, even if some groups do not know the outcome yet. Append the
-// result after the commands of all groups.
+// transactions are committed, even if some groups do not know the outcome yet.
+// Append the result after the commands of all groups.
 std::string CommittedWrites(const ExportedGroups& groups);
 
 std::string GroupLines(const ExportedGroups& groups);

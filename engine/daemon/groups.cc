@@ -11,8 +11,8 @@
 
 namespace wringer::daemon {
 
-// Remembers, in a file, that a replica may have promised something. Until then,
-// an empty log is expected; afterwards it means that the data is lost.
+// Creates a marker file once a replica may have promised something. If the file
+// exists, an empty log means that the data is lost.
 class Groups::Watch final : public replica::ReplicaObserver {
  public:
   Watch(GroupId group, const std::string& folder, const HaltHandler* on_halted)

@@ -57,7 +57,6 @@ void RaiseDescriptorLimit() {
 
 // ---- new nodes ----
 
-// The first node of a cluster.
 NewNode FirstNode() {
   NewNode node;
   node.identity.version = 1;
@@ -122,8 +121,9 @@ int FormatNode(const CommandLine& line) {
   return made.ok() ? 0 : Complain(kExitNotOurs, made.message());
 }
 
-// The groups, such as "g2", in which the node had executed entries that the
-// other nodes have lost. Only then does a replica set its log aside.
+// Returns the groups, such as "g2", in which the node had executed entries that
+// the other nodes have lost. In this case, and in no other, a replica renames
+// its log to "log.damaged".
 std::vector<std::string> DivergedGroups(const std::string& folder) {
   namespace fs = std::filesystem;
   std::vector<std::string> groups;
@@ -170,7 +170,6 @@ absl::Status CheckCommandLine(const CommandLine& line) {
   return absl::OkStatus();
 }
 
-// Options of the command line replace those of the file.
 void Replace(const CommandLine& line, NodeFile* file) {
   if (!line.clients.empty()) file->listen.clients = line.clients;
   if (line.has_metrics) file->listen.metrics = line.metrics;
@@ -216,8 +215,8 @@ struct Opened {
 };
 
 // A witness has the log of a full replica, but no data. If it ever served as a
-// full replica, all keys would be missing. A marker file in its folder prevents
-// that.
+// full replica, all keys would be missing. So a marker file records that the
+// folder belongs to a witness.
 absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
                           const Identity& identity) {
   WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
@@ -255,14 +254,14 @@ int Open(const CommandLine& line, Opened* opened) {
 }
 
 // After data damage a node restarts and fetches its data from the other nodes.
-// It stops after kMostRestarts such restarts, because the machine may be
-// broken. An hour without a restart resets the count.
+// It gives up after kMostRestarts restarts, because the machine may be broken.
+// An hour without a restart resets the count.
 constexpr int kMostRestarts = 3;
 constexpr Nanos kForgiveAfter = 3600 * kSecond;
 constexpr char kRestarts[] = "WRINGERD_RESTARTS";
 
 // Replaces this process by a new one with the same command line and the same
-// process id. Returns only if that is impossible.
+// process id. Returns only if exec fails or there were too many restarts.
 void StartAgain(char** words, const Process& process) {
   const char* const before = ::getenv(kRestarts);
   int restarts = 0;
@@ -377,7 +376,8 @@ int ExportNode(const CommandLine& line) {
         exported.status().message());
   }
   const bool for_person = ::isatty(STDOUT_FILENO) != 0;
-  // An older `deploy rescue` compares nodes by these sums over the groups.
+  // Older versions of `deploy rescue` compare nodes by `term` and `entry`,
+  // summed over all groups.
   std::uint64_t term = 0;
   std::uint64_t entry = 0;
   int result = 0;

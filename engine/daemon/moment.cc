@@ -15,8 +15,8 @@ namespace {
 constexpr int kMostTries = 50;
 constexpr Nanos kPause = 20 * kMillisecond;
 constexpr Nanos kLook = kMillisecond / 2;
-// How long we wait for the replicas. It is below one second, after which the
-// groups release a pin themselves.
+// How long to wait for the replicas. Must be below one second, because the
+// groups release a pin by themselves after one second.
 constexpr Nanos kHoldMost = 700 * kMillisecond;
 
 std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
@@ -106,8 +106,8 @@ class Stop final : private gateway::OperationSink {
 
 // Returns the group's applied log index as seen by a strong read, or nullopt if
 // the read fails. That index covers every acknowledged write. The leader's
-// local state may not, because the leader may be newly elected or already
-// replaced.
+// local index would not be enough, because the leader may be newly elected or
+// already replaced.
 std::optional<LogIndex> ReadEnd(posix::World* world,
                                 gateway::Cluster* cluster) {
   struct Answer final : gateway::OperationSink {

@@ -179,7 +179,7 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
                        "use \"group\", \"every\" or \"none\"");
   }
-  // A node without a detector would not know which others it can reach.
+  // Without a failure detector, a node cannot know which nodes are reachable.
   if (replication.detector.kind == failure_detector::DetectorKind::kNone) {
     diagnostics->Error("replication.detector.kind",
                        "real nodes need a failure detector",

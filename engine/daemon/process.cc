@@ -27,7 +27,8 @@ constexpr Nanos kDrainStep = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
 // entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
-// A restore in place is noticed only if the stamp has changed since the copy.
+// How often RenewStamp (data_folder.h) is called. A restore into the existing
+// folder is detected only if the stamp was renewed after the backup was made.
 constexpr std::uint64_t kStampEverySeconds = 10;
 constexpr char kRecovers[] = "copies lost data from the others";
 
@@ -344,7 +345,7 @@ std::string Process::TransferLeadership(NodeId to) {
 
 std::string Process::Order(
     absl::FunctionRef<Slice(replica::Replica*)> give) const {
-  // Ask a replica anyway, to get its "not the leader" refusal.
+  // If no replica leads, ask one anyway to get its error "not the leader".
   if (!LeadsAny()) return std::string(give(replica_));
   std::string refused;
   for (const auto& replica : node_->replicas()) {
@@ -364,8 +365,8 @@ std::string Process::BackUp(Slice after) {
     if (!place || place->cluster != begin.cluster) {
       return "belongs to another cluster than that backup";
     }
-    // If the folders were restored from older copies, the log may now have
-    // different entries at the same indexes.
+    // Refuse if this folder was restored after the earlier backup: its log may
+    // have different entries at the same indexes.
     if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
       return "got its folder after that backup was written";
     }

@@ -120,8 +120,8 @@ class Process final : private replica::ReplicaObserver,
   void AddReplica(MetricsText& text) const;
   bool Leads() const { return replica_->leads(); }
   bool LeadsAny() const;
-  // Calls `give` for each replica that leads; if none does, for replica_.
-  // Returns the first refusal, or "" if there is none.
+  // Calls `give`, which sends an admin command, for each replica that leads; if
+  // none does, for replica_. Returns the first error message, or "".
   std::string Order(absl::FunctionRef<Slice(replica::Replica*)> give) const;
   NodeId Leader() const;  // of the first data group; 0 if unknown
   bool HasLeader() const { return replica_->capabilities().has_leader; }

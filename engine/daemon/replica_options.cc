@@ -134,12 +134,12 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.keep_log = file.replication.keep_log;
   options.keeps_digest = false;
   options.limits.backlog_entries = 16'384;
-  // A whole command pipeline is one entry, so entries are large. Reply after
-  // every few entries, so that their clients can write again while the next
-  // entries are applied.
+  // One log entry holds a whole pipeline of commands, so entries are large.
+  // Send replies after every 8 applied entries, so that the clients can write
+  // again while later entries are applied.
   options.limits.apply_slice_entries = 8;
-  // A whole batch is the value of one request, so this limit must be high. The
-  // gateway has a smaller limit for single values.
+  // A request stores a whole batch as one value, so this limit must be high.
+  // The gateway has a smaller limit for single values.
   options.limits.value_bytes = gateway::kMostBatchBytes;
   if (file.model() == "quorum") WR_RETURN_IF_ERROR(SetQuorum(file, &options));
   return options;

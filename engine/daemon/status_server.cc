@@ -73,7 +73,7 @@ absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Create(
     std::function<Page(Slice path)> page) {
   std::unique_ptr<StatusServer> server(new StatusServer(loop, std::move(page)));
   const auto accept = [raw = server.get()](int fd, const posix::Address&) {
-    // Close the oldest connection, so that idle ones cannot keep others out.
+    // Close the oldest connection, so that idle clients cannot block new ones.
     if (raw->visits_.size() >= kVisits) {
       raw->visits_.erase(raw->visits_.begin());
     }

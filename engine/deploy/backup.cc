@@ -88,7 +88,6 @@ absl::Status CheckData(const std::string& file, const Manifest& manifest) {
                                           manifest.bytes, " were written"));
 }
 
-// Syncs the files and the folder of a backup to disk.
 absl::Status SyncBackup(const std::string& folder) {
   for (const Slice name : {"/data.resp", "/backup.toml", "/.", "/.."}) {
     WR_RETURN_IF_ERROR(posix::SyncPath(absl::StrCat(folder, name)));
@@ -119,7 +118,7 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
 }
 
 // Reports an error and returns true if a backup is inside the folder of the
-// deployment. `restore` renames that folder, and would then miss the backup.
+// deployment. `restore` renames this folder, which would move the backup.
 bool ComplainAboutInside(const Order& order) {
   const auto whole = [](const std::string& folder) {
     std::error_code error;
@@ -136,9 +135,9 @@ bool ComplainAboutInside(const Order& order) {
   return false;
 }
 
-// Whether most nodes may have got their folder after the backup at `place`.
-// Only in that case may the cluster have replaced committed log entries that
-// the backup contains.
+// True if the folders of most nodes may have been created or restored after the
+// backup at `place`. If so, the cluster may have replaced committed log entries
+// that the backup contains.
 bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
   const std::pair<Slice, Slice> parts = absl::StrSplit(place, '@');
   std::uint64_t unix_ms = 0;

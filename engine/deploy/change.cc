@@ -286,7 +286,6 @@ std::optional<Refusal> CheckMajority(const Order& order,
       "start what is down, with `up`, or replace it first"};
 }
 
-// Prints what the change would do, without doing it.
 void ShowChange(const Order& order, const Deployment& after) {
   std::size_t voters = 0;
   std::string text;

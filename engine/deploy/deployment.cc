@@ -8,9 +8,9 @@
 namespace wringer::deploy {
 namespace {
 
-// A stored key may be on only `before.w` nodes, and reads must still find it.
-// Settings with r + w <= n do not promise that, so they are accepted if n
-// stays.
+// Refuses new quorum settings with which reads could miss stored keys. A stored
+// key may be on only `before.w` nodes. Settings with r + w <= n never guarantee
+// that a read finds a write, so they are accepted if n does not change.
 void CheckQuorum(const DeployedNode& node,
                  const replication::QuorumOptions& before,
                  std::vector<Refusal>* refusals) {
@@ -45,7 +45,7 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
          absl::StrCat("set replication.model = \"", state.options.model(),
                       "\", or set deployment.folder to another place")});
   }
-  if (!state.served) return;  // nothing depends on its options yet
+  if (!state.served) return;  // the checks below protect stored data
   if (const std::optional<Refusal> split = CheckSplit(node, state)) {
     refusals->push_back(*split);
   }
@@ -62,7 +62,7 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
   }
 }
 
-// A cluster that has lost too many of its copies may have lost writes.
+// If more than `spare` nodes have lost their data, writes may be lost too.
 void CheckLost(const std::vector<std::string>& lost, std::size_t spare,
                std::vector<Refusal>* refusals) {
   if (lost.size() <= spare) return;
@@ -159,7 +159,7 @@ std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
 
 std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
                                        const std::vector<NodeState>& states) {
-  StringMap<std::string> clusters;  // the names of their nodes
+  StringMap<std::string> clusters;  // cluster id -> names of its nodes
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const DeployedNode& node = nodes[i];
     if (states[i].formatted && states[i].name.empty() &&

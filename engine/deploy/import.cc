@@ -21,7 +21,7 @@ namespace {
 // How long commands are repeated while the new cluster has no leader.
 constexpr int kRetrySeconds = 30;
 
-// Executes the commands on the node.
+// Executes the Redis commands of the file on the node.
 absl::Status Import(const Deployment& deployment, const DeployedNode& node,
                     const Commands& commands) {
   WR_ASSIGN_OR_RETURN(
@@ -58,7 +58,7 @@ void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
 }
 
 // The new cluster uses the current voters, because the machines of replaced
-// nodes may no longer exist. If they are too few, it uses the initial nodes.
+// nodes may no longer exist. With too few voters, it uses the initial nodes.
 Roster NewRoster(const Order& order) {
   Roster roster{.nodes = order.roster.Voters(), .next = order.roster.next};
   if (roster.nodes.size() < order.first_nodes) {
@@ -75,8 +75,8 @@ absl::Status ReplaceFolder(const Order& order, const Roster& roster,
   for (const Commands& commands : files) {
     backups.push_back(std::filesystem::absolute(commands.file).parent_path());
   }
-  // If an interrupted command has renamed the folder already, the present one
-  // has only what that command has imported.
+  // An interrupted command may have renamed the original folder already. In
+  // this case, the current folder holds only an incomplete import.
   const std::optional<std::string> earlier = NotedFormer(order);
   WR_RETURN_IF_ERROR(NoteUnfinished(order, backups, earlier));
   WR_ASSIGN_OR_RETURN(const std::string moved,

@@ -18,8 +18,8 @@ struct Commands {
   daemon::IndexOrders indexes{};  // all indexes that the cluster had
 };
 
-// The nodes of the deployment, followed by those that BeginWith would add to
-// them.
+// The nodes of the deployment, followed by the new nodes that BeginWith would
+// create.
 Deployment OldAndNewNodes(const Order& order);
 
 // Makes `folder` a backup by writing the backup.toml for its data.resp.

@@ -44,7 +44,6 @@ Fd Connect(const sockaddr* address, socklen_t size) {
   return fd;
 }
 
-// Connects to admin.sock in `folder`.
 Fd ConnectToSocketFile(const std::string& folder) {
   // A Unix socket address holds only 107 bytes, and the path may be longer. So
   // refer to the folder by its file descriptor.
@@ -293,8 +292,8 @@ int PidOf(const std::string& folder) {
   const absl::StatusOr<std::string> lock = posix::ReadFile(folder + "/lock");
   int pid = 0;
   if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
-  // Call RunsIn first. It returns false for a process that has just begun to
-  // exit, and IsExiting must then still notice that process.
+  // Call RunsIn before IsExiting. If the process begins to exit between the two
+  // calls, IsExiting still notices it.
   const bool runs = RunsIn(pid, folder);
   if (!IsExiting(pid)) return runs ? pid : 0;
   return WaitUntil(kPatienceSeconds, [pid] { return !IsExiting(pid); }) ? 0
@@ -304,7 +303,7 @@ int PidOf(const std::string& folder) {
 NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics) {
   NodeState state;
-  // A folder that has a log is not lost, even if its node.id is.
+  // A folder with a log counts as formatted, even if its node.id is missing.
   if (::access((folder + "/node.id").c_str(), F_OK) != 0 &&
       ::access((folder + "/g2/log").c_str(), F_OK) != 0) {
     return state;

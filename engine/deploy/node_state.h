@@ -25,10 +25,10 @@ struct NodeState {
   std::string name;          // the node that the folder belongs to, if known
   std::string cluster{};     // the id of its cluster, if known
   bool served = false;       // true if the folder may hold data
-  bool uncertified = false;  // true if its last TLS file, ca.pem, is missing
+  bool uncertified = false;  // true if ca.pem, written last, is missing
   daemon::NodeFile options;  // node.toml
-  // The groups in which the node has set aside writes that the cluster has
-  // lost: "g2 g3".
+  // The groups, such as "g2 g3", in which the node had executed writes that the
+  // cluster has lost. The node keeps these writes in log.damaged.
   std::string diverged{};
   // When the node last noted a committed entry, in Unix seconds; 0 if unknown.
   std::int64_t noted_at = 0;

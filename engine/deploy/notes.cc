@@ -27,8 +27,8 @@ std::string UnfinishedPath(const Order& order) {
 
 }  // namespace
 
-// The lock is a socket with an abstract name. Unlike a file it needs no folder,
-// which may not exist yet or may be renamed.
+// The lock is a socket with an abstract name. A lock file would not work,
+// because the deployment's folder may not exist yet or may be renamed.
 bool LockDeployment(const std::string& folder) {
   std::error_code error;
   const std::string path =

@@ -17,8 +17,8 @@ bool LockDeployment(const std::string& folder);
 
 // Remembers that a node has served, if `state` says so.
 void NoteServed(const Order& order, const NodeState& state);
-// Returns a refusal if NoteServed has recorded that a node has served. A new,
-// empty cluster would then hide that the data is missing.
+// Returns a refusal if NoteServed has recorded that a node has served. Creating
+// an empty cluster would hide that its data is missing.
 std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
@@ -28,11 +28,11 @@ std::optional<Refusal> CheckNeverServed(const Order& order);
 absl::Status NoteUnfinished(const Order& order,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former = {});
-// The `former` of the note.
+// Returns the `former` that was passed to NoteUnfinished.
 std::optional<std::string> NotedFormer(const Order& order);
 void NoteFinished(const Order& order);
 bool IsRescuing(const Order& order);
-// Reports an error and returns true if there is such a note.
+// Reports an error and returns true if the note of NoteUnfinished exists.
 bool ComplainAboutUnfinished(const Order& order);
 
 }  // namespace wringer::deploy

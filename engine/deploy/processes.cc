@@ -144,7 +144,8 @@ std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node) {
 
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why) {
-  // This machine comes last, because its folder says which nodes exist.
+  // Rename the local folder last. It holds the list of nodes, which a repeated
+  // command needs after an interruption.
   std::set<std::string, std::greater<>> hosts = {""};
   for (const DeployedNode& node : deployment.nodes) hosts.insert(node.host);
   std::string last;

@@ -137,7 +137,8 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   return commands;
 }
 
-// The remaining nodes may have been behind for a long time.
+// Prints how old the rescued data is, because the remaining nodes may have been
+// behind for a long time.
 void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
                 const Latest& latest) {
   for (std::size_t i = 0; i < states.size(); ++i) {
@@ -161,7 +162,7 @@ void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
 
 // True if all nodes run, but a witness seems to prevent an election. A witness
 // has no data, so it cannot lead. It votes only for a node whose log is as new
-// as its own, and the only such node may have lost its disk.
+// as its own. The only node with so new a log may have lost its disk.
 bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
   const auto runs = [](const NodeState& state) { return state.pid != 0; };
   if (!order.settings.replication.raft.witness ||

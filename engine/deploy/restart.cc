@@ -1,6 +1,6 @@
 // wringer deploy restart: restarts one node at a time, the leader last. A node
 // hands over its leadership before it stops, and must catch up before the next
-// node stops. So a cluster that can spare one node serves all the time.
+// node stops. So a cluster that tolerates one failure serves all the time.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -79,8 +79,9 @@ absl::Status RestartOne(const Order& order, std::size_t i) {
   return stopped.ok() ? Start(deployment, node) : stopped;
 }
 
-// Reports an error and returns true if a node is down, because waiting for it
-// is useless. Exception: a single down node that is itself to be restarted.
+// Reports an error and returns true if a node is down, because no other node
+// may stop while one is down. Exception: exactly one node is down, and it is
+// among the nodes to restart.
 bool ComplainAboutDown(const Order& order,
                        const std::vector<NodeState>& states) {
   std::vector<std::string> down;

@@ -36,7 +36,7 @@ std::string ControlPath() {
 }
 
 // Without a terminal, ssh cannot ask for a password: the machine must accept a
-// key. One connection serves many tasks. It ends after 15 s without an answer.
+// key. Tasks share one connection, which ends after 15 s of silence.
 std::vector<std::string> Ssh(const std::string& host,
                              const std::vector<std::string>& words) {
   std::string line;

@@ -43,7 +43,6 @@ struct Task {
   Slice Word(std::size_t i) const {
     return i < others.size() ? Slice(others[i]) : Slice();
   }
-  // Runs a program and returns an error if it fails.
   static absl::Status Run(const std::vector<std::string>& words) {
     const Ended ended = RunProgram({.words = words});
     if (ended.ok()) return absl::OkStatus();
@@ -60,7 +59,7 @@ Result Look(const Task& task) {
       LookAt(task.binary, task.folder, std::string(task.Word(0))));
 }
 
-// The name of the node's systemd unit. The Debian package has its template.
+// The node's systemd unit. The Debian package installs the unit template.
 absl::StatusOr<std::string> UnitOf(const std::string& folder) {
   const Ended ended =
       RunProgram({.words = {"systemd-escape", "--path",
@@ -119,8 +118,8 @@ absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
   return input;
 }
 
-// The input begins with a pattern, or with an empty line to start a new
-// cluster.
+// The input begins with the output of Pattern(), or with an empty line to start
+// a new cluster.
 Result Format(const Task& task) {
   const std::string like = task.folder + ".like";
   Slice options = task.input;
@@ -247,7 +246,8 @@ Result StartNode(const Task& task) {
     WR_ASSIGN_OR_RETURN(
         const int pid,
         Spawn({task.binary, "run", "--data", task.folder}, LogOf(task.folder)));
-    // Until it has locked the folder, other commands cannot see that it runs.
+    // Other commands see that the node runs only after it has locked its
+    // folder.
     WaitUntil(kStopSeconds,
               [&] { return PidOf(task.folder) != 0 || ::kill(pid, 0) != 0; });
     return "";

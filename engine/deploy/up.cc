@@ -15,8 +15,9 @@ namespace {
 
 constexpr int kServeSeconds = 30;
 
-// True if a running node knows an old address of another node, and no running
-// node has moved. A running node needs a restart to change its own address.
+// True if a running node knows an old address of another node, and the address
+// of no running node has changed. A running node can change its own address
+// only by a restart.
 bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
                            const std::vector<NodeState>& states) {
   bool moved = false;
@@ -26,16 +27,16 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
     const std::string own = nodes[i].name + "=" + PeerAddressOf(nodes[i]) + " ";
     if (!absl::StrContains(members + " ", own)) return false;
     // If the node knows another number of members, the roster on this machine
-    // may be out of date. Do not overwrite the node's list then.
+    // may be out of date. So do not overwrite the node's member list.
     if (absl::c_count(members, '=') != std::ssize(nodes)) return false;
     moved |= members != nodes[i].options.members;
   }
   return moved;
 }
 
-// Creates all folders before any node starts: nodes that were created together
-// trust each other's empty logs, and a node that is created later counts as one
-// that has lost its data.
+// Creates all folders before any node starts. Nodes that are created together
+// start with empty logs and may vote at once. A node that is created after the
+// cluster has served counts as having lost its data.
 absl::Status CreateFolders(const Order& order, const Plan& plan,
                            const std::vector<NodeState>& states) {
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;

@@ -38,7 +38,7 @@ struct Env {
   Trace* trace = nullptr;
   // Seed of this node's random streams. It is the same after every restart:
   // pass the incarnation as `entity` to Stream() if a restart must not repeat
-  // the draws of the last one.
+  // earlier draws.
   std::uint64_t random_seed = 0;
   // A random number from the operating system (simulated: from the seed). It
   // differs at every start, even if the disk was wiped and the clock was set

@@ -122,31 +122,6 @@ class MutexLock {
   Mutex* mutex_;
 };
 
-// A value that is set once, from anywhere, and awaited by one or more fibers.
-template <typename T>
-class Future {
- public:
-  explicit Future(Fibers* fibers) : waiters_(fibers) {}
-  // Does not yield. REQUIRES: not set before.
-  void Set(T value) {
-    WR_CHECK(!set_);
-    value_ = std::move(value);
-    set_ = true;
-    waiters_.WakeAll();
-  }
-  // May yield. Returns a reference to the value, which the future keeps.
-  const T& Await() {
-    while (!set_) waiters_.Wait();
-    return value_;
-  }
-  bool ready() const { return set_; }
-
- private:
-  bool set_ = false;
-  T value_{};
-  WaitQueue waiters_;
-};
-
 // A queue from handlers, which push, to one fiber, which pops.
 template <typename T>
 class Mailbox {

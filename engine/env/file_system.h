@@ -1,5 +1,4 @@
-// The node's disk, with the guarantees of POSIX and a page cache, and no more
-// than those.
+// The node's disk. It gives only the guarantees of POSIX with a page cache.
 //
 // Every handle of the node sees a change immediately. Durability is different:
 //   * Written bytes survive a process crash immediately, but a power loss only

@@ -79,8 +79,8 @@ void PhiEstimator::Remember(Nanos interval) {
 void PhiEstimator::OnArrival(Nanos now) {
   if (last_ >= 0) {
     WR_CHECK(now >= last_);
-    // A long outage is no heartbeat interval. Without a limit, it would hide
-    // the next failure for as long as it stays in the window.
+    // Limit the interval. One long outage would otherwise raise the mean and
+    // the deviation so much that the next failure is noticed late.
     Remember(std::min(now - last_, 10 * std::max(mean(), expected_)));
   }
   last_ = now;

@@ -216,9 +216,8 @@ void SwimDetector::Send(NodeId to, Kind kind, std::uint64_t sequence,
   w.Varint(sequence);
   w.Id(target);
   // If the receiver is suspected or dead, queue that news again, so that the
-  // receiver can refute it. Newer news has priority, but is sent only a few
-  // times. So this news can be delayed but not lost, and it is delayed only in
-  // a group larger than kNewsPerMessage.
+  // receiver can refute it. In a group larger than kNewsPerMessage, newer news
+  // may fill the message. Then this news is sent later.
   const auto it = members_.find(to);
   if (it != members_.end() && it->second.state != State::kAlive) {
     SetTold(to, it->second, std::min(it->second.times_told, tell_limit_ - 1));

@@ -45,8 +45,7 @@ class Fiber {
   void Suspend();
   // Unwinds the running fiber from this call. Suspend calls it after Unwind().
   // REQUIRES: this fiber runs now, and may_leave().
-  // Inline, because each frame of an unwound stack costs hundreds of
-  // instructions.
+  // Inline, to save a frame: unwinding a frame costs hundreds of instructions.
   [[noreturn]] ABSL_ATTRIBUTE_ALWAYS_INLINE void Leave() {
     leaving_ = true;
     frames_.Leave(this);

@@ -165,7 +165,8 @@ class Connection final : private TaskOwner {
   void SetConfig(resp::Writer& out);
   void Info(resp::Writer& out) const;
   void ShowSlow(resp::Writer& out);
-  // Saves the current command's words for SLOWLOG, unless it joins a run.
+  // Saves the current command's words for SLOWLOG. Of a run, only the first
+  // command is saved.
   void NoteWords();
   // Adds the saved command to the slow log if it took long enough.
   void NoteSlow(Nanos took);

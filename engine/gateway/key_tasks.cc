@@ -37,8 +37,8 @@ class KeyTask : public ClusterTask {
  protected:
   using ClusterTask::ClusterTask;
 
-  // Does not use the read level of the connection, because a write must not
-  // depend on old data.
+  // Uses the default read level, not the one of the connection, because a write
+  // must not depend on old data.
   void Read(const txn::MultiRead& read) {
     writes_ = false;
     Submit(client::ReadOperation({}, read, gateway_->options.read_level));

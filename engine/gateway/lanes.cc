@@ -11,8 +11,8 @@ Lanes::Lanes(client::ShardedOptions options, std::vector<env::Env*> parties,
     : next_op_(first_op) {
   constexpr std::uint64_t kTransactionsOfLane = std::uint64_t{1} << 32;
   WR_CHECK(!parties.empty());
-  // With several groups, a connection always uses the same lane. Shared tokens
-  // would then only make its reads wait for the writes of more connections.
+  // With several groups, a connection always uses the same lane, so the lanes
+  // need not share tokens. Sharing would make reads wait for more writes.
   if (options.groups.empty()) options.client.shared_tokens = &tokens_;
   client::CompletionSink* const sink = this;
   for (env::Env* party : parties) {

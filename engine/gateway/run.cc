@@ -35,9 +35,8 @@ void Run::Add(int protocol, Request request) {
   bytes += request.bytes;
   writes |= request.writes();
   renames |= IsRename(request.command->id);
-  // A write that returns a value may use up a batch's whole limit for returned
-  // bytes. So such a write ends the run, and its value always fits. (MULTI
-  // ignores `complete`.)
+  // A write that returns a value ends the run, because that one value may reach
+  // the batch's limit for returned bytes. (MULTI ignores `complete`.)
   const bool returns =
       request.writes() && (request.ops.front().returns ||
                            request.ops.front().kind == Op::Kind::kGet);

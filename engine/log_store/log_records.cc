@@ -23,15 +23,6 @@ LogPosition GetPosition(Reader* r) {
   return position;
 }
 
-bool GetEntry(Reader* r, LogRecord* out) {
-  out->last = GetPosition(r);
-  const std::uint8_t kind = r->U8();
-  out->entry_kind = static_cast<replication::EntryKind>(kind);
-  out->payload = r->Raw(r->remaining());
-  return kind <= static_cast<std::uint8_t>(replication::EntryKind::kConfig) &&
-         out->last.index.value() > 0;
-}
-
 }  // namespace
 
 void EncodeEntryHead(const Lineage& lineage, const replication::LogEntry& entry,
@@ -65,14 +56,16 @@ std::string EncodeState(const Lineage& lineage, LogPosition base,
 std::optional<LogRecord> DecodeRecord(Slice bytes) {
   Reader r(bytes);
   LogRecord out;
-  const std::uint8_t kind = r.U8();
-  out.kind = static_cast<RecordKind>(kind);
+  out.kind = r.Enum(RecordKind::kState);
   out.lineage.truncations = r.Varint();
   out.lineage.kept = r.As<LogIndex>();
   bool known = true;
   switch (out.kind) {
     case RecordKind::kEntry:
-      known = GetEntry(&r, &out);
+      out.last = GetPosition(&r);
+      out.entry_kind = r.Enum(replication::EntryKind::kConfig);
+      out.payload = r.Raw(r.remaining());
+      known = out.last.index.value() > 0;
       break;
     case RecordKind::kTruncate:
       out.last = GetPosition(&r);

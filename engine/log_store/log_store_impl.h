@@ -89,7 +89,7 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   const LogStoreOptions options_;
   env::Env* const env_;
   LogStoreListener* listener_ = nullptr;
-  // Set to false by the destructor, because actions may still be queued then.
+  // Tells queued WAL actions whether this object still exists.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<MetaCell> cell_;
   wal::Wal wal_;

@@ -101,8 +101,8 @@ absl::StatusOr<std::unique_ptr<MetaCell>> MetaCell::Open(env::FileSystem* files,
   WR_ASSIGN_OR_RETURN(cell->file_, files->Open(path, {}));
   WR_RETURN_IF_ERROR(cell->Load());
   // The data just read may exist only in the page cache, for example after a
-  // failed sync. The next put overwrites the other bank, so write this bank
-  // again now.
+  // failed sync. Write its bank again, because that bank must be durable before
+  // the next put overwrites the other one.
   WR_RETURN_IF_ERROR(files->Device().power_safe_overwrite
                          ? cell->WriteBank()
                          : cell->WriteMissingCopies(files->Device()));
@@ -123,7 +123,6 @@ absl::Status MetaCell::Create(env::FileSystem* files) const {
 }
 
 absl::Status MetaCell::Load() {
-  bool found = false;
   std::uint64_t intact = 0;
   for (std::uint32_t copy = 0; copy < kMetaCopies; ++copy) {
     std::string bytes;
@@ -134,12 +133,11 @@ absl::Status MetaCell::Load() {
     auto decoded = DecodeMetaCopy({path_, copy}, bytes);
     if (!decoded.has_value()) continue;
     ++intact;
-    if (found && decoded->generation <= generation_) continue;
-    found = true;
+    if (intact > 1 && decoded->generation <= generation_) continue;
     generation_ = decoded->generation;
     contents_ = std::move(decoded->contents);
   }
-  if (!found) return absl::DataLossError("meta cell: no copy is intact");
+  if (intact == 0) return absl::DataLossError("meta cell: no copy is intact");
   if (intact < kMetaCopies) WR_MARK(kMetaSlotTorn);
   return absl::OkStatus();
 }

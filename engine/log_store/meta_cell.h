@@ -60,8 +60,8 @@ struct MetaContents {
   NodeId node{};  // the node that wrote the cell; 0: unknown
   // `forgot`: the disk was empty although LogStoreOptions::bootstrap was not
   // set, or the replica's data is lost. `copied`: the disk was restored from a
-  // copy. Both stay set until the replication model stores new hard state,
-  // because until then it may not have handled the situation.
+  // copy. Both flags stay set until the replication model stores new hard
+  // state, which shows that the model has handled them.
   bool forgot = false;
   bool copied = false;
   replication::Meta meta{};

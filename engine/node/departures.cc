@@ -17,10 +17,7 @@ void Departures::Ask(const replica::Replica& replica,
   if (question.number != 0 && now < question.asked_at + patience_) return;
   question = {.number = ++last_question_, .asked_at = now, .answers = {}};
   std::string body;
-  {
-    Writer writer(&body);
-    writer.Varint(question.number);
-  }
+  Writer(&body).Varint(question.number);
   for (const NodeId member : members) {
     SendToNode(env_, cluster_, replica.group(), member,
                wire::FrameKind::kMembersRequest, body);

@@ -100,7 +100,8 @@ void NodeReporter::Report() {
 
 // `rows_` is in memory only, so it is empty on all nodes after a restart of the
 // whole cluster. A member of group 1 then finds the manager among the voters
-// that its replica knows. The other nodes get the rows from its answers.
+// that its replica knows. The other nodes then get the rows from that member
+// (AnswerReport).
 Nodes NodeReporter::Managers() const {
   Nodes nodes = options_.directory;
   const auto moved = rows_.find(kClusterGroup);

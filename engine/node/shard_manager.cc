@@ -88,7 +88,7 @@ void ShardManager::Look() {
   if (replacer_.has_value()) replacer_->Look();
   const bool busy = movers_.size() == shard::kMovesAtOnce;
   if (term_ == Term() || busy || reading_) return;
-  if (directory_->Inspect().applied.index != seen_) return ReadTasks();
+  if (directory_->applied().index != seen_) return ReadTasks();
   if (balancer_.has_value()) balancer_->Look();
 }
 
@@ -118,7 +118,7 @@ void ShardManager::Begin() {
 void ShardManager::ReadTasks() {
   if (reading_) return;
   reading_ = true;
-  const LogIndex at = directory_->Inspect().applied.index;
+  const LogIndex at = directory_->applied().index;
   client_->directory().Refresh(
       /*called=*/0, [this, at, term = term_,
                      finished = finished_](const absl::Status& status) {

@@ -87,8 +87,8 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
     seen.since = now;  // to repeat the request if it gets lost
     return Transactions().Forget(key.first, key.second);
   }
-  // A pin writes nothing, so each group may end it without asking the others.
-  // If it had to ask a group that is down, the pin would keep blocking writes.
+  // A pin writes nothing, so each group may end it alone. Otherwise one group
+  // that is down would keep the pin, and block writes, in all groups.
   const std::vector<GroupId> groups =
       record.reads_all ? std::vector<GroupId>{key.first} : record.groups;
   std::size_t& ending = ending_[groups];

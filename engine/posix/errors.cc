@@ -45,8 +45,8 @@ absl::Status ErrorOf(int number, Slice what) {
   // This is the GNU version: it is thread-safe and may return a constant string
   // instead of using `text`.
   const char* const words = ::strerror_r(number, text, sizeof text);
-  // These errors have the code of a full disk, because callers must act alike:
-  // nothing was written, and a later call may succeed.
+  // EMFILE and ENFILE (too many open files) get the same code as a full disk:
+  // in both cases nothing was written, and a later call may succeed.
   const char* const hint =
       number == EMFILE   ? " (raise `ulimit -Hn` or LimitNOFILE)"
       : number == ENFILE ? " (raise the sysctl fs.file-max)"

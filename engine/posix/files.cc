@@ -73,7 +73,6 @@ int WriteFully(int fd, std::uint64_t offset, const char* bytes, std::size_t n) {
   return 0;
 }
 
-// Whether the file system keeps its files in memory.
 bool IsInMemory(int fd) {
   constexpr long kTmpfs = 0x01021994;  // TMPFS_MAGIC, see man 2 statfs
   struct statfs info{};

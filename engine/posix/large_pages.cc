@@ -38,7 +38,7 @@ void UseLargePages() {
   if (std::align(kLargePage, kLargePage, first, bytes) != nullptr) {
     ::madvise(first, bytes, MADV_HUGEPAGE);
   }
-  // Keep the block: its start is in small pages, which must not be reused.
+  // Never free the block, or later allocations would reuse its small pages.
 }
 
 }  // namespace wringer::posix

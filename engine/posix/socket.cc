@@ -177,7 +177,7 @@ void Socket::Send() {
     }
     if (errno == EINTR) continue;
     if (errno != EAGAIN) return Finish(ErrorOf(errno, "send"));
-    if (dropping_) return Finish(absl::OkStatus());  // TLS had bytes left
+    if (dropping_) return Finish(absl::OkStatus());  // drop unsent TLS bytes
     ForgetSent();
     if (!writing_) {
       writing_ = true;

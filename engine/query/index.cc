@@ -73,10 +73,6 @@ KeyRange Exactly(Slice text, const std::optional<Number>& number) {
   return {EndedWith(bytes, kEnd), EndedWith(bytes, kAfterEnd)};
 }
 
-void AddEqual(const Literal& literal, std::vector<KeyRange>* places) {
-  places->push_back(Exactly(literal.text, AsNumber(literal.text)));
-}
-
 // Adds the places for a comparison (<, <=, >, >=). Two numbers are compared by
 // value, everything else by its bytes.
 void AddOrdered(Kind kind, const Literal& literal,
@@ -100,7 +96,9 @@ std::optional<std::vector<KeyRange>> PlacesFor(const Condition& one) {
   switch (one.kind) {
     case Kind::kEqual:
     case Kind::kIn:
-      for (const Literal& literal : one.literals) AddEqual(literal, &places);
+      for (const Literal& literal : one.literals) {
+        places.push_back(Exactly(literal.text, AsNumber(literal.text)));
+      }
       break;
     case Kind::kLess:
     case Kind::kAtMost:

@@ -59,7 +59,7 @@ struct Index {
   // The log entry that completed the index; 0 during the build.
   LogIndex complete{};
   // During the build: records before this routing key (shard/placement.h) are
-  // indexed. A later record is indexed early if a write changes its place.
+  // indexed. A record after it is indexed too if a write changes its place.
   std::string built_to{};
   bool operator==(const Index&) const = default;
 };

@@ -26,7 +26,7 @@
 namespace wringer::query {
 
 // Limits of one page: the number of keys that it reads (including deleted
-// ones), and the bytes of its rows. One row may take a page over that size.
+// ones), and the bytes of its rows. One row may exceed the byte limit.
 inline constexpr std::uint32_t kMostExamined = 10'000;
 inline constexpr std::size_t kMostPageBytes = 1 << 20;
 

@@ -10,7 +10,7 @@ namespace {
 
 using Kind = Condition::Kind;
 
-// A number keeps its spelling, because texts are compared with it by bytes.
+// 1.50 is not shortened to 1.5, because stored texts are compared by bytes.
 std::string LiteralText(const Literal& literal) {
   return literal.number ? literal.text : Quoted(literal.text);
 }

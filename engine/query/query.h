@@ -95,8 +95,7 @@ struct Query {
 // The keys to read: the part of the range that comes after `after`.
 shard::KeyRange KeysOf(const Query& query);
 
-// The text of the query in the query language. Parsing it gives an equal query,
-// except that numbers are shortened: 1.50 becomes 1.5.
+// The text of the query in the query language. Parsing it gives an equal query.
 std::string ToText(const Query& query);
 std::string ToText(const Condition& condition);
 std::string ToText(const Operand& operand);

@@ -42,8 +42,8 @@ struct GroupAnswer {
 struct Answer {
   Verb verb = Verb::kScan;
   std::vector<Row> rows{};  // kScan, in the requested order
-  // Set if there may be more rows: the last key. A query with this key as
-  // `after` continues the scan.
+  // The key of the last row, if there may be more rows. A query with this key
+  // as `after` continues the scan.
   std::optional<std::string> next{};
   std::vector<Total> totals{};      // all other verbs
   std::vector<std::string> plan{};  // only for `explain`, which reads no keys

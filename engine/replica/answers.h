@@ -68,11 +68,11 @@ class Answers {
   // entry at this index are answered immediately.
   void OnExecuted(LogPosition executed, const session::Result& result,
                   std::vector<replication::Reply>* replies);
-  // Returns the reply for a write that the model releases only after its entry
-  // was executed, for example because more replicas had to store the entry
-  // first. The ticket has kept the result, because the session may have dropped
-  // that result by now. The reply is kUnknown if this replica has not executed
-  // the waiter's entry.
+  // Returns the reply for a write whose entry was executed before the model
+  // allowed the reply (for example, more replicas had to store the entry
+  // first). The result comes from the ticket, because the session may have
+  // dropped it. The reply is kUnknown if this replica has not executed the
+  // waiter's entry.
   wire::ClientReply TakeKeptReply(const replication::ReplyAfterApply& waiter);
   static wire::ClientReply ReplyOf(const ReadAnswer& answer,
                                    const wire::ReadLevel& delivered);

@@ -1,5 +1,5 @@
 // Keeps the files of a damaged storage engine while the replica gets its state
-// from the others.
+// from the other replicas.
 //
 // A replica with damaged data must not serve, but the other replicas have the
 // same state. So the damaged folder is renamed, and the next start finds an

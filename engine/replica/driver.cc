@@ -379,9 +379,9 @@ void Driver::StartRead(const replication::Read& read) {
        .read = open->read,
        .epoch = open->epoch,
        .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal});
-  // A read may wait for a log index that was lost in a failover. Such reads
-  // must not use all tickets, or the writes that would make the log reach this
-  // index are refused.
+  // A read may wait for a log index that was lost in a failover. Only new
+  // writes make the log reach this index again. So waiting reads must leave
+  // tickets free for writes.
   const std::size_t most = parts_->options.limits.open_requests / 2;
   if (const auto ticket = parts_->reader->DropFurthest(most)) {
     answers_.Answer(*ticket, Outcome::kUnavailable);
@@ -562,8 +562,8 @@ void Driver::OnStateFailed(const absl::Status& why) {
   parts_->env->fibers->Spawn("damaged copy", [this, why] {
     parts_->observer->OnStateLost(parts_->options.replication.self, why);
     absl::Status aside;
-    // Record the loss on disk. A model with a log need not do so: recovery sees
-    // that the entries before the start of the log are missing from the state.
+    // Record the loss on disk. With a log this is not needed: recovery finds an
+    // empty state and a log whose first entries are gone.
     if (!parts_->has_log()) aside = parts_->log->NoteStateLost();
     if (aside.ok()) {
       aside = SetDamagedCopyAside(parts_->env->files,

@@ -61,7 +61,7 @@ class Expirer final : private env::TimerTarget {
   // Arms the timer for the earliest expiry time, but waits at least `pause`.
   void Arm(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
-  // Proposes to delete the expired values. Returns the least time until the
+  // Proposes to delete the expired values. Returns the minimum pause before the
   // next call. May yield.
   absl::StatusOr<Nanos> Look();
 
@@ -80,7 +80,8 @@ class Expirer final : private env::TimerTarget {
   std::uint64_t awaited_ = 0;  // expiries() after the last proposal
   Nanos lost_at_ = 0;
   std::int64_t looked_at_ = 0;  // Now() of the last Look
-  // Expiry times by key, of the values that two Looks in a row have found.
+  // Expiry times by key, of values that had already expired at the previous
+  // Look, and still exist.
   StringMap<std::int64_t> overdue_;
 };
 

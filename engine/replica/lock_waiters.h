@@ -7,8 +7,8 @@
 // group votes no on new transactions that use these keys, and their clients try
 // again.
 //
-// For that, the leader appends the step `vote` instead of `prepare`
-// (engine/txn/step.h); that step votes no if the transaction is not prepared
+// To vote no, the leader appends the step `vote` instead of `prepare`
+// (engine/txn/step.h). `vote` answers no if the transaction is not prepared
 // yet. So the vote is in the log like any other, and a retry of a `prepare`
 // that was already executed still gets its yes from the session. Only the
 // leader knows the reservations; if they are lost, no answer becomes wrong.
@@ -34,7 +34,7 @@ class LockWaiters {
   // The keys to reserve if `request` meets a lock. Empty for the first few
   // attempts, and for requests other than get, put, delete, cas and batch.
   static std::vector<std::string> KeysOf(const wire::ClientRequest& request);
-  // Reserves the keys of `open` if it has met a lock, and else frees them.
+  // Reserves the keys of `open` if it has met a lock, and otherwise frees them.
   void OnAnswer(const OpenRequest& open, wire::Outcome outcome);
   // If `command` prepares a transaction on a reserved key, changes it into the
   // step `vote` and returns true.

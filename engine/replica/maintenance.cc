@@ -229,8 +229,8 @@ void Maintenance::Report(std::uint64_t keep) {
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.
   if (term.value() == 0) return;
-  // Even on a nearly full disk some of the log may stay, so that a replica that
-  // lags a little needs no snapshot.
+  // Even on a nearly full disk, keep a short log. Then a replica that is only a
+  // little behind needs no snapshot.
   const LogIndex at_least = making_room_
                                 ? DropLimit(upto, options_.checkpoint_bytes / 4)
                                 : LogIndex{};

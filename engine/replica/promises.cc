@@ -119,9 +119,12 @@ void Promises::Release(Outputs* leaving, Outputs* broken) {
 }
 
 void Promises::OnTruncated(LogIndex after, Outputs* broken) {
-  const auto lost = [&](const Output& output) {
+  const auto take_if_lost = [&](Output& output) {
     const Promise& promise = PromiseOf(output);
-    return std::max(promise.log.index, promise.written.index) > after;
+    const bool lost =
+        std::max(promise.log.index, promise.written.index) > after;
+    if (lost) broken->push_back(std::move(output));
+    return lost;
   };
   while (!by_written_.empty() && by_written_.back().first > after) {
     broken->push_back(std::move(by_written_.back().second));
@@ -132,21 +135,8 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
     by_log_.pop_back();
   }
   // Outputs in the other queues may also name a truncated entry.
-  for (auto it = by_meta_.begin(); it != by_meta_.end();) {
-    if (!lost(it->second)) {
-      ++it;
-      continue;
-    }
-    broken->push_back(std::move(it->second));
-    it = by_meta_.erase(it);
-  }
-  for (auto& [merge, outputs] : by_merge_) {
-    std::erase_if(outputs, [&](Output& output) {
-      if (!lost(output)) return false;
-      broken->push_back(std::move(output));
-      return true;
-    });
-  }
+  std::erase_if(by_meta_, [&](auto& one) { return take_if_lost(one.second); });
+  for (auto& [merge, outputs] : by_merge_) std::erase_if(outputs, take_if_lost);
 }
 
 void Promises::TakeMerge(replication::StoreOp op, Outputs* out) {

@@ -48,7 +48,7 @@ class Promises {
   // Call before submitting a truncation of all log entries after `after`.
   void OnTruncated(LogIndex after, Outputs* broken);
 
-  // From this call to OnMerged the merge is not durable.
+  // Outputs that name the merge `op` wait from this call until OnMerged.
   void OnMergeStarted(replication::StoreOp op) { merging_.insert(op); }
   // Call Release next: outputs that waited only for this merge may leave.
   void OnMerged(replication::StoreOp op);
@@ -81,8 +81,8 @@ class Promises {
   Queue<LogIndex> by_written_;
   Queue<LogIndex> by_log_;
   Queue<MetaVersion> by_meta_;
-  // Outputs by merge. Thousands may wait while one group of merges is written,
-  // and each merge of the group releases only its own.
+  // Outputs by the merge that they wait for. A map, because thousands of
+  // outputs may wait, and each merge releases only a few.
   std::map<replication::StoreOp, Outputs> by_merge_;
   Outputs merged_;  // outputs whose merge is done
   std::set<replication::StoreOp> merging_;

@@ -28,8 +28,8 @@ bool Continues(const LogStore& log, const RecoveredLog& recovered,
   return log.TermAt(applied.index) == applied.term;
 }
 
-// Returns an index that is known to be committed, or 0. It is safe if
-// `options.committed` is old: index and term identify one entry, and a
+// Returns an index that is known to be committed, or 0. An outdated
+// `options.committed` does no harm: index and term identify one entry, and a
 // committed entry stays in the log with all entries before it.
 LogIndex CommittedIn(const LogStore& log, const RecoveredLog& recovered,
                      const ReplicaOptions& options) {
@@ -159,10 +159,10 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;
-  // Earlier replicas of this group may have run in this process with the same
-  // random number (`entropy`), so add the count of those replicas. Double the
-  // count, because models use the lowest bit to tell an empty disk from an old
-  // copy of a disk.
+  // An earlier replica of this group in this process had the same random number
+  // (`entropy`). Add the count of earlier replicas to get a new number. Add it
+  // twice to keep the lowest bit: models use that bit to tell an empty disk
+  // from an old copy of a disk.
   start.entropy = parts.env->entropy + 2 * std::uint64_t{parts.options.former};
   if (parts.env->trace->on(Component::kNode)) {
     parts.env->trace->Log(

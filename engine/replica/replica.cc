@@ -70,7 +70,8 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
   const wal::WalOptions& wal =
       capabilities.has_log ? options.log.wal : options.engine.wal;
   node->parts_.options.replication.durable_means =
-      Syncs(wal) ? wire::WriteLevelKind::kLocal : wire::WriteLevelKind::kOs;
+      SyncsBeforeAck(wal) ? wire::WriteLevelKind::kLocal
+                          : wire::WriteLevelKind::kOs;
   WR_RETURN_IF_ERROR(node->Build());
   return node;
 }

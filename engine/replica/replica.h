@@ -155,7 +155,7 @@ class Replica {
   Parts parts_;
   ReplicaObserver silent_;
   std::unique_ptr<Driver> driver_;
-  bool recovered_ = false;        // or halted during recovery
+  bool recovered_ = false;        // also set if recovery failed
   std::uint64_t free_bytes_ = 0;  // free disk space at the last check
   Nanos look_at_ = 0;             // time of the next check
   std::size_t hand_overs_ = 0;    // attempts of HandOverFullDisk

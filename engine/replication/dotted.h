@@ -6,8 +6,8 @@
 // A value consists of parts. Each part has the version of the write that added
 // it (its dot). `Versioned::dots` stores the parts, and the newest version seen
 // from each node. When two copies are merged, a part that one copy lacks is
-// kept only if that copy has never seen it. If it has seen the part, a write
-// has removed it.
+// kept only if that copy has never seen it. A copy that has seen the part and
+// lacks it has removed it by a write.
 //
 //   register  one part for each concurrent write; a later write replaces all
 //   counter   one part for each node: the sum that was added at that node
@@ -17,8 +17,9 @@
 // previous value: writing 7 over 5 adds 2. Or it sends only the change
 // (AfterChange), so that two clients who both add 1 to 5 get 7.
 //
-// A node that writes a key must have all its own earlier writes of that key,
-// because having seen a node's version implies having seen all its older ones.
+// A node that writes a key must still have all its own earlier writes of that
+// key. The reason: a copy that has seen one version of a node is assumed to
+// have seen all older versions of that node.
 #ifndef WR_ENGINE_REPLICATION_DOTTED_H_
 #define WR_ENGINE_REPLICATION_DOTTED_H_
 

@@ -1,7 +1,9 @@
-// Encodes log entries and positions, for models with a log.
+// Encodes the common parts of messages, such as log entries and positions.
 #ifndef WR_ENGINE_REPLICATION_ENTRY_CODEC_H_
 #define WR_ENGINE_REPLICATION_ENTRY_CODEC_H_
 
+#include <cstddef>
+#include <variant>
 #include <vector>
 
 #include "engine/base/coding.h"
@@ -21,6 +23,18 @@ void EncodeEntries(const LogView& log, LogIndex from, LogIndex to, Writer& w);
 // Decodes the entries after `prev`. Fails the reader if a term decreases or a
 // kind is unknown.
 std::vector<LogEntry> DecodeEntries(Reader& r, LogPosition prev);
+
+// Makes `*variant` hold a new value of its alternative number `index`. False if
+// there is no such alternative.
+template <std::size_t kIndex = 0, typename Variant>
+bool EmplaceByIndex(std::size_t index, Variant* variant) {
+  if constexpr (kIndex < std::variant_size_v<Variant>) {
+    if (index != kIndex) return EmplaceByIndex<kIndex + 1>(index, variant);
+    variant->template emplace<kIndex>();
+    return true;
+  }
+  return false;
+}
 
 }  // namespace wringer::replication
 

@@ -38,9 +38,9 @@ class LogView {
     return position.index >= base_.index && position.index <= last_.index &&
            TermAt(position.index) == position.term;
   }
-  // The largest position <= `index` whose term is <= `term`. This is the last
-  // position where this log may match a log whose last term is `term`. At least
-  // base().
+  // The largest position <= `index` whose term is <= `term`; at least base().
+  // It is the last position where this log may match a log whose last term is
+  // `term`.
   LogPosition LastAtOrBelow(Term term, LogIndex index) const;
 
   // REQUIRES: entry.index == last().index + 1 and the term does not decrease.

@@ -26,11 +26,11 @@ enum class AckedBy : std::uint8_t { kRemoteWrite, kRemoteSync, kRemoteApply };
 // When other clients may read a write at the primary: before or after the
 // backups have acknowledged it (MySQL: AFTER_COMMIT, AFTER_SYNC).
 enum class Visibility : std::uint8_t { kBeforeAck, kAfterAck };
-// What the primary does if those backups do not answer.
+// What the primary does if the backups that it waits for do not answer.
 enum class DegradeRule : std::uint8_t {
   kBlock,   // wait without a limit
   kAsync,   // after `degrade_after`, answer at the level that was reached
-  kShrink,  // after `degrade_after`, have the config service remove them
+  kShrink,  // after `degrade_after`, ask to remove them from the view
 };
 // How log entries reach the backups that are in sync, and which replica answers
 // lease reads.

@@ -93,9 +93,9 @@ struct Start {
 };
 
 // The first number for requests to other nodes after a boot. Numbers must not
-// repeat after a restart, because a late answer to an old request would be
-// taken for the answer to a new one. The incarnation cannot be used for this,
-// because it starts again after a lost disk.
+// repeat after a restart: a late answer to an old request would look like the
+// answer to a new one. So they start at a random value. The incarnation is not
+// unique enough: it starts again at 1 after a lost disk.
 inline std::uint64_t FirstId(const Start& start) {
   const bool first = start.incarnation == Incarnation{1} && !start.log.blank;
   return first ? 0 : start.entropy << 32;
@@ -450,7 +450,7 @@ struct Status {
   // members lost their disk or are new; they vote once they have caught up.
   std::vector<NodeId> learners;
   std::vector<NodeId> demoted;
-  // Raft: the members above are committed, and no change of them is under way.
+  // Raft: the newest membership is committed, and is not a joint configuration.
   bool settled = false;
   // Raft: whether this replica is a voter in the newest membership in its log,
   // or in the committed one.

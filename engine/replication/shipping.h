@@ -33,8 +33,8 @@ struct ShipLimits {
 // entries.
 class Broadcast {
  public:
-  // Two messages with entries (Appends) of one leader are equal if these values
-  // are equal. The entries are those in (before, upto].
+  // Identifies a message with entries (an Append) of one leader: equal Content
+  // means equal bytes. The entries are those in (before, upto].
   struct Content {
     LogIndex before;
     LogIndex upto;
@@ -112,9 +112,9 @@ struct Shipping {
   bool probing = true;
   LogIndex asked_upto;  // last entry sent with the probe; 0: none
   // The last indexes of the messages with entries that are still unanswered,
-  // ascending. Only an answer that covers one of them makes room in the
-  // window. Otherwise each duplicated message or repeated answer would cause
-  // another message, and the queue of a slow link would never become shorter.
+  // ascending. Only an answer that covers one of these indexes makes room in
+  // the window. If every answer did, each repeated answer would cause one more
+  // message, and a slow link would stay overloaded.
   std::deque<LogIndex> flying;
   bool fetching = false;  // older entries are being read for this follower
   bool snapshotting = false;
@@ -122,9 +122,9 @@ struct Shipping {
   LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
   bool without_data = false;  // the follower is a witness
-  // True if the current part was retransmitted. Only then is an answer with a
-  // lower offset accepted, because the follower may have restarted. Otherwise
-  // such an answer is outdated.
+  // True if the current part was retransmitted. Usually an answer with a lower
+  // offset is outdated and ignored. After a retransmission it is accepted,
+  // because the follower may have restarted.
   bool part_sent_again = false;
   Retransmission retransmission;
 };

@@ -62,11 +62,10 @@ struct RecoveredLog {
   // another replica, and no entry was appended since. The state may not have
   // been replaced yet.
   bool restarted = false;
-  // The node's earlier promises are unknown. That is the case if the disk is
-  // empty although the node ran before, if the disk is an old copy, if the node
-  // never had this log, or if it lost its leaderless store. The flag is cleared
-  // once the model stores meta; from then on the model must remember the loss
-  // itself.
+  // The node's earlier promises are unknown. Possible causes: the disk is empty
+  // although the node ran before; the disk is an old copy; the node never had
+  // this log; it lost its leaderless store. The flag is cleared once the model
+  // stores meta; from then on the model must remember the loss itself.
   bool blank = false;
   // The state before `base` is lost, so the entries cannot be executed and the
   // replica needs a replica snapshot. The entries may have been promised.
@@ -87,10 +86,10 @@ struct ClusterView {
   NodeId primary;  // 0: none yet, or the old one is fenced but not replaced
   std::vector<NodeId> members;  // ascending
   std::vector<NodeId> in_sync;  // ascending; subset of members
-  // A new primary must hold the log at least up to here. If writes wait for
-  // only some of the in-sync replicas, this is the end of the primary's durable
-  // log when the view changed: no other node is sure to have all writes that
-  // were acknowledged by then.
+  // A new primary must hold the log at least up to here. Needed if writes wait
+  // for only some of the in-sync replicas: then only the primary is sure to
+  // have all acknowledged writes. The value is the end of the primary's durable
+  // log when the view changed.
   LogPosition floor{};
   bool operator==(const ClusterView&) const = default;
 };

@@ -68,9 +68,7 @@ void EncodeResult(const Result& result, Writer& out) {
 
 Result DecodeResult(Reader& in) {
   Result result;
-  const std::uint8_t outcome = in.U8();
-  if (outcome > std::uint8_t(wire::Outcome::kNoSpace)) in.Fail();
-  result.outcome = wire::Outcome{outcome};
+  result.outcome = in.Enum(wire::Outcome::kNoSpace);
   ReadPresence(in, &result.found, &result.is_record);
   result.cas_applied = in.Bool();
   result.tag = in.As<OpId>();

@@ -47,9 +47,7 @@ struct Place {
 // Lists all keys, or only the first few if there are many.
 std::string Sample(std::vector<Slice> keys) {
   constexpr std::size_t kMost = 14;
-  if (keys.size() <= kMost) {
-    return Listed(keys);
-  }
+  if (keys.size() <= kMost) return Listed(keys);
   keys.resize(kMost / 2);
   return absl::StrCat(Listed(keys), ", ...");
 }
@@ -93,9 +91,7 @@ bool ReportMisplaced(const DocEntry& entry, const DocValue& table,
 bool ReportOtherKind(const DocEntry& entry, const Place& place,
                      DiagnosticLog* log) {
   const Field* other = place.table.Find(entry.key);
-  if (other == nullptr || place.table.kind_names == nullptr) {
-    return false;
-  }
+  if (other == nullptr || place.table.kind_names == nullptr) return false;
   const EnumNames& names = place.table.kind_names();
   std::vector<Slice> takers;
   Slice kind;
@@ -218,9 +214,7 @@ void BindTable(const DocValue& value, const Place& place, void* object,
   // Bind in the order of the schema. A key such as the network's `profile` sets
   // several members, so it must be read before the keys that override them.
   for (const Field& field : place.table.fields) {
-    if ((field.kinds & place.kinds) == 0) {
-      continue;
-    }
+    if ((field.kinds & place.kinds) == 0) continue;
     const DocEntry* entry = value.Find(field.key);
     if (entry != nullptr &&
         place.table.Find(field.key, place.kinds) == &field) {

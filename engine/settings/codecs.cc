@@ -14,8 +14,7 @@ std::string Number(std::int64_t n, std::optional<Dimension> dimension) {
                    : absl::StrCat(n);
 }
 
-// Help text for a quantity written without quotes. The text depends on whether
-// the value is a number.
+// Help text for a quantity written without quotes.
 std::string QuotesHelp(const DocValue& value, Dimension dimension) {
   const bool number =
       value.is_integer() || value.kind == DocValue::Kind::kFloat;
@@ -90,9 +89,7 @@ std::optional<std::int64_t> ReadQuantity(const DocValue& value,
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return std::nullopt;
   }
-  if (!InBounds(n, dimension, value, field, log)) {
-    return std::nullopt;
-  }
+  if (!InBounds(n, dimension, value, field, log)) return std::nullopt;
   return n;
 }
 

@@ -240,9 +240,7 @@ struct FlagSetCodec {
                    DiagnosticLog* log) {
     const FlagNames<T>& names = FlagsOf<T>();
     const auto strings = ReadStrings(value, field, log);
-    if (!strings) {
-      return;
-    }
+    if (!strings) return;
     T flags{};
     for (const FlagName<T>& one : names.flags) flags.*one.flag = false;
     for (const DocValue* word : *strings) {

@@ -1,9 +1,8 @@
 // The settings of a database: storage engine, WAL and replication model, and
 // their tables in the files of scenarios and of real nodes.
 //
-// The options are the engine's own structs. Options of an implementation that
-// is not chosen keep their values, so that one file can be run with all of
-// them.
+// The options are the engine's own structs. The options of engines and models
+// that are not chosen are kept too, so that one file works with each of them.
 #ifndef WR_ENGINE_SETTINGS_DESIGN_H_
 #define WR_ENGINE_SETTINGS_DESIGN_H_
 

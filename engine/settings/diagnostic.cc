@@ -17,9 +17,7 @@ struct Paint {
 };
 
 Paint PaintFor(const RenderOptions& options) {
-  if (!options.color) {
-    return {};
-  }
+  if (!options.color) return {};
   return {"\033[1;31m", "\033[1;33m", "\033[1;34m", "\033[1;32m", "\033[0m"};
 }
 
@@ -40,9 +38,7 @@ std::string Indent(Slice line, std::uint32_t column) {
   std::string out;
   std::uint32_t at = 0;
   for (std::size_t i = 0; i < line.size() && at + 1 < column; ++i) {
-    if (IsUtf8Continuation(line[i])) {
-      continue;
-    }
+    if (IsUtf8Continuation(line[i])) continue;
     out.push_back(line[i] == '\t' ? '\t' : ' ');
     ++at;
   }
@@ -103,17 +99,13 @@ bool HasErrors(const std::vector<Diagnostic>& diagnostics) {
 }
 
 std::string Summary(const std::vector<Diagnostic>& diagnostics) {
-  if (diagnostics.empty()) {
-    return "";
-  }
+  if (diagnostics.empty()) return "";
   std::size_t errors = 0;
   for (const Diagnostic& d : diagnostics) {
     errors += d.severity == Severity::kError ? 1 : 0;
   }
   const std::size_t warnings = diagnostics.size() - errors;
-  if (errors == 0) {
-    return Counted(warnings, "warning");
-  }
+  if (errors == 0) return Counted(warnings, "warning");
   return absl::StrCat(
       Counted(errors, "error"),
       warnings > 0 ? absl::StrCat(", ", Counted(warnings, "warning")) : "",

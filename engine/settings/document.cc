@@ -29,9 +29,7 @@ const DocValue* Child(const DocValue& value, Slice element) {
 
 const DocEntry* DocValue::Find(Slice key) const {
   for (const DocEntry& entry : entries) {
-    if (entry.key == key) {
-      return &entry;
-    }
+    if (entry.key == key) return &entry;
   }
   return nullptr;
 }
@@ -82,9 +80,7 @@ const DocValue& Locate(const DocValue& root, Slice path) {
   const DocValue* at = &root;
   for (Slice element : absl::StrSplit(path, '.')) {
     const DocValue* child = Child(*at, element);
-    if (child == nullptr) {
-      break;
-    }
+    if (child == nullptr) break;
     at = child;
   }
   return *at;
@@ -94,9 +90,7 @@ bool IsWritten(const DocValue& root, Slice path) {
   const DocValue* at = &root;
   for (Slice element : absl::StrSplit(path, '.')) {
     at = Child(*at, element);
-    if (at == nullptr) {
-      return false;
-    }
+    if (at == nullptr) return false;
   }
   return true;
 }

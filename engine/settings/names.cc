@@ -147,16 +147,12 @@ WR_ENUM_NAMES(Synchronous, kExtra, "synchronous level of SQLite",
               {"full", "syncs at each commit"}, {"extra", "the same as full"})
 
 NodeId ParseNodeName(Slice name) {
-  if (name.size() < 2 || name.size() > 6) {
-    return kNoNode;
-  }
+  if (name.size() < 2 || name.size() > 6) return kNoNode;
   const std::uint32_t base = name[0] == 'm'   ? kConfigNodeBase
                              : name[0] == 'c' ? kClientNodeBase
                                               : 0;
   std::uint32_t number = 0;
-  if (!absl::SimpleAtoi(name.substr(1), &number) || number == 0) {
-    return kNoNode;
-  }
+  if (!absl::SimpleAtoi(name.substr(1), &number) || number == 0) return kNoNode;
   const NodeId id{base + number};
   const bool right_class = base == 0                 ? IsReplica(id)
                            : base == kConfigNodeBase ? IsConfigNode(id)

@@ -147,9 +147,7 @@ std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
 Slice LineOf(Slice text, std::uint32_t line) {
   for (std::uint32_t i = 1; i < line; ++i) {
     const std::size_t end = text.find('\n');
-    if (end == Slice::npos) {
-      return "";
-    }
+    if (end == Slice::npos) return "";
     text.remove_prefix(end + 1);
   }
   text = text.substr(0, text.find('\n'));

@@ -11,7 +11,7 @@ namespace wringer::settings {
 void HidePasswords(bool malformed, Slice place,
                    std::vector<Diagnostic>* mistakes) {
   for (Diagnostic& mistake : *mistakes) {
-    // The help names the right key if the line has a misspelled one.
+    // Search the help too: it has the right spelling of a misspelled key.
     const std::string text = absl::AsciiStrToLower(
         mistake.source_line + (malformed ? mistake.help : ""));
     if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {

@@ -41,9 +41,7 @@ void CollectTables(const Table& table, Slice key, const std::string& path,
 
 const Field* Table::Find(Slice key, std::uint32_t of_kinds) const {
   for (const Field& field : fields) {
-    if (field.key == key && (field.kinds & of_kinds) != 0) {
-      return &field;
-    }
+    if (field.key == key && (field.kinds & of_kinds) != 0) return &field;
   }
   return nullptr;
 }
@@ -63,13 +61,9 @@ const Field* FindField(const Table& top, Slice path) {
   const Table* table = &top;
   const Field* field = nullptr;
   for (Slice key : absl::StrSplit(path, '.')) {
-    if (table == nullptr) {
-      return nullptr;
-    }
+    if (table == nullptr) return nullptr;
     field = table->Find(key);
-    if (field == nullptr) {
-      return nullptr;
-    }
+    if (field == nullptr) return nullptr;
     table = field->form == Field::Form::kTable ? &field->table() : nullptr;
   }
   return field;

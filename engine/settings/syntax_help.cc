@@ -25,9 +25,7 @@ std::size_t ByteOf(Slice line, std::uint32_t column) {
   std::uint32_t seen = 0;
   for (std::size_t i = 0; i < line.size(); ++i) {
     seen += IsUtf8Continuation(line[i]) ? 0u : 1u;
-    if (seen == column) {
-      return i;
-    }
+    if (seen == column) return i;
   }
   return line.size();
 }

@@ -42,9 +42,7 @@ std::string Quoted(Slice text) {
 }
 
 std::string QuotedText(Slice text) {
-  if (text.find('\n') == Slice::npos) {
-    return Quoted(text);
-  }
+  if (text.find('\n') == Slice::npos) return Quoted(text);
   // A newline right after the opening quotes is not part of the string.
   std::string out = "\"\"\"\n";
   for (char c : text) {

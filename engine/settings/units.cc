@@ -91,9 +91,7 @@ bool ConsumeDecimal(Slice* text, Decimal* out) {
     } else if (c != '_' || digits == 0) {
       break;
     }
-    if (digits > 18) {
-      return false;
-    }
+    if (digits > 18) return false;
     text->remove_prefix(1);
   }
   out->digits = negative ? -out->digits : out->digits;
@@ -203,9 +201,7 @@ Mistake ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
     *value = 0;  // 0 needs no unit
     return {};
   }
-  if (unit == nullptr) {
-    return UnknownUnit(info, rest, digits);
-  }
+  if (unit == nullptr) return UnknownUnit(info, rest, digits);
   __int128 scaled = number.digits * unit->numerator;
   __int128 divisor = unit->denominator;
   for (int i = 0; i < number.decimals; ++i) {
@@ -300,9 +296,7 @@ bool ParseMillionths(Slice text, std::uint32_t* millionths) {
   for (int i = number.decimals; i < 6; ++i) {
     value *= 10;
   }
-  if (value > std::numeric_limits<std::uint32_t>::max()) {
-    return false;
-  }
+  if (value > std::numeric_limits<std::uint32_t>::max()) return false;
   *millionths = static_cast<std::uint32_t>(value);
   return true;
 }

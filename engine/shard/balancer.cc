@@ -83,8 +83,8 @@ class Plan {
     const std::uint64_t most = high->second.*total;
     const std::uint64_t gap = most - low->second.*total;
     if (gap <= least || gap <= most / kTolerated) return std::nullopt;
-    // The best shard has half of the difference (`gap`). Moving a shard that
-    // has all of it would only exchange the loads of the two groups.
+    // The best shard to move has a load of half the difference (`gap`). A shard
+    // with a load of `gap` would only exchange the loads of the two groups.
     std::optional<std::size_t> best;
     std::uint64_t best_error = gap / 2;
     for (std::size_t i = 0; i < rows_.size(); ++i) {
@@ -103,9 +103,9 @@ class Plan {
                  .to = low->first};
   }
 
-  // False if the move would increase the difference in requests between the
-  // busiest and the least busy group, to more than `hot`. Then the shard might
-  // have to move back.
+  // False if the move would raise the difference in requests between the
+  // busiest and the least busy group to more than `hot`. A later decision would
+  // undo such a move.
   bool KeepsRequestsEven(std::size_t shard, GroupId to) const {
     const std::uint64_t requests = loads_[shard].load.requests;
     const auto gap = [&](std::uint64_t moved) {

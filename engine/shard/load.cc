@@ -28,9 +28,9 @@ void LoadMeter::Measure(const KeyRange& keys, Nanos now, Load* load) const {
     if (keys.Contains(sample.key)) asked.push_back(sample.key);
   }
   // Divide by the time span of the samples, but by at least a quarter of the
-  // window, so that a short burst does not count as high load. If the buffer is
-  // full of recent samples, older ones were dropped, and the short span is
-  // correct.
+  // window, so that a short burst does not count as high load. Exception: if
+  // the buffer is full of recent samples, the load really is high, so use the
+  // exact span.
   const Nanos least = latest == kSamples ? 1 * kMillisecond : kWindow / 4;
   const Nanos span = std::max(now - first, least);
   load->requests = asked.size() * std::uint64_t{kSecond} / std::uint64_t(span);

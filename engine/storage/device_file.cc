@@ -1,14 +1,6 @@
 #include "engine/storage/device_file.h"
 
-#include "engine/base/status_macros.h"
-
 namespace wringer::storage {
-namespace {
-
-// Direct reads begin and end at multiples of this.
-constexpr std::uint64_t kAlignment = 4 << 10;
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<DeviceFile>> DeviceFile::Open(
     env::FileSystem* files, Slice path) {
@@ -22,14 +14,18 @@ absl::StatusOr<std::unique_ptr<DeviceFile>> DeviceFile::Open(
 
 absl::Status DeviceFile::ReadAt(std::uint64_t offset, std::size_t n,
                                 std::string* out) {
-  if (!direct_) {
-    file_->Advise(env::Advice::kDontNeed);
-    return file_->ReadAt(offset, n, out);
-  }
+  if (direct_) return ReadDirect(file_.get(), offset, n, out);
+  file_->Advise(env::Advice::kDontNeed);
+  return file_->ReadAt(offset, n, out);
+}
+
+absl::Status ReadDirect(env::File* file, std::uint64_t offset, std::size_t n,
+                        std::string* out) {
+  constexpr std::uint64_t kAlignment = 4 << 10;
   const std::uint64_t begin = offset / kAlignment * kAlignment;
   const std::uint64_t end =
       (offset + n + kAlignment - 1) / kAlignment * kAlignment;
-  WR_RETURN_IF_ERROR(file_->ReadAt(begin, end - begin, out));
+  WR_RETURN_IF_ERROR(file->ReadAt(begin, end - begin, out));
   out->erase(0, offset - begin);
   if (out->size() > n) out->resize(n);
   return absl::OkStatus();

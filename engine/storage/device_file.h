@@ -17,9 +17,27 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "engine/base/status_macros.h"
 #include "engine/env/file_system.h"
 
 namespace wringer::storage {
+
+// Like File::ReadAt, for a file that was opened with `direct`. `offset` and `n`
+// need not be aligned.
+absl::Status ReadDirect(env::File* file, std::uint64_t offset, std::size_t n,
+                        std::string* out);
+
+// Reads all of an env::File or a DeviceFile into the empty `*bytes`. May yield.
+template <typename File>
+absl::Status ReadWhole(File* file, std::string* bytes) {
+  constexpr std::size_t kAtOnce = 1 << 20;
+  std::string piece;
+  do {
+    WR_RETURN_IF_ERROR(file->ReadAt(bytes->size(), kAtOnce, &piece));
+    *bytes += piece;
+  } while (piece.size() == kAtOnce);
+  return absl::OkStatus();
+}
 
 class DeviceFile {
  public:

@@ -1,6 +1,6 @@
-// Admission policy for a full cache: it admits only blocks or pages that it has
-// recently missed before. So one long scan does not evict frequently read data,
-// and data that is read only once causes no eviction.
+// Admission policy for a full cache: it admits a block or page only at its
+// second miss within a short time. So one long scan does not evict frequently
+// read data, and data that is read only once causes no eviction.
 #ifndef WR_ENGINE_STORAGE_RECENT_MISSES_H_
 #define WR_ENGINE_STORAGE_RECENT_MISSES_H_
 

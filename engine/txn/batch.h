@@ -189,9 +189,9 @@ struct Version {
   bool operator==(const Version&) const = default;
 };
 
-// Calls `read` once for each key whose old version is needed (again only if the
-// values read exceed kMostWrittenBytes), and `write` once for each changed key,
-// in key order and after all reads. Fails only if `read` does; then nothing is
+// Calls `read` for each key whose old version is needed. Reads a key twice only
+// if the values read exceed kMostWrittenBytes. Then calls `write` once for each
+// changed key, in key order. Fails only if `read` does; then nothing is
 // written.
 absl::StatusOr<BatchResult> Execute(
     const Batch& batch, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,

@@ -26,8 +26,9 @@ struct MultiRead {
   std::string end{};           // excluded; empty: no upper bound
   std::uint32_t limit = 1000;  // maximum number of keys of a range
   // Set when a range moves to another group. The read then returns only the
-  // keys that were written or deleted after this log index, because the others
-  // were copied before. It also works for keys that the group no longer serves.
+  // keys that were written or deleted after this log index, because all other
+  // keys are already copied. This also works for keys that the group no longer
+  // serves.
   std::optional<LogIndex> moving_after{};
   bool operator==(const MultiRead&) const = default;
 };

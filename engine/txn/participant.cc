@@ -101,7 +101,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }
   // Prepared writes stay in memory, so their total size is limited. kLocked
-  // makes the client retry, when other transactions may have ended.
+  // makes the client retry later, when there may be room again.
   if (step.part.format >= 3 &&
       prepared_bytes_ + BytesOf(record) > kMostWrittenBytes) {
     return StepResult{.vote = Vote::kLocked};

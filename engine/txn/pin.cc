@@ -2,9 +2,9 @@
 
 namespace wringer::txn {
 
-// Each retry takes one replication round trip, and a running transaction needs
-// two to end. Retries are limited because writes are refused meanwhile: the pin
-// must not wait for a client that has died.
+// How often a pin asks again while a group answers kLocked. A retry takes one
+// replication round trip, and a running transaction needs two to end. Writes
+// are refused meanwhile, so the pin must not wait long for a dead client.
 constexpr std::size_t kAsksPerGroup = 8;
 
 Pin::Pin(OpId txn, std::vector<GroupId> groups)

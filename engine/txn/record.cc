@@ -45,7 +45,7 @@ std::string EncodeRecord(const Fields& fields) {
 }
 
 std::size_t FieldBytes(Slice name, Slice value) {
-  const auto with_length = [](std::size_t size) {  // a varint has 7 bits a byte
+  const auto with_length = [](std::size_t size) {  // varint: 7 bits per byte
     return size + static_cast<unsigned>(std::bit_width(size | 1) + 6) / 7;
   };
   return with_length(name.size()) + with_length(value.size());

@@ -23,9 +23,9 @@ struct WalOptions {
   Nanos delay = 0;
   // For kGroup, instead of `delay`: the writer waits for more records, because
   // clients that just got an answer will soon write again. It expects as many
-  // records as the last sync made durable or left in the queue. It waits at
-  // most an eighth of the last sync's duration, and not at all if there is only
-  // one client.
+  // records as the last sync covered, plus those queued during that sync. It
+  // waits at most an eighth of the last sync's duration, and not at all if
+  // there is only one client.
   bool gather = false;
   std::uint64_t segment = 4 * kMiB;  // size of one file
   // The writer fills up to this many bytes after its last record with zeros.

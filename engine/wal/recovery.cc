@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "engine/wal/scanner.h"
@@ -43,6 +44,7 @@ class Recoverer {
   void AfterLast(const Candidate& last, Lsn data_end, bool sealed);
   void ReportLostBeginning(std::size_t first);
   void OnHole(Lsn begin, Lsn end, DamageKind kind, bool promised);
+  void Report(const Damage& damage);
   void CutAt(std::size_t i, std::uint64_t offset);
 
   // Reads the file of candidate i, and sets unreadable_ and intact_.
@@ -187,7 +189,8 @@ void Recoverer::Scan(std::size_t i, Slice bytes) {
     if (scanner.is_gap()) {
       // Zeros up to the end of the file are unused space, not records.
       const Slice rest = bytes.substr(scanner.begin());
-      if (scanner.end() == bytes.size() && AllZero(rest) &&
+      if (scanner.end() == bytes.size() &&
+          rest.find_first_not_of('\0') == Slice::npos &&
           begin >= result_.watermark && NextReadable(i) == nullptr &&
           !UnreadableFrom(scanner.begin())) {
         result_.truncate = c.number;
@@ -249,10 +252,7 @@ void Recoverer::ReportLostBeginning(std::size_t first) {
       candidates_.begin(), candidates_.begin() + std::ptrdiff_t(first),
       [](const Candidate& c) { return c.size > kSegmentHeaderBytes; });
   if (!lost) return;
-  WR_MARK(kWalSegmentMissing);
-  const Damage damage{cursor_, cursor_, DamageKind::kMissing};
-  result_.damage.push_back(damage);
-  sink_->OnDamage(damage);
+  Report({cursor_, cursor_, DamageKind::kMissing});
 }
 
 // Checks whether segments after the last readable one are missing.
@@ -265,14 +265,10 @@ void Recoverer::AfterLast(const Candidate& last, Lsn data_end, bool sealed) {
     lost_bytes += c.size;
   }
   if (!lost) return;
-  WR_MARK(kWalSegmentMissing);
   // Give the missing segment a range of LSNs, so that later recoveries still
   // see the hole. The range must be at least as large as the seal.
   const Lsn end = data_end + std::max(lost_bytes, kSealBytes);
-  const Damage damage{data_end, end, DamageKind::kMissing};
-  result_.damage.push_back(damage);
-  sink_->OnDamage(damage);
-  cursor_ = end;
+  Report({data_end, end, DamageKind::kMissing});
   result_.next_number = std::max(result_.next_number, last.number + 2);
 }
 
@@ -283,15 +279,18 @@ void Recoverer::OnHole(Lsn begin, Lsn end, DamageKind kind, bool promised) {
     cut_ = true;
     return;
   }
-  if (kind == DamageKind::kCorrupt) {
+  Report({begin, end, kind});
+}
+
+void Recoverer::Report(const Damage& damage) {
+  if (damage.kind == DamageKind::kCorrupt) {
     WR_MARK(kWalDamagedMiddle);
   } else {
     WR_MARK(kWalSegmentMissing);
   }
-  const Damage damage{begin, end, kind};
   result_.damage.push_back(damage);
   sink_->OnDamage(damage);
-  cursor_ = end;
+  cursor_ = damage.end;
 }
 
 void Recoverer::CutAt(std::size_t i, std::uint64_t offset) {

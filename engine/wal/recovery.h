@@ -47,7 +47,6 @@ struct Damage {
   bool operator==(const Damage&) const = default;
 };
 
-// Where a record is stored.
 struct RecordPlace {
   SegmentNumber segment{};
   std::uint64_t offset = 0;
@@ -68,7 +67,6 @@ struct RecoveredSegment {
   Lsn start;
 };
 
-// Bytes of a segment file.
 struct SegmentBytes {
   SegmentNumber segment;
   std::uint64_t offset = 0;

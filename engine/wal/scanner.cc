@@ -1,6 +1,5 @@
 #include "engine/wal/scanner.h"
 
-#include <algorithm>
 #include <array>
 
 namespace wringer::wal {
@@ -96,11 +95,6 @@ bool SegmentScanner::ParseAt(std::uint64_t offset, CrcFunction crc) {
   if (!record.has_value()) return false;
   record_ = *record;
   return true;
-}
-
-bool AllZero(Slice bytes) {
-  return std::all_of(bytes.begin(), bytes.end(),
-                     [](char c) { return c == '\0'; });
 }
 
 }  // namespace wringer::wal

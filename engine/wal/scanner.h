@@ -55,9 +55,6 @@ class SegmentScanner {
   std::vector<std::uint32_t> prefixes_{0};
 };
 
-// Whether every byte is zero, as in a file that was extended but not written.
-bool AllZero(Slice bytes);
-
 }  // namespace wringer::wal
 
 #endif  // WR_ENGINE_WAL_SCANNER_H_

@@ -56,9 +56,9 @@ absl::StatusOr<std::string> ReadSalvaging(
 // Rewrites `bytes`, which were read from `file` at `offset`, so that the next
 // sync makes them durable. After a failed sync, the page cache may mark them as
 // written although the device lacks them. On some devices a power loss can
-// destroy a sector that is being overwritten. There, the leading sectors that
-// are already on the device are skipped, because they may hold acknowledged
-// data. May yield.
+// destroy a sector that is being overwritten. On these devices, the leading
+// sectors that are already stored are skipped, because they may hold
+// acknowledged data. May yield.
 absl::Status WriteAgain(env::File* file, std::uint64_t offset, Slice bytes,
                         const env::DeviceInfo& device);
 

@@ -14,9 +14,10 @@
 //
 // After a failed write or sync the WAL accepts nothing more, because the
 // contents of its tail are unknown: a second sync on the file may succeed
-// without having written anything ("fsyncgate"). Only a full disk is handled:
-// the writer durably removes the incomplete group, the listener gets
-// kResourceExhausted, and Resume() continues after the last complete group.
+// without having written anything (known from PostgreSQL as "fsyncgate"). Only
+// a full disk is handled: the writer durably removes the incomplete group, the
+// listener gets kResourceExhausted, and Resume() continues after the last
+// complete group.
 #ifndef WR_ENGINE_WAL_WAL_H_
 #define WR_ENGINE_WAL_WAL_H_
 

@@ -195,8 +195,7 @@ void WalWriter::WaitForMore() {
     return;
   }
   // Do not wait before an action, because records cannot share its sync.
-  // Waiting would also delay elections: storing a vote is an action, and
-  // actions do not update `sync_time_`, so one slow sync would delay all votes.
+  // Waiting would also delay elections, because storing a vote is an action.
   if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;

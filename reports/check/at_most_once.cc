@@ -77,8 +77,9 @@ class AtMostOnceChecker {
     AtTheEnd(key, newest, seen_by, blamed);
   }
 
-  // True if write `made` was retried and is older than `newest`, but the answer
-  // of `late` shows it at a higher log index than the index of `newest`.
+  // True if write `made` was applied a second time: it was retried and is older
+  // than write `newest`, but the operation `late` saw it at a higher log index
+  // than the index of `newest`.
   bool Again(OpIndex made, OpIndex newest, OpIndex seen_by,
              OpIndex late) const {
     const Operation& op = history_.op(late);

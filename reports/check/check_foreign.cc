@@ -21,7 +21,6 @@ namespace {
 constexpr std::uint64_t kFree = 0;  // mutex values
 constexpr std::uint64_t kHeld = 1;
 
-// One object: its model and the operations on it.
 struct SearchInput {
   std::unique_ptr<SequentialModel> model;
   std::vector<SearchOp> ops;
@@ -125,7 +124,6 @@ class ForeignBuilder {
   const std::vector<OpIndex>& ops_;
 };
 
-// True if the operation may have changed its object.
 bool MayChange(const ForeignOp& op) {
   if (op.kind != ForeignKind::kTxn) {
     return op.kind != ForeignKind::kRead && op.kind != ForeignKind::kRefusedCas;
@@ -429,7 +427,7 @@ CheckResult CheckForeign(const ForeignHistory& history,
   ForeignHistory from_zero = history;
   from_zero.initial = from_zero.values.Intern("0");
   CheckResult other = ForeignChecker(from_zero, budget).Run();
-  // If both fail, report the value with which more of the history is valid.
+  // If both checks fail, report the one that fails later in the history.
   const auto failed_at = [&history](const CheckResult& check) {
     return history.ops[check.findings[0].witness_op].ret;
   };

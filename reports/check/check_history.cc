@@ -43,8 +43,8 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
   return {};
 }
 
-// If no key ever had a value, every read returns nothing, and a wrong replica
-// cannot be noticed.
+// True if some key ever had a value. Otherwise every read returns nothing, so
+// the checks cannot find a wrong answer.
 bool HadValues(const History& history) {
   const auto has = [](const FinalReplica& replica) {
     return absl::c_any_of(replica.entries,

@@ -54,8 +54,8 @@ struct CheckOptions {
   // For designs whose replicas may differ forever. kLostAcks then uses the
   // final state of the leader, even if the replicas never stopped changing.
   bool may_stay_apart = false;
-  // For designs whose read and write quorums need not overlap. For kLostAcks, a
-  // read that misses a write is then only stale.
+  // For designs whose read and write quorums need not overlap. kLostAcks then
+  // does not count a write as lost only because a quorum read missed it.
   bool weak_quorums = false;
   StalenessBound staleness{};
   SearchBudget search{};

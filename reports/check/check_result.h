@@ -73,8 +73,8 @@ struct CheckResult {
   // in the final state or the logs.
   std::uint64_t noticed = 0;
   std::uint64_t coverage = 0;  // operations that the check looked at
-  // Operations that the check skipped, because they make no promise that it
-  // could check.
+  // Operations that the check skipped, because their consistency level does not
+  // give the checked guarantee.
   std::uint64_t left_out = 0;
   std::uint64_t steps = 0;
   std::string method{};   // "witness", "zones", "witness + zones", ...

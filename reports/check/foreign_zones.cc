@@ -90,8 +90,8 @@ class ZoneStory {
     return Value(place == kNoOp ? history_.initial : Op(place).value);
   }
 
-  // Explains the most common conflict: a read of value A was called after value
-  // B was written, and B was written after A. False if `c` is another conflict.
+  // Explains the most common conflict: A was written, then B was written, and
+  // then a read returned A. False if `c` is another conflict.
   bool Stale(const Conflict& c) {
     if (c.chained || c.a_late == kNoOp || c.b_write == kNoOp) return false;
     const ForeignOp& read = Op(c.a_late);

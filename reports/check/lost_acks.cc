@@ -85,8 +85,8 @@ class LostAckChecker {
   }
 
   // Returns the replica whose final state counts for the key, or null. With one
-  // log, this is the leader. With shards or without a leader, it is any replica
-  // that must hold the key, if all such replicas agree.
+  // log, this is the leader. With shards or without a leader, it is one of the
+  // owners of the key, but only if all owners agree.
   const FinalReplica* ReferenceReplicaFor(KeyId key) const {
     const FinalState& end = history_.final_state();
     const KeyOwners* owners = end.OwnersOf(key);
@@ -154,9 +154,9 @@ class LostAckChecker {
     return static_cast<std::size_t>(at - acked_.begin());
   }
 
-  // Records the losses that operation `i` proves. It saw or replaced version
-  // `tag`, so it missed every write that began after the write of `tag`
-  // returned, and that ended before `i` was called.
+  // Records the losses that operation `i` proves. `i` saw or replaced version
+  // `tag`. So it missed each write W for which both hold: W was called after
+  // the write of `tag` returned, and W returned before `i` was called.
   void Passed(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;
@@ -172,7 +172,6 @@ class LostAckChecker {
     }
   }
 
-  // True if the read proves that the write is lost.
   bool ProvesLoss(OpIndex reader, const Acked& write) const {
     const Operation& read = history_.op(reader);
     if (write.last_met >= read.return_seq) return false;
@@ -181,7 +180,6 @@ class LostAckChecker {
            ShowsStoreState(history_, reader, write.op);
   }
 
-  // The final entry of the key in `authority_`, or null.
   const FinalEntry* FinalOf(KeyId key) const {
     return authority_ == nullptr ? nullptr : authority_->Find(key);
   }
@@ -242,8 +240,8 @@ class LostAckChecker {
     write->lost = true;
     result_.status = CheckStatus::kViolated;
     ++result_.violations;
-    // One proof may show the loss of many writes. Report only the last one,
-    // because it would have overwritten the others anyway.
+    // One proof may show the loss of many writes. Report only the last of these
+    // writes, because it would have overwritten the earlier ones anyway.
     if (losses_.empty() || losses_.back().proof != proof) {
       losses_.push_back({.write = write, .proof = proof});
     } else if (write->call > losses_.back().write->call) {
@@ -266,11 +264,10 @@ class LostAckChecker {
     finding.victim_op = lost;
     finding.witness_op = proof;
     finding.ops.push_back(lost);
-    if (proof != kNoOp) finding.ops.push_back(proof);
-    Tag met = kInitialTag;
     if (proof != kNoOp) {
+      finding.ops.push_back(proof);
       const Operation& op = history_.op(proof);
-      met = op.Observes() ? op.observed_tag : op.expected_tag;
+      const Tag met = op.Observes() ? op.observed_tag : op.expected_tag;
       const OpIndex made = index_.WriterOf(write.key, met);
       if (made != kNoOp && !op.WriteAcknowledged()) finding.ops.push_back(made);
     }
@@ -331,6 +328,7 @@ class LostAckChecker {
   std::vector<Loss> losses_;  // of the current key, not yet reported
   // [i]: the earliest return among acked_[i] and later writes.
   std::vector<std::uint64_t> earliest_;
+  // For each operation that saw or replaced a version: (tag, its return).
   std::vector<std::pair<Tag, std::uint64_t>> met_;
 };
 

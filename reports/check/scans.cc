@@ -13,6 +13,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "reports/check/facts/classify.h"
 #include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/value_match.h"
 #include "reports/history/describe.h"
@@ -55,11 +56,6 @@ struct Fit {
   bool any = false;  // unknown, so every entry is possible
   std::vector<Span> spans{};
 };
-
-bool ClaimsLess(ReadLevel level) {
-  return level == ReadLevel::kLocal || level == ReadLevel::kSession ||
-         level == ReadLevel::kBounded;
-}
 
 class ScanChecker {
  public:
@@ -141,7 +137,7 @@ class ScanChecker {
       if (!WasWritten(row)) return AddPhantom(scan, row);
     }
     if (scan.request && !(RowsAreValid(scan) && PartsCover(scan))) return;
-    const bool fresh = !only_claimed_ || !ClaimsLess(scan.read_given);
+    const bool fresh = !only_claimed_ || !WeakLevel(scan.read_given);
     if (scan.count) return JudgeCount(scan, fresh);
     for (const ScanPart& part : scan.parts) {
       const std::vector<Fit> fits = FitsOf(scan, part, rows, fresh);
@@ -185,8 +181,8 @@ class ScanChecker {
   }
 
   // True if each requested key is in exactly one part; else adds a finding.
-  // Skips keys that no client has used yet, because with hash placement the
-  // parts do not list them.
+  // Skips keys that no client has used yet: if keys are assigned to shards by
+  // hash, the parts list only keys that were used.
   bool PartsCover(const Scan& scan) {
     absl::flat_hash_map<KeyId, int> reads;
     for (const ScanPart& part : scan.parts) {
@@ -236,11 +232,11 @@ class ScanChecker {
              "Rule broken: a count includes each matching key once.");
   }
 
-  // True if the state after entry `at` can explain that the key was counted (or
-  // was not, if `counted` is false). The group has owned the key since epoch
-  // `since`. If stale data is allowed (not `fresh`), also tries earlier epochs
-  // (see FitsBeforeMove). `epochs_` has only epochs with writes, so the epoch
-  // after each of them is tried too.
+  // True if the state after entry `at` can explain that the key was counted (if
+  // `counted`) or not counted. The group has owned the key since epoch `since`.
+  // If stale data is allowed (not `fresh`), also tries earlier epochs (see
+  // FitsBeforeMove). `epochs_` lists only the epochs with writes, so each epoch
+  // + 1 is tried too, to cover the epochs without writes.
   bool MayBe(bool counted, const Scan& scan, KeyId key, std::uint64_t since,
              std::uint64_t at, bool fresh) const {
     const auto fits = [&](std::uint64_t epoch) {

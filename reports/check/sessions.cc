@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -13,6 +12,7 @@
 #include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/version_order.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -121,9 +121,8 @@ class SessionChecker {
       busy_until[s] = std::max(busy_until[s], op.return_seq);
       by_return_.push_back(i);
     }
-    absl::c_sort(by_return_, [this](OpIndex a, OpIndex b) {
-      return std::tie(history_.op(a).return_seq, a) <
-             std::tie(history_.op(b).return_seq, b);
+    SortBy(by_return_, [this](OpIndex i) {
+      return std::pair(history_.op(i).return_seq, i);
     });
     seen_of_.assign(sequential_.size(),
                     std::vector<Places>(sequential_.size()));
@@ -243,7 +242,8 @@ class SessionChecker {
     }
   }
 
-  // Like Own, for all keys of a scan. Returns false after the first violation.
+  // Compares each key of the scan with the session's own last step on this key.
+  // Returns false after the first violation.
   bool Keeps(Guarantee g, const StepMap& steps, const Scan& scan,
              const Rows& rows) {
     const std::uint32_t s = SessionOf(scan.client);
@@ -300,8 +300,8 @@ class SessionChecker {
     });
   }
 
-  // Compares the read with the last step of session `t` on the key whose
-  // `place` is below `limit`. The reader's session must already see that step.
+  // Compares the read with the last of the first `limit` steps of session `t`
+  // that used the key. The reader's session is required to see this step.
   void Others(Guarantee g, const StepMap& steps, std::uint32_t t,
               std::uint32_t limit, OpIndex read, OpIndex seen) {
     if (limit == 0) return;

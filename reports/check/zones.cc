@@ -96,20 +96,15 @@ bool ZoneChecker::Admit(OpIndex reader, ClusterId id) {
   conflict.a_late = reader;
   if (!ValueMatches(history_, writer, op.found, op.observed_digest)) {
     conflict.kind = ConflictKind::kWrongValue;
-    Found(conflict);
-    return false;
-  }
-  if (op.kind == OpKind::kCas && op.observed_tag == op.expected_tag) {
+  } else if (op.kind == OpKind::kCas && op.observed_tag == op.expected_tag) {
     conflict.kind = ConflictKind::kWrongRefusal;
-    Found(conflict);
-    return false;
-  }
-  if (writer != kNoOp && op.return_seq < history_.op(writer).call_seq) {
+  } else if (writer != kNoOp && op.return_seq < history_.op(writer).call_seq) {
     conflict.kind = ConflictKind::kFutureRead;
-    Found(conflict);
-    return false;
+  } else {
+    return true;
   }
-  return true;
+  Found(conflict);
+  return false;
 }
 
 // Links every compare-and-set that certainly took effect to the version that
@@ -222,7 +217,7 @@ void ZoneChecker::CompareZones() {
   for (const Zone& zone : zones_) {
     if (zone.first < zone.last) continue;
     // Only a forward zone that begins before this backward zone can contain it.
-    // Test the one of them that ends last.
+    // Among these forward zones, test the one that ends last.
     const auto after = absl::c_partition_point(
         forward, [&](std::size_t i) { return zones_[i].first < zone.last; });
     if (after == forward.begin()) continue;

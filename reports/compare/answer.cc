@@ -204,9 +204,9 @@ Wins WinsOf(const Comparison& comparison) {
     AddWin(comparison.cells[choice.cell].name, choice.measure, &wins);
     winners.push_back(comparison.cells[choice.cell]);
   }
-  // Several designs may be equally good in a measure. The first of them still
-  // wins that measure if it is clearly better in it than another of the best
-  // trade-offs (Front), and than all winners of other measures.
+  // Several designs may be equally good in a measure. The first of these
+  // designs still wins the measure if, in this measure, it is clearly better
+  // than (1) some design of Front() and (2) all designs in `winners`.
   Comparison front;
   front.best = comparison.best;
   for (const std::size_t i : Front(comparison)) {

@@ -19,7 +19,7 @@ struct Answer {
   std::string cell;       // "lsm"; "all equal" if no design is better
   std::string value;      // "1.2 ms"
   std::string against{};  // "38 % less than btree (34 % to 41 %)"
-  bool clear = false;     // wins clearly (Difference), or has no rival
+  bool clear = false;     // Difference::clear(), or the only design
   std::string load{};     // for example "count 1000"; see loads.h
 };
 std::vector<Answer> AnswersOf(const Comparison& comparison);
@@ -52,9 +52,10 @@ std::vector<Measure> MeasuresShown(const Comparison& comparison);
 // Returns the guarantees to show in the table: those that are violated or
 // undecided in some run, and those that were tested for only some designs.
 std::vector<std::size_t> GuaranteesShown(const Comparison& comparison);
-// Sentences about the guarantees that are not in the table. At most three: held
-// in every run, held in the runs that tested them, tested in no run. The last
-// one omits the guarantees about scans and transactions.
+// Sentences about the guarantees that are not in the table. There is at most
+// one sentence for each of three cases: held in every run, held in the runs
+// that tested them, tested in no run. The third sentence omits the guarantees
+// about scans and transactions.
 std::vector<std::string> GuaranteeNotes(const Comparison& comparison);
 
 // The number of runs of `cell` in which `guarantee` has this `state`.

@@ -65,8 +65,8 @@ struct ComparedCell {
   // One bit for each cause (mostly a class of faults) for which the design may
   // lose acknowledged writes.
   std::uint32_t loses = 0;
-  // For each kind of weakness that makes a loss more likely or larger, such as
-  // late syncs: the number of designs that are better in it.
+  // For each weakness that makes a loss more likely or larger, such as late
+  // syncs: the number of designs that are better in this respect.
   std::vector<std::uint32_t> risk_ranks{};
   // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
   std::string design{};
@@ -122,13 +122,13 @@ bool Meets(const ComparedCell& cell, const Need& need);
 // "write_p99<5ms". Empty if there is none. Guarantees and "lost_acks==0" do not
 // count, because the reader of the HTML page chooses them there.
 std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
-// True if the cell meets all needs, and no run had a defect, ended with a dead
-// cluster or missed a service level. Also, at least one run must have measured
-// all service levels.
+// True if the cell meets all needs, and no run had a defect, ended with a
+// cluster that did not recover, or violated the scenario's [expect]. Also, at
+// least one run must have measured all entries of [expect].
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
-// True if `b` loses acknowledged writes under all classes of faults under which
-// `a` does, and under at least one more. If the classes are equal: true if `a`
-// is better in some rank, and worse in none.
+// True if `a` is safer than `b`: the causes in `a.loses` are a strict subset of
+// `b.loses`. If the causes are equal, `a` must be better in one of the
+// `risk_ranks`, and worse in none.
 bool IsSafer(const ComparedCell& a, const ComparedCell& b);
 
 }  // namespace wringer::reports

@@ -156,21 +156,19 @@ class JsonDocument {
     json_.End().Key("digests").Array();
     for (const ComparedRun& run : cell.runs) json_.Hex(run.digest);
     json_.End().List("faults", cell.runs, &ComparedRun::faults_effective);
-    json_.Key("defects").Object();
+    TextsBySeed("defects", cell, &ComparedRun::defect);
+    TextsBySeed("dead", cell, &ComparedRun::dead);
+    TextsBySeed("unmet", cell, &ComparedRun::unmet);
+    json_.End();
+  }
+
+  void TextsBySeed(Slice name, const ComparedCell& cell,
+                   std::string ComparedRun::* text) {
+    json_.Key(name).Object();
     for (const ComparedRun& run : cell.runs) {
-      if (!run.defect.empty()) {
-        json_.Field(absl::StrCat(run.seed), run.defect);
-      }
+      if (!(run.*text).empty()) json_.Field(absl::StrCat(run.seed), run.*text);
     }
-    json_.End().Key("dead").Object();
-    for (const ComparedRun& run : cell.runs) {
-      if (!run.dead.empty()) json_.Field(absl::StrCat(run.seed), run.dead);
-    }
-    json_.End().Key("unmet").Object();
-    for (const ComparedRun& run : cell.runs) {
-      if (!run.unmet.empty()) json_.Field(absl::StrCat(run.seed), run.unmet);
-    }
-    json_.End().End();
+    json_.End();
   }
 
   const Comparison& c_;

@@ -28,23 +28,12 @@ struct Stream {
   }
 };
 
-void FillLatency(const Stream& stream, Measure p50, Measure p99, Measure p999,
-                 MeasuredValues* values) {
-  const bool any = stream.latency.count() > 0;
-  for (const auto& [measure, per_million] :
-       {std::pair(p50, 500'000u), std::pair(p99, 990'000u),
-        std::pair(p999, 999'000u)}) {
-    (*values)[std::size_t(measure)] =
-        any ? stream.latency.Quantile(per_million) : kNoValue;
-  }
-}
-
-void FillScans(const Histogram& latency, MeasuredValues* values) {
-  const bool any = latency.count() > 0;
-  (*values)[std::size_t(Measure::kScanP50)] =
-      any ? latency.Quantile(500'000) : kNoValue;
-  (*values)[std::size_t(Measure::kScanP99)] =
-      any ? latency.Quantile(990'000) : kNoValue;
+// Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
+// Returns the new value.
+std::int64_t Fill(Measure measure, const Histogram& latency,
+                  std::uint32_t per_million, MeasuredValues* values) {
+  return (*values)[std::size_t(measure)] =
+             latency.count() > 0 ? latency.Quantile(per_million) : kNoValue;
 }
 
 void FillStaleness(const History& history, std::int64_t from_ns,
@@ -71,7 +60,7 @@ void FillStaleness(const History& history, std::int64_t from_ns,
 }
 
 // The median latencies of the clients of each region. If a region tried to
-// write and never succeeded, its latency for kSlowestRegion is the whole time.
+// write and never succeeded, kSlowestRegion is at least `to_ns - from_ns`.
 void FillRegions(const History& history, std::int64_t from_ns,
                  std::int64_t to_ns, std::size_t regions,
                  MeasuredValues* values) {
@@ -90,10 +79,7 @@ void FillRegions(const History& history, std::int64_t from_ns,
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMost; ++i) {
     const auto fill = [&](Measure first, const Histogram& one) {
-      const std::int64_t median =
-          one.count() > 0 ? one.Quantile(500'000) : kNoValue;
-      (*values)[std::size_t(first) + i] = median;
-      return median;
+      return Fill(Measure(std::size_t(first) + i), one, 500'000, values);
     };
     slowest = std::max(slowest, fill(Measure::kWriteRegion1, latency[0][i]));
     if (wrote[i] && latency[0][i].count() == 0) {
@@ -123,14 +109,17 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   for (const Scan& scan : history.scans()) {
     if (scan.call_ns >= from_ns && scan.call_ns < to_ns) scans.Add(scan, to_ns);
   }
-  FillLatency(writes, Measure::kWriteP50, Measure::kWriteP99,
-              Measure::kWriteP999, values);
-  FillLatency(reads, Measure::kReadP50, Measure::kReadP99, Measure::kReadP999,
-              values);
+  Fill(Measure::kWriteP50, writes.latency, 500'000, values);
+  Fill(Measure::kWriteP99, writes.latency, 990'000, values);
+  Fill(Measure::kWriteP999, writes.latency, 999'000, values);
+  Fill(Measure::kReadP50, reads.latency, 500'000, values);
+  Fill(Measure::kReadP99, reads.latency, 990'000, values);
+  Fill(Measure::kReadP999, reads.latency, 999'000, values);
+  Fill(Measure::kScanP50, scans.latency, 500'000, values);
+  Fill(Measure::kScanP99, scans.latency, 990'000, values);
   const std::int64_t length = std::max<std::int64_t>(1, to_ns - from_ns);
   (*values)[std::size_t(Measure::kThroughput)] =
       (reads.answers + writes.answers + scans.answers) * kSecondNs / length;
-  FillScans(scans.latency, values);
   FillRegions(history, from_ns, to_ns, regions, values);
   FillStaleness(history, from_ns, to_ns, values);
 }

@@ -72,14 +72,19 @@ std::string PlainTable(const Comparison& c) {
   return absl::StrCat(out, "</tbody></table>\n");
 }
 
+std::string Section(Slice title, const std::vector<std::string>& notes) {
+  if (notes.empty()) return "";
+  std::string out =
+      absl::StrCat("<section class=\"fair\"><h2>", title, "</h2>\n");
+  for (const std::string& note : notes) absl::StrAppend(&out, InTag("p", note));
+  return absl::StrCat(out, "</section>\n");
+}
+
 std::string TestedSection(const Comparison& c) {
   std::vector<std::string> notes = c.years;
   notes.insert(notes.end(), c.tested.begin(), c.tested.end());
   for (const std::string& note : GuaranteeNotes(c)) notes.push_back(note);
-  if (notes.empty()) return "";
-  std::string out = "<section class=\"fair\"><h2>What was tested</h2>\n";
-  for (const std::string& note : notes) absl::StrAppend(&out, InTag("p", note));
-  return absl::StrCat(out, "</section>\n");
+  return Section("What was tested", notes);
 }
 
 std::string Notes(const Comparison& c) {
@@ -87,11 +92,7 @@ std::string Notes(const Comparison& c) {
   for (const std::string& left_out : c.left_out) {
     notes.push_back(absl::StrCat("Cannot run: ", left_out));
   }
-  if (notes.empty()) return "";
-  std::string out =
-      "<section class=\"fair\"><h2>Is the comparison fair?</h2>\n";
-  for (const std::string& note : notes) absl::StrAppend(&out, InTag("p", note));
-  return absl::StrCat(out, "</section>\n");
+  return Section("Is the comparison fair?", notes);
 }
 
 }  // namespace

@@ -186,8 +186,8 @@ std::vector<std::size_t> Front(const Comparison& comparison) {
     };
   };
   // The "front" is the set of cells that no other cell beats. Dominates ignores
-  // small differences, which can add up along a chain of cells. So only a cell
-  // that stays in the front may remove another one.
+  // small differences, but they can add up: if A beats B and B beats C, A may
+  // not beat C. So only an unbeaten cell may remove another cell.
   std::vector<std::size_t> front = SafestCells(comparison);
   for (;;) {
     std::vector<std::size_t> unbeaten = front;

@@ -65,8 +65,8 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
 // The Pareto front of the safest cells. A cell is left out if a cell of the
 // front is at least as good in every measure of `comparison.best`, and better
-// in one. (If cells beat each other in a cycle, a chain of such cells counts
-// too.) Differences within MeasureInfo::blur do not count.
+// in one. Cells can beat each other in a cycle; a cell that such a cycle beats
+// is left out too. Differences within MeasureInfo::blur do not count.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.

@@ -16,21 +16,6 @@ constexpr std::size_t kTitleColumns = 30;
 constexpr std::size_t kGap = 2;
 constexpr std::size_t kNarrowest = 9;
 
-// Breaks a sentence into lines, each indented by `indent` blanks.
-std::string Wrapped(Slice text, std::size_t indent, std::size_t width) {
-  std::string out;
-  std::string line;
-  for (const Slice word : absl::StrSplit(text, ' ')) {
-    if (!line.empty() &&
-        Utf8Columns(line) + 1 + Utf8Columns(word) + indent > width) {
-      absl::StrAppend(&out, std::string(indent, ' '), line, "\n");
-      line.clear();
-    }
-    absl::StrAppend(&line, line.empty() ? "" : " ", word);
-  }
-  return absl::StrCat(out, std::string(indent, ' '), line, "\n");
-}
-
 // Shortens a dotted key from the front, because keys differ at their end:
 // "primary_backup.ack" for "replication.primary_backup.ack".
 std::string Short(Slice title, std::size_t columns) {
@@ -45,9 +30,7 @@ std::string Short(Slice title, std::size_t columns) {
 class TextPage {
  public:
   TextPage(const Comparison& comparison, const Style& style)
-      : c_(comparison),
-        style_(style),
-        width_(static_cast<std::size_t>(std::max(60, style.width))) {}
+      : c_(comparison), style_(style), width_(style.Columns()) {}
 
   std::string Write() {
     AddAnswer();
@@ -63,6 +46,19 @@ class TextPage {
 
  private:
   void Line(Slice text) { absl::StrAppend(&out_, text, "\n"); }
+  // Prints `text` indented, and breaks it into lines between words.
+  void Paragraph(Slice text) {
+    std::string line;
+    for (const Slice word : absl::StrSplit(text, ' ')) {
+      if (!line.empty() && Utf8Columns(line) + Utf8Columns(word) + 3 > width_) {
+        Line("  " + line);
+        line.clear();
+      }
+      absl::StrAppend(&line, line.empty() ? "" : " ", word);
+    }
+    Line("  " + line);
+  }
+
   void Head(Slice text) {
     absl::StrAppend(&out_, "\n", style_.Paint(Color::kBold, text), "\n");
   }
@@ -89,24 +85,19 @@ class TextPage {
       Line(line);
     }
     if (const std::string trade_offs = TradeOffs(c_); !trade_offs.empty()) {
-      absl::StrAppend(&out_, Wrapped(trade_offs, 2, width_));
+      Paragraph(trade_offs);
     }
     for (const std::string& riskier : RiskierCells(c_)) {
-      absl::StrAppend(&out_,
-                      Wrapped(absl::StrCat("Riskier: ", riskier), 2, width_));
+      Paragraph("Riskier: " + riskier);
     }
     for (const std::string& refused : RefusedCells(c_)) {
-      absl::StrAppend(
-          &out_,
-          Wrapped(absl::StrCat("Not in the answer: ", refused), 2, width_));
+      Paragraph("Not in the answer: " + refused);
     }
     for (const std::string& left_out : c_.left_out) {
-      absl::StrAppend(
-          &out_, Wrapped(absl::StrCat("Cannot run: ", left_out), 2, width_));
+      Paragraph("Cannot run: " + left_out);
     }
   }
 
-  // The width of one cell's column: wide enough for its labels and values.
   std::size_t ColumnsOf(const ComparedCell& cell) const {
     std::size_t columns = kNarrowest;
     for (const std::string& label : cell.labels) {
@@ -153,7 +144,7 @@ class TextPage {
       from = to;
     }
     for (const std::string& note : GuaranteeNotes(c_)) {
-      absl::StrAppend(&out_, Wrapped(note, 2, width_));
+      Paragraph(note);
     }
   }
 
@@ -243,7 +234,7 @@ class TextPage {
     if (paragraphs.empty()) return;
     Head(head);
     for (const std::string& paragraph : paragraphs) {
-      absl::StrAppend(&out_, Wrapped(paragraph, 2, width_));
+      Paragraph(paragraph);
     }
   }
 

@@ -14,13 +14,13 @@
 // Applications, chapter 8).
 //
 // With several groups, an outage or a loss in any group counts. The formula
-// adds up the groups. As an upper limit, it uses the result for one group that
+// adds up the groups, but never gives more than the result for one group that
 // has all nodes.
 //
 // Error: the formula assumes that nodes fail independently. In data centres a
 // large share of failures comes in bursts (Ford et al., Availability in
-// Globally Distributed Storage Systems, OSDI 2010), so take the second term as
-// a lower bound.
+// Globally Distributed Storage Systems, OSDI 2010), so the second term of
+// `outage` is only a lower bound.
 #ifndef WR_REPORTS_COMPARE_YEARLY_H_
 #define WR_REPORTS_COMPARE_YEARLY_H_
 

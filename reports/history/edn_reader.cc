@@ -357,8 +357,8 @@ class EdnStream::Parser {
 
 namespace {
 
-// Sets and maps have no order, so their members are sorted. Short ones come
-// first, which keeps numbers in their usual order.
+// Sets and maps have no order, so their members are sorted. Shorter texts come
+// first, so that 9 comes before 10.
 std::string Joined(const Edn& value, Slice open, Slice close) {
   const std::size_t step = value.type == Edn::Type::kMap ? 2 : 1;
   std::vector<std::pair<std::size_t, std::string>> members;
@@ -382,7 +382,8 @@ std::string Joined(const Edn& value, Slice open, Slice close) {
 std::string NumberText(Slice text) {
   text = absl::StripSuffix(absl::StripPrefix(text, "+"), "N");
   double number = 0;
-  // A double may round more than 15 digits, and so make different values equal.
+  // Do not convert a number with more than 15 digits: a double may round it,
+  // and so make different values equal.
   const bool fits = absl::c_count_if(text.substr(0, text.find_first_of("eE")),
                                      absl::ascii_isdigit) <= 15;
   if (!fits || text.find_first_of(".eE") == Slice::npos ||

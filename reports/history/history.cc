@@ -168,15 +168,9 @@ void History::CutAt(std::int64_t ns) {
 }
 
 void History::Seal() {
-  absl::c_stable_sort(faults_, [](const FaultWindow& a, const FaultWindow& b) {
-    return a.start_ns < b.start_ns;
-  });
-  absl::c_stable_sort(node_events_, [](const NodeEvent& a, const NodeEvent& b) {
-    return a.ns < b.ns;
-  });
-  absl::c_stable_sort(group_roles_, [](const GroupRole& a, const GroupRole& b) {
-    return a.ns < b.ns;
-  });
+  StableSortBy(faults_, &FaultWindow::start_ns);
+  StableSortBy(node_events_, &NodeEvent::ns);
+  StableSortBy(group_roles_, &GroupRole::ns);
   for (FinalReplica& replica : final_.replicas) {
     SortBy(replica.entries,
            [](const FinalEntry& a) { return std::tie(a.key, a.tag); });

@@ -353,7 +353,7 @@ struct KeyOwners {
 struct FinalState {
   bool recorded = false;
   // False if replicas were still applying log entries, or were stuck, when this
-  // was recorded. In that case a lagging replica does not prove data loss.
+  // was recorded. If false, an old value in a replica does not prove data loss.
   bool at_rest = true;
   std::int64_t healed_ns = 0;            // when the load and all faults ended
   std::int64_t converged_ns = kNeverNs;  // all replicas were equal from here on

@@ -138,7 +138,7 @@ class EdnImporter {
     const bool asks = type == EventType::kInvoke;
     const bool answers = type == EventType::kOk && Answers(op.kind);
     bool known = true;
-    // Parse no other values: after :fail or :info, :value may be an error text.
+    // Ignore the :value of :fail and :info, because it may be an error text.
     if (asks || answers) {
       if (Slice problem = Arguments(event, asks, &op, &known);
           !problem.empty()) {
@@ -187,7 +187,7 @@ class EdnImporter {
     return added;
   }
 
-  // True if the completion has a value that the call did not have.
+  // True if the answer to this kind of operation carries a result.
   static bool Answers(ForeignKind kind) {
     return kind == ForeignKind::kRead || kind == ForeignKind::kTxn;
   }

@@ -3,8 +3,8 @@
 //
 // Each key is a register of numbers, as in jepsen.independent: the value of an
 // operation is [key number]. A number stands for a version, and nil for no
-// value. For Knossos, a read of nil may have seen anything. So such reads also
-// have `:found false`, which tells `wringer check` that they saw no value.
+// value. For Knossos, a read of nil may have seen anything. So a read of nil
+// also has `:found false`, which tells `wringer check` that it saw no value.
 //
 // Scans and transactions are left out, because the register model has neither.
 #ifndef WR_REPORTS_HISTORY_JEPSEN_WRITER_H_

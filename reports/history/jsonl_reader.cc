@@ -90,7 +90,6 @@ class Fields {
     return number;
   }
 
-  // Reads a member of the form [seq, ns].
   Moment Time(Slice name) {
     Moment moment;
     const Json* value = Need(name);

@@ -52,8 +52,8 @@ class OpPairing {
   absl::Status Add(EventType type, const ForeignOp& op, std::int64_t ns,
                    std::uint32_t line, ForeignOp** finished);
 
-  // Removes `op`, the operation completed last, because it says nothing about
-  // the state. Increments the counter `*reason`.
+  // Marks `op` for removal by Finish(), because it says nothing about the
+  // state. Increments the counter `*reason`.
   void Drop(ForeignOp* op, std::size_t* reason);
 
   // Call at the end of the file. Erases the operations passed to Drop(), and

@@ -1,7 +1,8 @@
-// Sorts by a key, so that the caller need not write a comparison of two items.
+// Helpers for sorting, so that callers need not write a comparison.
 #ifndef WR_REPORTS_HISTORY_SORT_BY_H_
 #define WR_REPORTS_HISTORY_SORT_BY_H_
 
+#include <algorithm>
 #include <functional>
 
 #include "absl/algorithm/container.h"
@@ -15,6 +16,21 @@ void SortBy(Items& items, Key key) {
   absl::c_sort(items, [&key](const auto& a, const auto& b) {
     return std::invoke(key, a) < std::invoke(key, b);
   });
+}
+
+// Like SortBy, but items with equal keys keep their order.
+template <typename Items, typename Key>
+void StableSortBy(Items& items, Key key) {
+  absl::c_stable_sort(items, [&key](const auto& a, const auto& b) {
+    return std::invoke(key, a) < std::invoke(key, b);
+  });
+}
+
+// Sorts `items` and removes duplicates.
+template <typename Items>
+void SortUnique(Items& items) {
+  absl::c_sort(items);
+  items.erase(std::unique(items.begin(), items.end()), items.end());
 }
 
 }  // namespace wringer::reports

@@ -1,6 +1,5 @@
 #include "reports/render/check_lines.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -52,11 +51,10 @@ std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
     look = {style.Sign("\u2717", "x"), Color::kBad};
   }
   if (sign == LineSign::kWarning) look = {"!", Color::kWarn};
-  const auto width = static_cast<std::size_t>(std::max(60, style.width));
-  const std::size_t room = width - kNameColumns - 5 - verdict.size();
+  const std::size_t room = style.Columns() - kNameColumns - 5 - verdict.size();
   std::string line = absl::StrCat("  ", style.Paint(look.color, look.sign), " ",
                                   PadRight(name, kNameColumns), " ");
-  // Text that does not fit goes to the next lines, not behind the verdict.
+  // The verdict stays at the end of the first line; long text wraps below it.
   const std::vector<std::string> lines = Fold(text, room - 1);
   absl::StrAppend(&line, PadRight(lines[0], room),
                   style.Paint(look.color, verdict));

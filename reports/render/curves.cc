@@ -20,8 +20,8 @@ namespace {
 constexpr std::size_t kPoints = 240;
 constexpr std::size_t kLeaderLines = 4;
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
-// Minimum scales of the lag and disk curves. They keep a curve flat for normal
-// values, such as a few entries in flight or a disk that is rarely busy.
+// Minimum scales of the lag and disk curves. Without a minimum, normal values,
+// such as a lag of a few entries, would get the highest bar.
 constexpr std::int64_t kLagOfNote = 30;
 constexpr std::int64_t kQueueOfNote = 1000;  // thousandths of a request
 

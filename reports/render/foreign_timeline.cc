@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -98,15 +99,13 @@ Lines LinesOf(const ForeignHistory& history, const Finding& finding) {
 class Drawing {
  public:
   Drawing(std::vector<Stretch> lanes, const Style& style)
-      : lanes_(std::move(lanes)), style_(style) {
+      : lanes_(std::move(lanes)) {
     for (const Stretch& lane : lanes_) {
       ticks_.push_back(lane.from);
       if (lane.to != kOpenEnd) ticks_.push_back(lane.to);
     }
-    absl::c_sort(ticks_);
-    ticks_.erase(std::unique(ticks_.begin(), ticks_.end()), ticks_.end());
-    const auto width = static_cast<std::size_t>(std::max(60, style.width));
-    room_ = width - kNameRoom - 4;
+    SortUnique(ticks_);
+    room_ = style.Columns() - kNameRoom - 4;
     step_ = std::min<std::size_t>(8, room_ / (ticks_.size() + 1));
   }
 
@@ -136,7 +135,6 @@ class Drawing {
     return static_cast<std::size_t>(at - ticks_.begin()) * step_;
   }
 
-  // Prints the line numbers, where there is room for them.
   std::string Axis() const {
     std::string axis;
     for (const std::uint32_t line : ticks_) {
@@ -152,7 +150,6 @@ class Drawing {
   }
 
   const std::vector<Stretch> lanes_;
-  const Style& style_;
   std::vector<std::uint32_t> ticks_;  // lines where a Stretch begins or ends
   std::size_t room_ = 0;
   std::size_t step_ = 0;  // columns from one tick to the next

@@ -36,8 +36,8 @@ std::string RunPage(const RunReport& report, std::size_t bytes_most) {
   std::size_t messages = report.scene.messages.size();
   for (int i = 0; i < kAttempts && page.size() > bytes_most; ++i) {
     // Drop messages first: they take the most space and are needed the least.
-    // Reduce operations by more than the ratio of the sizes, because the text
-    // of the page does not shrink.
+    // Remove more operations than the excess size suggests (factor 3/4),
+    // because the rest of the page does not shrink.
     messages /= 4;
     if (i > 0) {
       operations = operations * bytes_most / page.size() * 3 / 4;

@@ -23,7 +23,7 @@ inline constexpr std::size_t kPageBytesMost = 5'000'000;
 
 // Returns the page. If it is longer than `bytes_most`, messages and operations
 // far from the failure or the faults are left out, and the page says so at its
-// top. After eight such attempts, the page is returned even if it is too long.
+// top. If the page is still too long after eight attempts, it is returned.
 std::string RunPage(const RunReport& report,
                     std::size_t bytes_most = kPageBytesMost);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 #include "reports/report/figures.h"
 
@@ -130,8 +131,7 @@ class ShardPicture {
  public:
   explicit ShardPicture(const RunReport& r) : report_(r) {
     for (const ReportShard& shard : r.shards) cuts_.push_back(shard.begin);
-    absl::c_sort(cuts_);
-    cuts_.erase(std::unique(cuts_.begin(), cuts_.end()), cuts_.end());
+    SortUnique(cuts_);
     row_ = std::clamp<std::int64_t>(kMostHeight / Rows(), 1, 28);
   }
 
@@ -189,7 +189,6 @@ class ShardPicture {
                         "</text>\n");
   }
 
-  // A vertical line at the time of the change.
   std::string Line(const ReportMembersChange& change) const {
     const std::int64_t x = X(change.at_ns);
     return absl::StrCat(
@@ -303,9 +302,7 @@ std::string CheckRow(const ReportCheck& check) {
 std::string Checks(const RunReport& r) {
   std::vector<const ReportCheck*> order;
   for (const ReportCheck& check : r.checks) order.push_back(&check);
-  absl::c_stable_sort(order, [](const ReportCheck* a, const ReportCheck* b) {
-    return Rank(*a) < Rank(*b);
-  });
+  StableSortBy(order, [](const ReportCheck* check) { return Rank(*check); });
   std::string out =
       "<h2 id=\"checks\">Checks</h2>\n<table aria-labelledby=\"checks\">"
       "<thead><tr><td></td><th>Guarantee</th><th>Result</th><th class=\"r\">"

@@ -1,5 +1,5 @@
-// A report as HTML text. The page shows it before any script has run, and it is
-// the only part that a screen reader, a search or `grep` can find.
+// A report as HTML text. The page shows this text before any script has run.
+// Screen readers, searches and `grep` find only this part of the page.
 //
 // Scripts find elements by these CSS selectors:
 //   #picture           the script draws the time line here

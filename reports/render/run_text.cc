@@ -57,7 +57,6 @@ std::string ShardsText(const RunReport& run) {
                       moves.empty() ? "; none moved\n" : "\n", moves);
 }
 
-// Which nodes joined groups, and which left them.
 std::string MembersText(const RunReport& run) {
   std::string out;
   for (const ReportMembersChange& change : run.members_changes) {

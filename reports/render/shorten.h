@@ -12,12 +12,10 @@ namespace wringer::reports {
 // most `operations` operations, plus those that a story mentions.
 //
 // A story (ReportStory) explains a failure step by step. The operations that a
-// story mentions are always kept. Of the others, those closest in time to a
-// story are kept. If there is no story, those closest to the start of a fault
-// are kept.
+// story mentions are always kept. Beyond these, it keeps the operations closest
+// in time to a story or, if there is no story, to the start of a fault.
 //
-// If it removes operations, it says so in RunReport::left_out, and lists the
-// time intervals that are still complete in RunReport::whole.
+// If it removes operations, it says so in RunReport::left_out.
 RunReport Shorten(const RunReport& report, std::size_t operations,
                   std::size_t messages);
 

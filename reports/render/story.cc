@@ -36,12 +36,12 @@ std::string Title(const Finding& finding, const Style& style) {
   if (!finding.key_text.empty()) {
     absl::StrAppend(&title, " to ", finding.key_text);
   }
-  const auto width = static_cast<std::size_t>(std::max(60, style.width));
-  return absl::StrCat(style.Paint(Color::kBold, Clip(title, width)), "\n");
+  return absl::StrCat(style.Paint(Color::kBold, Clip(title, style.Columns())),
+                      "\n");
 }
 
-// Appends `text` to `head`. Wraps instead of clipping, because the end of a
-// line often has the number that matters.
+// Appends `text` to `head`. Wraps a long text instead of cutting it off,
+// because important numbers are often at its end.
 std::string Folded(const std::string& head, const std::string& text,
                    std::size_t width) {
   std::string out;
@@ -148,14 +148,13 @@ class Story {
   }
 
   std::string Line(const Row& row) const {
-    const auto width = static_cast<std::size_t>(std::max(60, style_.width));
     const std::string head =
         absl::StrCat("  ", PadLeft(MomentText(row.ns), 10), "  ",
                      PadRight(Clip(row.who, 14), 10), " ");
     const std::string text =
         row.then.empty() ? row.what
                          : absl::StrCat(PadRight(row.what, 28), " ", row.then);
-    return Folded(head, text, width);
+    return Folded(head, text, style_.Columns());
   }
 
   const History& history_;
@@ -167,11 +166,11 @@ class Story {
 };
 
 std::string Why(const Finding& finding, const Style& style) {
-  const auto width = static_cast<std::size_t>(std::max(60, style.width));
-  std::string text;
+  std::string text =
+      absl::StrCat(style.Paint(Color::kBold, "Why that is wrong"), "\n");
   for (std::size_t i = 0; i < finding.explanation.size(); ++i) {
     const std::string number = absl::StrCat("  ", i + 1, ". ");
-    text.append(Folded(number, finding.explanation[i], width));
+    text.append(Folded(number, finding.explanation[i], style.Columns()));
   }
   return text;
 }
@@ -180,15 +179,12 @@ std::string Why(const Finding& finding, const Style& style) {
 
 std::string StoryText(const History& history, const Finding& finding,
                       const Style& style) {
-  return absl::StrCat(Story(history, finding, style).Text(),
-                      style.Paint(Color::kBold, "Why that is wrong"), "\n",
-                      Why(finding, style));
+  return Story(history, finding, style).Text() + Why(finding, style);
 }
 
 std::string ForeignStoryText(const ForeignHistory& history,
                              const Finding& finding, const Style& style) {
   constexpr std::size_t kOpsMost = 24;
-  const auto width = static_cast<std::size_t>(std::max(60, style.width));
   const std::size_t count = finding.ops.size();
   std::string text = count == 0 ? "" : Title(finding, style);
   const std::size_t skipped = count > kOpsMost ? count - kOpsMost : 0;
@@ -197,10 +193,10 @@ std::string ForeignStoryText(const ForeignHistory& history,
   }
   for (std::size_t i = skipped; i < count; ++i) {
     const ForeignOp& op = history.ops[finding.ops[i]];
-    absl::StrAppend(&text, Folded("  ", ForeignOpText(history, op), width));
+    absl::StrAppend(&text,
+                    Folded("  ", ForeignOpText(history, op), style.Columns()));
   }
-  return absl::StrCat(text, style.Paint(Color::kBold, "Why that is wrong"),
-                      "\n", Why(finding, style));
+  return text + Why(finding, style);
 }
 
 }  // namespace wringer::reports

@@ -18,6 +18,8 @@ struct Style {
   bool ascii = false;  // nothing outside ASCII
   int width = 100;     // columns; at least 60 are used
 
+  std::size_t Columns() const { return width < 60 ? 60 : std::size_t(width); }
+
   // Returns `text` in `color`, or unchanged if colours are off.
   std::string Paint(Color color, Slice text) const;
   // Returns `unicode`, or `plain` if only ASCII is allowed.

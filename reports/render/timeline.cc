@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -52,8 +53,7 @@ class Timeline {
  public:
   Timeline(const History& history, const Finding& finding, const Style& style)
       : history_(history), finding_(finding), style_(style) {
-    const auto width = static_cast<std::size_t>(std::max(60, style.width));
-    columns_ = width - 2 - kLabelColumns;
+    columns_ = style.Columns() - 2 - kLabelColumns;
     Span();
   }
 
@@ -84,18 +84,17 @@ class Timeline {
     end_ += air;
   }
 
+  std::int64_t NsPerColumn() const {
+    return (end_ - start_) / static_cast<std::int64_t>(columns_) + 1;
+  }
+
   std::size_t Column(std::int64_t ns) const {
     const std::int64_t inside = std::clamp(ns, start_, end_) - start_;
-    // Divide instead of multiplying by `columns_`, to avoid an overflow.
-    const std::int64_t unit =
-        (end_ - start_) / static_cast<std::int64_t>(columns_) + 1;
-    return std::min(columns_ - 1, static_cast<std::size_t>(inside / unit));
+    return std::min(columns_ - 1, std::size_t(inside / NsPerColumn()));
   }
 
   std::int64_t TimeAt(std::size_t column) const {
-    const std::int64_t unit =
-        (end_ - start_) / static_cast<std::int64_t>(columns_) + 1;
-    return start_ + static_cast<std::int64_t>(column) * unit;
+    return start_ + static_cast<std::int64_t>(column) * NsPerColumn();
   }
 
   std::string Axis() const {
@@ -114,8 +113,7 @@ class Timeline {
     for (const OpIndex i : finding_.ops) {
       clients.push_back(history_.op(i).client);
     }
-    absl::c_sort(clients);
-    clients.erase(std::unique(clients.begin(), clients.end()), clients.end());
+    SortUnique(clients);
     std::size_t shown = 0;
     for (const std::uint32_t client : clients) {
       if (++shown > kClientsMost) {

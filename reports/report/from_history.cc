@@ -34,8 +34,7 @@ void FillNodes(const History& history, RunReport* report) {
   for (const Operation& op : history.ops()) {
     if (op.node != 0) ids.push_back(op.node);
   }
-  absl::c_sort(ids);
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  SortUnique(ids);
   for (const NameId id : ids) {
     report->nodes.emplace_back(history.name(id));
   }
@@ -179,9 +178,7 @@ void AddCallsOfManyKeys(const History& history, RunReport* report) {
     row->retried = txn.attempts > 1;
   }
   if (report->call_texts.empty()) return;
-  absl::c_stable_sort(report->operations, [](const auto& a, const auto& b) {
-    return a.call_ns < b.call_ns;
-  });
+  StableSortBy(report->operations, &ReportOperation::call_ns);
 }
 
 bool IsRole(NodeEventKind kind) { return kind >= NodeEventKind::kLeader; }
@@ -208,9 +205,7 @@ std::vector<RoleEvent> RoleEvents(const History& history) {
   for (const GroupRole& role : history.group_roles()) {
     events.push_back({role.ns, role.node, role.group, role.role, role.term});
   }
-  absl::c_stable_sort(events, [](const RoleEvent& a, const RoleEvent& b) {
-    return a.ns < b.ns;
-  });
+  StableSortBy(events, &RoleEvent::ns);
   return events;
 }
 

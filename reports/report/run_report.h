@@ -74,7 +74,6 @@ struct ReportCallText {
   std::string detail;  // "k1 = v7, k4 = v12"; may be empty
 };
 
-// The role of a node during a time interval.
 struct ReportRole {
   std::int32_t node = 0;  // place in RunReport::nodes
   std::int64_t from_ns = 0;
@@ -114,7 +113,6 @@ struct ReportShard {
   std::int64_t to_ns = 0;  // the end of the run if the group still owns it
 };
 
-// A change of the members of a group.
 struct ReportMembersChange {
   std::int64_t at_ns = 0;
   std::uint32_t group = 0;
@@ -292,8 +290,8 @@ struct RunReport {
   // ---- the verdict ----
   ReportVerdict verdict = ReportVerdict::kPass;
   // `promising` counts the answers that gave the client a guarantee. `judged`
-  // counts those of them for which a lost write or a wrong read would have
-  // failed the run, because no fault excuses it. Both are 0 if the scenario
+  // counts the promising answers that no fault excuses: for these, a lost write
+  // or a wrong read would have failed the run. Both are 0 if the scenario
   // itself lists the guarantees that must hold.
   std::uint64_t promising = 0;
   std::uint64_t judged = 0;

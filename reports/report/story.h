@@ -12,8 +12,8 @@
 namespace wringer::reports {
 
 // REQUIRES: `report` holds the roles, the faults, and the operations of
-// `history`. ReportStory::copies stays empty, because a
-// history does not record the contents of disks.
+// `history`. ReportStory::copies stays empty, because a history does not record
+// the contents of disks.
 ReportStory StoryOf(const History& history, const Finding& finding,
                     const RunReport& report);
 

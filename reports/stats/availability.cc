@@ -301,19 +301,14 @@ Histogram MeasureLatency(const History& history, bool outside_faults,
   const std::vector<Interval> faults =
       outside_faults ? FaultTimes(history) : std::vector<Interval>{};
   Histogram latency;
-  const auto add = [&](std::int64_t call, std::int64_t answer, Outcome how) {
-    if (!load.Holds(call) || how != Outcome::kOk) return;
-    if (!Touches(faults, {call, answer + 1})) latency.Add(answer - call);
+  const auto add = [&](const auto& call) {  // Operation, Scan or Transaction
+    if (!load.Holds(call.call_ns) || call.outcome != Outcome::kOk) return;
+    if (Touches(faults, {call.call_ns, call.return_ns + 1})) return;
+    latency.Add(call.return_ns - call.call_ns);
   };
-  for (const Operation& op : history.ops()) {
-    add(op.call_ns, op.return_ns, op.outcome);
-  }
-  for (const Scan& scan : history.scans()) {
-    add(scan.call_ns, scan.return_ns, scan.outcome);
-  }
-  for (const Transaction& txn : history.transactions()) {
-    add(txn.call_ns, txn.return_ns, txn.outcome);
-  }
+  for (const Operation& op : history.ops()) add(op);
+  for (const Scan& scan : history.scans()) add(scan);
+  for (const Transaction& txn : history.transactions()) add(txn);
   return latency;
 }
 

@@ -19,8 +19,9 @@
 // but the next outage may begin at the same moment.
 //
 // If all clients wait for reads, no write is pending. So an outage of the reads
-// also counts for the writes of the group, unless a write succeeded in it. The
-// reverse does not apply, because many designs answer reads while writes wait.
+// also counts for the writes of the group, unless a write succeeded in it. An
+// outage of the writes does not count for the reads, because many designs
+// answer reads while writes wait.
 #ifndef WR_REPORTS_STATS_AVAILABILITY_H_
 #define WR_REPORTS_STATS_AVAILABILITY_H_
 
@@ -103,8 +104,8 @@ class Service {
   // The minimum of the share of operations answered ok and the share of time
   // served. Nullopt if no client called or waited.
   std::optional<std::uint32_t> Available(const Interval& interval) const;
-  // Worst returns the window of `length` with the lowest availability during
-  // the load. The window may begin at any time, but must not overlap an
+  // Worst returns the time window of `length` with the lowest availability
+  // during the load. The window may begin at any time, but must not overlap an
   // interval of `without` (disjoint, sorted). A `length` longer than asked() is
   // reduced to it. Returns nullopt if no such window had a call or an outage.
   struct Window {

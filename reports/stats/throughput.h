@@ -19,8 +19,8 @@ struct Throughput {
 // Returns the window of `length_ns` in which the fewest operations were
 // answered ok. The window lies between the first call and the end of the load,
 // and overlaps no interval of `without` (disjoint, sorted). If the load is
-// shorter than `length_ns`, so is the window. Returns nullopt if there is no
-// such window. `pauses` (disjoint, sorted) are the planned pauses of the
+// shorter than `length_ns`, the window is the whole load. Returns nullopt if no
+// window fits. `pauses` (disjoint, sorted) are the planned pauses of the
 // workload. Their time does not count, and they may cover at most half of the
 // window. REQUIRES: load.to is set, and length_ns > 0.
 std::optional<Throughput> WorstThroughput(const History& history,

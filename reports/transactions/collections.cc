@@ -178,8 +178,8 @@ class CollectionChecker {
   }
 
   // Counts the adds that were answered too late for the last read, which was
-  // called at `last_call`. If a later read should have checked them and got no
-  // result, the check is inconclusive.
+  // called at `last_call`. If a read was called after one of these adds and got
+  // no result, the check is inconclusive.
   void NoteLateAdds(std::uint64_t last_call,
                     const std::set<std::string>& found) {
     std::size_t late = 0;

@@ -55,9 +55,9 @@ class DependencyGraph {
 
   // Returns the shortest cycle found for each kind of anomaly. Of the variants
   // of a kind, such as G0, G0-process and G0-realtime, returns only the first
-  // that occurs, because it violates the most levels. Call only once. Each
-  // search visits at most `most_steps` edges. Sets `*all_tried` to false if a
-  // search reached this limit without finding a cycle.
+  // one that the graph has, because it violates the most levels. Call only
+  // once. Each search visits at most `most_steps` edges. Sets `*all_tried` to
+  // false if a search reached this limit without finding a cycle.
   std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
 
   std::size_t edges() const { return edges_.size(); }

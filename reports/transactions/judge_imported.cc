@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 #include "reports/transactions/dependency_graph.h"
 #include "reports/transactions/explain_cycle.h"
@@ -88,9 +89,9 @@ class ForeignTxnChecker {
     std::uint32_t value = 0;  // value or last list element; 0: initial state
     std::uint32_t first = 0;  // for lists: index in ForeignTxns::elements
     std::uint32_t count = 0;
-    // True if the read contradicts an earlier step of its transaction. That
-    // already violates every level above read committed. Only these levels use
-    // rw edges, so the read gets none.
+    // True if the read contradicts an earlier step of its transaction. Such a
+    // read gets no rw edges: they matter only for the levels above read
+    // committed, and the read already violates all of these levels.
     bool internal = false;
   };
   // What a transaction has read and written of one key, up to the current step.
@@ -307,8 +308,8 @@ class ForeignTxnChecker {
   }
 
   // Reports an anomaly if the read `step` was not allowed to see `value`.
-  // `newest` is false for a list element that others follow, not counting the
-  // reader's own appends.
+  // `newest` is true for a register, and for the last element of a list before
+  // the reader's own appends.
   void CheckSource(std::uint32_t txn, const TxnStep& step, std::uint32_t value,
                    bool newest) {
     const Writer writer = WriterOf(step.key, value);
@@ -367,8 +368,7 @@ class ForeignTxnChecker {
   std::vector<std::pair<std::uint32_t, Read>> SortedLongest() const {
     std::vector<std::pair<std::uint32_t, Read>> sorted(longest_.begin(),
                                                        longest_.end());
-    absl::c_sort(
-        sorted, [](const auto& a, const auto& b) { return a.first < b.first; });
+    SortBy(sorted, [](const auto& entry) { return entry.first; });
     return sorted;
   }
 
@@ -515,8 +515,8 @@ class ForeignTxnChecker {
         }
         in_time[step.key].Add(i, txn.call, done[i]);
         written.insert(PairOf(i, step.key));
-        // If the transaction did not read the key, only nil is known to be
-        // older.
+        // If the transaction did not read the key, its write is only known to
+        // be newer than the initial nil.
         const auto read = read_by.find(PairOf(i, step.key));
         const std::uint32_t old = read == read_by.end() ? 0 : read->second;
         after[PairOf(step.key, old)].push_back(i);
@@ -538,10 +538,11 @@ class ForeignTxnChecker {
     FindFracturedRead(written);
   }
 
-  // Two transactions both wrote two keys, and a third read one key from each.
-  // The graph has no cycle for this, because the order of the writers is not
-  // known. Compares a read only with the next kFewEdges reads of the same
-  // transaction; SearchOrders finds the other cases.
+  // Finds a "fractured read": two transactions wrote the same two keys, and a
+  // third transaction read one key from each writer. The graph has no cycle for
+  // this, because the order of the writers is not known. Compares a read only
+  // with the next kFewEdges reads of the same transaction; SearchOrders finds
+  // the other cases.
   void FindFracturedRead(const absl::flat_hash_set<std::uint64_t>& written) {
     for (std::size_t i = 0; i < reads_.size(); ++i) {
       const Read& one = reads_[i];
@@ -678,8 +679,8 @@ class ForeignTxnChecker {
         continue;
       }
       unproven_.push_back(level);
-      // These two levels differ only for reads by a condition (predicate
-      // reads), and the history has none.
+      // Serializable and repeatable read differ only for reads by a condition
+      // (predicate reads), and the history has none.
       if (level == TxnLevel::kSerializable) {
         unproven_.push_back(TxnLevel::kRepeatableRead);
       }
@@ -766,7 +767,7 @@ class ForeignTxnChecker {
     result_.AddOfMany(std::move(finding));
   }
 
-  // Keeps the doubt that concerns the most levels.
+  // Keeps the Doubt with the lowest `from`, which affects the most levels.
   void AddDoubt(TxnLevel from, Slice why) {
     if (!doubt_ || from < doubt_->from) doubt_ = Doubt{from, why};
   }
@@ -798,15 +799,8 @@ class ForeignTxnChecker {
 
   void Summarise(bool dependent) {
     result_.summary = absl::StrCat(result_.coverage, " transactions");
-    std::vector<Slice> names;
-    for (std::size_t i = 0; i < kAnomalyCount; ++i) {
-      if (absl::c_count(found_, Anomaly(i)) > 0) {
-        names.push_back(AnomalyName(Anomaly(i)));
-      }
-    }
-    if (!names.empty()) {
-      result_.notes.push_back(
-          absl::StrCat("found: ", absl::StrJoin(names, ", ")));
+    if (!found_.empty()) {
+      result_.notes.push_back("found: " + AnomalyNames(found_));
     }
     NoteLevels();
     if (unknown_sources_ > 0) {

@@ -1,6 +1,7 @@
 #include "reports/transactions/levels.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 
 namespace wringer::reports {
 namespace {
@@ -84,9 +85,20 @@ bool Implies(TxnLevel stronger, TxnLevel weaker) {
 Slice AnomalyName(Anomaly anomaly) {
   return kAnomalies[std::size_t(anomaly)].name;
 }
+
+std::string AnomalyNames(const std::vector<Anomaly>& found) {
+  std::vector<Slice> names;
+  for (std::size_t i = 0; i < kAnomalyCount; ++i) {
+    if (!absl::c_linear_search(found, Anomaly(i))) continue;
+    names.push_back(kAnomalies[i].name);
+  }
+  return absl::StrJoin(names, ", ");
+}
+
 Slice AnomalyText(Anomaly anomaly) {
   return kAnomalies[std::size_t(anomaly)].text;
 }
+
 Slice TxnLevelName(TxnLevel level) { return kLevels[std::size_t(level)]; }
 
 bool Forbids(TxnLevel level, Anomaly anomaly) {

@@ -75,6 +75,9 @@ Slice TxnLevelName(TxnLevel level);
 // What the anomaly means, as a phrase: "interleaved writes of transactions".
 Slice AnomalyText(Anomaly anomaly);
 
+// "G0, G1a": each anomaly of `found` once, in the order of enum Anomaly.
+std::string AnomalyNames(const std::vector<Anomaly>& found);
+
 bool Forbids(TxnLevel level, Anomaly anomaly);
 // The levels that none of these anomalies breaks.
 std::vector<TxnLevel> LevelsThatHold(const std::vector<Anomaly>& found);

@@ -20,11 +20,6 @@ constexpr std::size_t kMostDeadEnds = 1'000'000;  // limits the memory
 
 using Txns = absl::Span<const std::uint32_t>;
 
-void SortUnique(std::vector<std::uint32_t>* txns) {
-  absl::c_sort(*txns);
-  txns->erase(std::unique(txns->begin(), txns->end()), txns->end());
-}
-
 class Search {
  public:
   // `in_time`: the order must follow real time.
@@ -56,8 +51,8 @@ class Search {
   }
 
   // Places the transactions, that is, appends them to `order_`. Tries them in
-  // the order of their returns. If a transaction has to wait, first places
-  // those that it waits for.
+  // the order of their returns. If a transaction has to wait for other
+  // transactions, places these first.
   SerialOrder Run(std::uint64_t budget) {
     while (order_.size() < nodes_.size()) {
       if (steps_ > budget || dead_ends_.size() > kMostDeadEnds) {
@@ -195,19 +190,19 @@ class Search {
         if (cause != txn) end->causes.push_back(cause);
       }
     }
-    SortUnique(&end->causes);
+    SortUnique(end->causes);
     return std::nullopt;
   }
 
-  // Returns the transactions of `end`, and those of the earlier dead ends that
-  // block them.
+  // Returns the transactions of `end`, plus the transactions of each earlier
+  // dead end that blocks one of them.
   std::vector<std::uint32_t> Involved(const DeadEnd& end) {
     std::vector<std::uint32_t> txns = end.stuck;
     for (const std::uint32_t txn : end.blocked) {
       const Txns more = WaitOf(txn).stuck;
       txns.insert(txns.end(), more.begin(), more.end());
     }
-    SortUnique(&txns);
+    SortUnique(txns);
     return txns;
   }
 
@@ -288,9 +283,10 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
 }
 
 // Most databases commit writes in real-time order, even if their reads are
-// stale. Such an order is much easier to find, so the first three searches try
-// only such orders. The recorded times may be inexact, so each search moves the
-// calls `slack` more events earlier. The last search ignores real time.
+// stale. An order that follows real time is much easier to find, so the first
+// three searches try only these orders. The recorded times may be inexact, so
+// each search moves all calls earlier by another `slack` events. The last
+// search ignores real time.
 SerialOrder SearchNearTimeFirst(std::vector<RegisterTxn> txns, std::size_t keys,
                                 TxnLevel level, std::uint64_t budget) {
   for (RegisterTxn& txn : txns) {
@@ -320,7 +316,7 @@ SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
   SerialOrder order = SearchNearTimeFirst(Halves(txns, std::uint32_t(keys)),
                                           2 * keys, level, budget);
   for (std::uint32_t& half : order.stuck) half /= 2;
-  SortUnique(&order.stuck);
+  SortUnique(order.stuck);
   return order;
 }
 

@@ -220,14 +220,14 @@ class TransactionChecker {
       dependent_ |= writer != by;
     }
     if (is_first || next->second == by) return;
-    // Two transactions replaced the same version: record that as a ww cycle.
+    // Two transactions replaced the same version. Record this as a ww cycle.
     graph->Add(next->second, by, EdgeKind::kWw, key);
     graph->Add(by, next->second, EdgeKind::kWw, key);
   }
 
   // Reports a write that replaced a version of an uncommitted transaction.
-  // Checks only tags of transactions, because other tags may belong to plain
-  // writes.
+  // Ignores tags that belong to no recorded transaction, because they may come
+  // from writes outside transactions.
   void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
     // AddEdges checks a version that was also read.
     if (access.reads && access.seen == access.replaced) return;
@@ -268,7 +268,7 @@ class TransactionChecker {
       }
     }
     // The explanation begins with one sentence for each transaction shown, and
-    // ExplainCycle calls this for each. So `calls[i]` belongs to sentence i.
+    // ExplainCycle calls `describe` for each. So `calls[i]` matches sentence i.
     const auto describe = [&](std::uint32_t number) {
       const Transaction& txn = txns_[numbers_[number]];
       finding.calls.push_back(txn.op_id);
@@ -284,15 +284,9 @@ class TransactionChecker {
   void Summarise() {
     result_.summary = absl::StrCat(result_.coverage, " transactions");
     if (found_.empty()) return;
-    std::vector<Slice> names;
-    for (std::size_t i = 0; i < kAnomalyCount; ++i) {
-      if (absl::c_count(found_, Anomaly(i)) > 0) {
-        names.push_back(AnomalyName(Anomaly(i)));
-      }
-    }
     const std::vector<TxnLevel> hold = LevelsThatHold(found_);
     absl::StrAppend(
-        &result_.summary, "; ", absl::StrJoin(names, ", "), "; ",
+        &result_.summary, "; ", AnomalyNames(found_), "; ",
         hold.empty() ? "no level holds"
                      : absl::StrCat("they keep ", TxnLevelName(hold.back())));
   }

@@ -12,6 +12,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/types/span.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 
@@ -26,12 +27,8 @@ class WritesInTime {
   // Call this after the last Add.
   void Sort() {
     by_done_ = by_call_;
-    absl::c_stable_sort(by_call_, [](const Write& a, const Write& b) {
-      return a.call < b.call;
-    });
-    absl::c_stable_sort(by_done_, [](const Write& a, const Write& b) {
-      return a.done < b.done;
-    });
+    StableSortBy(by_call_, &Write::call);
+    StableSortBy(by_done_, &Write::done);
     for (const Write& write : by_call_) txns_by_call_.push_back(write.txn);
     for (const Write& write : by_done_) txns_by_done_.push_back(write.txn);
     for (std::size_t i = by_call_.size(); i-- > 1;) {

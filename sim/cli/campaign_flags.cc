@@ -199,8 +199,7 @@ std::string CheckCount(const std::string& text) {
 
 CLI::Option* AddRepeated(CLI::App* app, const char* name,
                          std::vector<std::string>* values, const char* about) {
-  // Otherwise CLI11 takes all following words as values, including the
-  // scenario.
+  // By default, CLI11 would take all following words, such as the scenario.
   return app->add_option(name, *values, about)
       ->take_all()
       ->expected(1)

@@ -15,8 +15,7 @@
 
 namespace wringer::cli {
 
-// AddCount adds an option whose value is a count. CheckCount returns the error
-// message for `text`, or "".
+// Returns an error message if `text` is not a count, and "" otherwise.
 std::string CheckCount(const std::string& text);
 template <typename T>
 void AddCount(CLI::App* app, const char* name, T* count, const char* about) {

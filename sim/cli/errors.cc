@@ -47,12 +47,12 @@ void WriteDiagnostics(const std::vector<settings::Diagnostic>& diagnostics,
                                 ? "error"
                                 : "warning");
     if (!one.file.empty()) {
-      json->Field("file", Slice(one.file));
+      json->Field("file", one.file);
       json->Field("line", std::uint64_t{one.line});
       json->Field("column", std::uint64_t{one.column});
     }
-    json->Field("message", Slice(one.message));
-    json->Field("help", Slice(one.help)).End();
+    json->Field("message", one.message);
+    json->Field("help", one.help).End();
   }
   json->End();
 }

@@ -6,7 +6,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "reports/report/figures.h"
 #include "sim/cli/build_info.h"
 
 namespace wringer::cli {
@@ -63,8 +62,6 @@ std::optional<std::uint64_t> ParseSeed(Slice text) {
 }
 
 std::string DurationText(std::int64_t ns) { return reports::ShortDuration(ns); }
-
-std::string CountText(std::uint64_t n) { return reports::CountText(n); }
 
 std::string Plural(std::uint64_t n, Slice noun) {
   return absl::StrCat(CountText(n), " ", noun, n == 1 ? "" : "s");

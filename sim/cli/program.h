@@ -10,6 +10,7 @@
 
 #include "engine/base/slice.h"
 #include "engine/settings/shell_quoted.h"
+#include "reports/report/figures.h"
 
 namespace wringer::cli {
 
@@ -35,8 +36,7 @@ std::string SeedText(std::uint64_t seed);
 std::optional<std::uint64_t> ParseSeed(Slice text);
 // "1.8 s", "57 ms", "12 us".
 std::string DurationText(std::int64_t ns);
-// "1,204,338".
-std::string CountText(std::uint64_t n);
+using reports::CountText;
 
 // "1,204 runs", "1 run".
 std::string Plural(std::uint64_t n, Slice noun);

@@ -33,7 +33,7 @@ int CheckFilesJson(const ScenarioOptions& options) {
   json.Key("files").Array();
   for (const std::string& path : options.paths) {
     const sim::ParseResult result = Load(path, options.settings);
-    json.Object().Field("path", Slice(path)).Field("ok", result.ok());
+    json.Object().Field("path", path).Field("ok", result.ok());
     json.Key("diagnostics");
     WriteDiagnostics(result.diagnostics, &json);
     json.End();
@@ -128,10 +128,10 @@ int ListJson(const std::vector<sim::ScenarioEntry>& entries) {
   json.Key("scenarios").Array();
   for (const sim::ScenarioEntry& entry : entries) {
     bad |= !entry.ok;
-    json.Object().Field("path", Slice(entry.path)).Field("ok", entry.ok);
-    json.Field("name", Slice(entry.name))
+    json.Object().Field("path", entry.path).Field("ok", entry.ok);
+    json.Field("name", entry.name)
         .Field("tags", entry.tags)
-        .Field("violation", Slice(entry.violation.value_or("")));
+        .Field("violation", entry.violation.value_or(""));
     json.Field("regression", entry.regression);
     json.Key("diagnostics");
     WriteDiagnostics(entry.diagnostics, &json);

@@ -37,8 +37,8 @@ sim::ParseResult LoadSwarm(const std::string& path,
 //
 // Without --swarm, returns `base`, which already includes the settings. With
 // --swarm, starts from `base` and uses the seed to choose a random design,
-// workload and faults. The settings then replace the random values, so that the
-// user's choice wins, unless it does not fit the drawn design (see
+// workload and faults. The settings then replace the random values. The swarm
+// may still change a setting that does not fit the drawn design (see
 // ChangedBySwarm).
 sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,

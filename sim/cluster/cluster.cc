@@ -124,16 +124,13 @@ absl::Status Cluster::Build() {
     for (client::GroupNodes& group : places_) group.nodes = replicas_;
   }
   WatchGroups();
-  for (const NodeId id : replicas_) WR_RETURN_IF_ERROR(BuildNode(id));
+  for (const NodeId id : replicas_) {
+    WR_ASSIGN_OR_RETURN(std::unique_ptr<SimNode> node, NewProcess(id));
+    nodes_.push_back(std::move(node));
+  }
   for (const NodeId id : config_nodes_) WR_RETURN_IF_ERROR(BuildConfig(id));
   BuildClients();
   if (sharded()) BuildShardOperator();
-  return absl::OkStatus();
-}
-
-absl::Status Cluster::BuildNode(NodeId id) {
-  WR_ASSIGN_OR_RETURN(std::unique_ptr<SimNode> node, NewProcess(id));
-  nodes_.push_back(std::move(node));
   return absl::OkStatus();
 }
 
@@ -464,8 +461,8 @@ SimClientOptions Cluster::ScriptOptions() const {
 
 SimClient& Cluster::ReplaceScriptClient(SimClientOptions options) {
   script_client_.reset();
-  // Use a new incarnation, so that late answers to the previous script client
-  // are not mistaken for answers to the new client.
+  // Use a new incarnation, so that the new client does not accept late answers
+  // that were meant for the previous script client.
   options.client.incarnation = Incarnation(++script_clients_);
   script_client_ = std::make_unique<ClientHost>(
       world_, &network_,
@@ -504,7 +501,7 @@ void Cluster::StartClients(Nanos elapsed) {
 }
 
 void Cluster::StopClients() {
-  // A short load may end before the clients could start.
+  // Start the operator here too: a short load may skip StartClients.
   if (operator_ != nullptr) operator_->Start();
   if (scenario_.cluster.balancer.on || replaces()) operator_->PauseBalancer();
   for (auto& host : clients_) host->client().Stop();

@@ -61,7 +61,6 @@ class Cluster final : public FaultTarget,
       TraceHub* trace, reports::History* history);
   ~Cluster() override;
 
-  // Starts every replica and config node.
   void BootAll();
   // From now on, halted nodes are not restarted.
   void StopSupervisor() { supervisor_.Stop(); }
@@ -227,7 +226,6 @@ class Cluster final : public FaultTarget,
           const replication::Capabilities& capabilities, World* world,
           TraceHub* trace, reports::History* history);
   absl::Status Build();
-  absl::Status BuildNode(NodeId id);
   absl::Status BuildConfig(NodeId id);
   // Creates a process with its disk and clocks.
   absl::StatusOr<std::unique_ptr<SimNode>> NewProcess(NodeId id);

@@ -75,7 +75,7 @@ std::vector<NodeId> Cluster::Zone(Slice name) const {
 }
 
 bool Cluster::Up(NodeId node) const {
-  // Clients do not die.
+  // Faults never kill clients.
   if (IsClient(node)) return world_->node(node) != nullptr;
   if (const SimNode* process = FindProcess(node)) return process->up();
   return IsConfigNode(node) && config_host_ != nullptr && config_host_->up();
@@ -192,8 +192,8 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
 
 void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
   if (losses.places > 0) TellDamage(node);
-  // Report losses at two or more disk locations as two damages. One location
-  // may have held the record that would have revealed the loss at the other.
+  // Report losses at two or more disk locations as two damages. The reason: one
+  // location may have held the record that would reveal the other loss.
   if (losses.places > 1) TellDamage(node);
   if (losses.silent > 0) TellSilentLoss(node, /*only_log=*/false);
 }
@@ -207,7 +207,8 @@ void Cluster::TellUnsyncedLoss(GroupId group) const {
   for (Oracle* oracle : WatchOf(group).observers()) oracle->OnUnsyncedLoss();
 }
 
-// The clock of a config node matters for the leases of the replicas, too.
+// Tells the oracles of all groups, also if `node` is a config node: its clock
+// matters for the leases of the replicas.
 void Cluster::NoteClockFault(NodeId node, const FaultSpec& fault) {
   constexpr std::int64_t kStopped = -1'000'000;  // ppm
   if (IsClient(node)) return;

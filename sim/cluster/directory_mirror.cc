@@ -51,7 +51,7 @@ void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
   Items& written = steps_.emplace_back(Step{step_, {}}).written;
   step_at_[at] = step_ = steps_.size() - 1;
   if (batch) {
-    // Fails only if the group has lost entries that it had executed.
+    // Execute fails only if the group has lost entries that it had executed.
     txn::Execute(
         *batch,
         [this](Slice key) -> absl::StatusOr<txn::Version> {

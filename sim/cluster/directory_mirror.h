@@ -49,17 +49,18 @@ class DirectoryMirror final : public Oracle {
  private:
   using Items = StringMap<txn::Version>;
 
-  // What one entry has written, and the step whose data it has changed.
+  // One change of the data of group 1: the items that an entry has written.
+  // `before` is the index in `steps_` of the previous change.
   struct Step {
     std::size_t before = 0;
     Items written{};
   };
 
-  // The step that has made the data of group 1 after the entry at `position`.
+  // Returns the index in `steps_` of the last change at or before `position`.
   std::size_t StepAt(LogPosition position) const {
     return std::prev(step_at_.upper_bound(position))->second;
   }
-  // Makes `items_` the data after `step`.
+  // Sets `items_` to the data as it was after `step`.
   void GoTo(std::size_t step);
   // Makes `directory_` equal to `items_`, and reports the change.
   void Publish();
@@ -78,8 +79,9 @@ class DirectoryMirror final : public Oracle {
   // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;
   std::vector<DatedMembers> members_;
-  // One step for the first entry of each term, and one for each change. Old
-  // steps are kept, because a restored group continues from them.
+  // There is one step for the first entry of each term, and one for each
+  // change. Old steps are kept, because a group that is restored from old disks
+  // continues from an old step.
   std::vector<Step> steps_ = {Step{0, {}}};
   std::map<LogPosition, std::size_t> step_at_ = {{LogPosition(), 0}};
   Items items_;

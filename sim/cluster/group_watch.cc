@@ -68,9 +68,10 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
   replaced_[node] = old_copy;
   // An old copy of a disk may bring back the old entries of a term that began
   // twice.
-  for (const Term term : begun_twice_) {
-    if (!old_copy) break;
-    for (Oracle* oracle : observers_) oracle->OnTermReused(term);
+  if (old_copy) {
+    for (const Term term : begun_twice_) {
+      for (Oracle* oracle : observers_) oracle->OnTermReused(term);
+    }
   }
   bool has_copy = false;
   std::size_t count = 0;

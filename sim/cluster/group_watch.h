@@ -56,8 +56,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   // The leader before leader(); kNoNode if there was none.
   NodeId former_leader() const { return former_leader_; }
 
-  // Whether the node has ever promised, executed or stored something. wringerd
-  // marks its data folder as `born` at the same three reports.
+  // Whether the node has ever promised, executed or stored something. At the
+  // same events, the real server (wringerd) marks its data folder as `born`.
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
@@ -126,7 +126,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   ByNode<std::uint8_t> served_;
   ByNode<Term> began_;  // the last term that the node has begun since its boot
   std::set<Term> terms_;  // all terms that a node has begun
-  // `terms_` at the last silent loss that was not `only_log`.
+  // A copy of `terms_` from the last silent loss that was not `only_log`. The
+  // node may have forgotten these terms, so they may begin again.
   std::set<Term> forgettable_;
   std::set<Term> begun_twice_;
   bool lost_silently_ = false;

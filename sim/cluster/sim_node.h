@@ -44,7 +44,7 @@ struct SimNodeParts {
 
 class SimNode {
  public:
-  // Returns the options of the node, as for its first boot.
+  // Returns the options that the node has at its first boot.
   using OptionsOf = std::function<node::NodeOptions()>;
 
   SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,

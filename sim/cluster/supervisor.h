@@ -32,7 +32,6 @@ class Supervisor {
 
   // May be called from inside an event of the node.
   void OnHalted(NodeId node);
-  // Restarts nothing from now on.
   void Stop();
 
  private:

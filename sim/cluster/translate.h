@@ -39,9 +39,9 @@ client::GroupNodes DirectoryOf(const Scenario& scenario);
 shard::Table TableOf(const Scenario& scenario);
 // The keys of the shards that `group` owns.
 std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group);
-// True if a message may arrive twice under the faults in `plan`. `plan` holds
-// only the faults that were actually drawn, so that a run and its resolved
-// scenario behave the same.
+// True if a message may arrive twice in the scenario's network or under the
+// faults in `plan`. Only the faults that were really drawn count, so that a run
+// and its resolved scenario behave the same.
 bool LinksMayDuplicate(const Scenario& scenario,
                        const std::vector<FaultSpec>& plan);
 // Whether this scenario has a config service.

@@ -164,7 +164,7 @@ class EventQueue {
     }
   }
 
-  // True if no event is left that will ever run.
+  // True if the queue has no event before kEndOfTime.
   bool idle() const { return (groups_ & kGroupsOfTime) == 0; }
   std::size_t size() const { return live_; }  // events not yet freed
   std::size_t bytes() const;                  // memory held

@@ -72,7 +72,7 @@ void NodeFibers::Unpark(env::FiberId id) {
   ScheduleWake(fiber, node_->world()->now(), EventKind::kFiber, OrdinalOf(id));
 }
 
-// The fibers have no wake-up events any more: Fence() dropped them.
+// NodeRuntime::Fence() has already dropped the fibers' wake-up events.
 void NodeFibers::UnwindAll() {
   WR_CHECK(pool_->current() == nullptr);
   std::vector<fiber::Fiber*> fibers;

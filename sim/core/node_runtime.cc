@@ -50,8 +50,6 @@ void NodeRuntime::Detach() {
   world_ = nullptr;
 }
 
-// ---- start, stop and pause ----
-
 void NodeRuntime::Boot() {
   WR_CHECK(!alive());
   WR_CHECK(fibers_.live() == 0);
@@ -83,8 +81,6 @@ void NodeRuntime::Pause() { gate_.Pause(TrueNow()); }
 
 void NodeRuntime::Resume() { gate_.Resume(&world_->queue_, TrueNow()); }
 
-// ---- clocks ----
-
 void NodeRuntime::SetWallOffset(Nanos offset) { clock_.SetWallOffset(offset); }
 
 void NodeRuntime::StepWall(Nanos by) {
@@ -111,8 +107,6 @@ Nanos NodeRuntime::Monotonic() const { return clock_.MonotonicAt(TrueNow()); }
 Nanos NodeRuntime::Wall() const { return clock_.WallAt(TrueNow()); }
 
 env::Instant NodeRuntime::Now() const { return clock_.At(TrueNow()); }
-
-// ---- fibers and timers ----
 
 env::FiberId NodeRuntime::Spawn(Slice name, absl::AnyInvocable<void()> body) {
   if (!alive()) [[unlikely]] {
@@ -179,8 +173,6 @@ bool NodeRuntime::CancelTimer(env::TimerId timer) {
   return alive() && timers_.Cancel(timer);
 }
 
-// ---- CPU ----
-
 void NodeRuntime::Charge(Nanos cost) {
   WR_CHECK(cost >= 0);
   if (!alive()) return;
@@ -198,8 +190,6 @@ void NodeRuntime::SetCpuFactor(std::uint32_t percent) {
   WR_CHECK(percent > 0);
   cpu_percent_ = percent;
 }
-
-// ---- defects ----
 
 void NodeRuntime::RecordDefect(Slice what) {
   if (defects_.size() >= kDefectsMax) return;

@@ -110,8 +110,8 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
 
   // ---- for debugging and oracles ----
   std::vector<FiberInfo> fibers() const { return fibers_.List(); }  // by id
-  // The first kDefectsMax calls that arrived after Fence(), as text; empty in a
-  // healthy engine.
+  // The first kDefectsMax calls that arrived after Fence(), as text. Empty
+  // unless the engine has a bug.
   const std::vector<std::string>& defects() const { return defects_; }
   // Records a call that was made after the node's death, with its stack.
   void RecordDefect(Slice what);
@@ -125,7 +125,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // after this many refused waits.
   static constexpr std::uint32_t kRefusedWaitsMax = 1000;
 
-  // True time, also after the world is gone.
+  // Returns the true time, even after the world was destroyed.
   Nanos TrueNow() const { return world_ != nullptr ? world_->now() : gone_at_; }
   // The true time at which the monotonic clock will show `deadline`; kNever if
   // the clock is frozen.

@@ -205,9 +205,9 @@ class World : public RunContext {
   void* work_pending_object_ = nullptr;
 };
 
-// While it exists, code runs on behalf of `world` (and of `node`): marks,
-// mutants and failed checks reach that world. The event loop opens one. Code
-// that boots or tears down a node outside the loop must open one too.
+// While a WorldScope exists, marks, mutants and failed checks are reported to
+// `world`, and attributed to `node`. The event loop creates a WorldScope. Code
+// that boots or destroys a node outside the loop must create one too.
 class WorldScope {
  public:
   explicit WorldScope(World* world, NodeId node = kNoNode)

@@ -27,8 +27,8 @@ constexpr int kMaxWorkSteps = 100;
 // Time for the work that an engine does after its last operation: it removes
 // files and writes markers.
 constexpr Nanos kAfterwards = 30 * kMillisecond;
-// kKeyAfter is written after a recovery. A power loss after this write is tried
-// with two states: all unsynced data survives, or none of it does.
+// kKeyAfter is written after a recovery. After this write, a power loss is
+// tested with two disk states: all unsynced data survives, or none of it does.
 constexpr char kKeyAfter[] = "after";
 constexpr std::size_t kStatesAfterWrite = 2;
 
@@ -67,7 +67,7 @@ class Explorer {
   // The result for a disk state that was already recovered.
   struct Seen {
     std::size_t level = 0;  // number of power losses before it
-    // The fewest batches that its recovery, or a recovery after it, found.
+    // The fewest batches found by its recovery, or after further power losses.
     std::uint64_t fewest = 0;
   };
 

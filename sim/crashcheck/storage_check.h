@@ -10,7 +10,8 @@
 // these include every durable batch. This must hold for every disk state that a
 // power loss may leave. It must also hold if the power fails again during the
 // recovery, or after the first write after the recovery. A disk state is
-// skipped if the recovery of an identical state has already proved enough.
+// skipped if an identical state was already recovered, and that recovery found
+// all batches that are required now.
 #ifndef WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 #define WR_SIM_CRASHCHECK_STORAGE_CHECK_H_
 
@@ -35,7 +36,7 @@ struct CrashStep {
   std::uint64_t state = 0;
   bool operator==(const CrashStep&) const = default;
 };
-// A power loss, then those that hit the recoveries after it.
+// A power loss, followed by the power losses during the recoveries from it.
 using CrashPath = std::vector<CrashStep>;
 
 // "17.5", or "17.5/3.1" with a second power loss in the recovery. Parsing
@@ -89,8 +90,8 @@ struct StorageCheckResult {
 };
 
 // Returns kInvalidArgument for an unknown file system or engine, and kNotFound
-// if the first power loss of `options.only` does not exist. `progress` may be
-// null; it is called after each recovery.
+// if a power loss of `options.only` does not exist. `progress` may be null; it
+// is called after each recovery.
 absl::StatusOr<StorageCheckResult> CheckStorage(
     const StorageCheckOptions& options,
     const std::function<void(const StorageCheckCount&)>& progress = nullptr);

@@ -21,7 +21,8 @@ namespace wringer::sim {
 Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help);
 // Models with a log have no reads of the level `quorum`.
 Mistake CheckReadsOfALog(const Scenario& s);
-// For models that stop permanently when one node fails permanently.
+// The result of Design::NeedsEveryNode for models that stop permanently when
+// one node fails permanently.
 Mistake NeedsAllItsNodes(const Scenario& s);
 // Warns if the scenario sets a failure detector. For models that use their own
 // timeouts instead.

@@ -106,7 +106,6 @@ class Design {
     const char* key = "";
   };
   virtual Patience PatienceOf(const Scenario& /*s*/) const { return {}; }
-  // Validates the workload's read level.
   virtual Mistake CheckReadLevel(const Scenario& s) const = 0;
   // Explains why one unavailable replica blocks the workload's reads (if
   // `reads`) or writes, and which setting avoids this. Example: "strong reads
@@ -127,7 +126,7 @@ class Design {
   // already copied the model's own options.
   virtual void Configure(const Scenario& /*s*/,
                          replication::ReplicationOptions*) const {}
-  // The model uses what the failure detector of its own node reports.
+  // True if the model uses the reports of its own node's failure detector.
   virtual bool TakesAdvice(const Scenario& s) const = 0;
   // The replicas use the epochs that a config service grants.
   virtual bool TakesEpochsOf(const Scenario& /*s*/) const { return false; }
@@ -184,7 +183,7 @@ class Design {
   // Draws the model's own options. Called for every model, also for those that
   // the run does not use, so that the other draws stay the same.
   virtual void DrawOptions(Chooser* /*draw*/, ReplicationSpec*) const {}
-  // Turns off the options for which the model does not yet meet its guarantees.
+  // Turns off options with which the model does not yet meet its guarantees.
   virtual void LeaveOutGaps(ReplicationSpec*) const {}
   // Makes leases allow for clocks whose rates differ by up to `bound`.
   virtual void AllowForDrift(Ppm /*bound*/, ReplicationSpec*) const {}

@@ -166,7 +166,7 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
         "a healthy primary would be replaced; several heartbeats "
         "are usual");
   }
-  // Warn about a long lease only without lease reads, because they may need it.
+  // Do not warn about a long lease if reads use leases: they may need it.
   if (pb.lease >= pb.failover_timeout && !WantsLeases(s)) {
     diagnostics->Warning(absl::StrCat(kAt, "lease"),
                          absl::StrCat("the lease ", DurationText(pb.lease),
@@ -183,7 +183,6 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
   }
 }
 
-// Reports a failure detector that the failover rule does not use.
 void CheckDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const DetectorKind kind = s.replication.detector.kind;
   if (kind == DetectorKind::kNone || IsUnfenced(s)) return;
@@ -225,7 +224,7 @@ Mistake CheckLeaseReads(const Scenario& s) {
 // ---- what a run must satisfy ------------------------------------------------
 
 bool CopiesAreSynced(const Scenario& s) {
-  // remote-write promises a copy in the page cache only.
+  // With remote-write, a backup's copy need only be in its page cache.
   return SyncsBeforeAck(s.wal) &&
          OptionsOf(s).acked_by != AckedBy::kRemoteWrite;
 }
@@ -576,7 +575,7 @@ class PrimaryBackup final : public Design {
            OptionsOf(s).ack == AckRule::kSync;
   }
 
-  // The in-sync set may have shrunk to the primary alone.
+  // Faults or kShrink may reduce the in-sync set to the primary alone.
   bool MayRestOnOneDisk(const Scenario& s, bool others) const override {
     return others || OptionsOf(s).degrade == DegradeRule::kShrink;
   }

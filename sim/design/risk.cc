@@ -144,7 +144,7 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
       alone ? Weakness{kWorst, "acknowledges writes that only one node has"}
             : WeakAfter(lowers, "stops waiting for a backup after ",
                         pb.degrade_after),
-      // For `alone`, the text above says enough.
+      // If `alone` is true, the previous entry has the text; do not repeat it.
       WeakIf(alone || cached,
              alone ? "" : "counts copies that the backups have not synced"),
       WeakIf(fears_partitions && !design.Promises(s).one_leader,

@@ -1,6 +1,6 @@
 // What a design may lose under ANY fault, including faults that the scenario
 // does not contain. Advice to the user needs this: a run without a power loss
-// shows nothing about power losses, but the design's guarantees do.
+// shows nothing about power losses, so the advice uses the design's guarantees.
 #ifndef WR_SIM_DESIGN_RISK_H_
 #define WR_SIM_DESIGN_RISK_H_
 
@@ -32,8 +32,9 @@ struct Risk {
   static constexpr std::uint32_t kNoFencing = 1u << 19;
   // The design has several nodes, but cannot write while one of them is down.
   bool one_stops = false;
-  // Only RisksOf sets these. `ranks` has, for each kind of weakness, the number
-  // of designs that are better in it. `weaknesses` describes those above 0.
+  // Only RisksOf sets these. For each kind of weakness, `ranks` has the number
+  // of compared designs that are better than this one. `weaknesses` describes
+  // the kinds for which this number is not 0.
   std::vector<std::uint32_t> ranks;
   std::vector<std::string> weaknesses;
 };

@@ -301,8 +301,7 @@ void SimDisk::SyncAll(UnitSeq upto) {
   tree_.MakeDurable([upto](NameUnit& unit) { return unit.seq <= upto; });
 }
 
-// Units that had reached the device's cache by `reached_by` are on the media
-// now.
+// Makes the units durable that had reached the device's cache by `reached_by`.
 void SimDisk::Destage(Nanos reached_by) {
   if (device_units_ == 0) return;
   for (const InodeId id : dirty_) {

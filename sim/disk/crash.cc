@@ -22,7 +22,8 @@ void FillRandom(RandomDraw draw, std::uint64_t n, std::string* out) {
   }
 }
 
-// Puts random bytes into [low, high), up to the end of the file.
+// Puts random bytes into [low, high), up to the end of the file. Returns 1 if
+// it wrote any byte, otherwise 0.
 std::uint64_t Ruin(const Random& draws, std::uint64_t low, std::uint64_t high,
                    PageTable* bytes) {
   high = std::min(high, bytes->size());

@@ -61,7 +61,6 @@ struct SectorState {
 };
 
 using SectorKey = std::pair<std::uint32_t, std::uint64_t>;
-// Calls `visit` for each sector of a data unit.
 template <typename Visit>
 void ForEachSector(const CrashUnit& u, Visit visit) {
   for (std::uint64_t i = 0; i <= u.more_sectors; ++i) {
@@ -166,8 +165,8 @@ class Closer {
   absl::flat_hash_map<UnitSeq, bool> broken_;
 };
 
-// The opposite of Closer: a backward pass that also keeps the predecessors of
-// kept units. It may keep too much, so Close runs afterwards.
+// The opposite of Closer: a backward pass that also keeps every unit that a
+// kept unit needs. It may keep too much, so Close runs afterwards.
 class Grower {
  public:
   Grower(const DiskProfile& profile, std::vector<CrashUnit>* units)
@@ -253,9 +252,9 @@ std::uint32_t DrawKeepPpm(RandomDraw* draw) {
   return kChoices[draw->Below(5)];
 }
 
-// Draws the probability that write-back stopped at a given unit. Choose makes a
-// separate draw for each unit, so that later units do not change the result for
-// earlier units.
+// Draws the probability that write-back stopped at a given unit. Choose then
+// decides this for each unit separately, so adding later units does not change
+// the result for earlier units.
 std::uint32_t DrawCutPpm(RandomDraw* draw) {
   constexpr std::uint32_t kChoices[] = {0,       0,       0,      0,
                                         300'000, 100'000, 30'000, 5'000};

@@ -34,7 +34,6 @@ CrashStates LegalCrashStates(const DiskProfile& profile,
                              const std::vector<CrashUnit>& units,
                              std::size_t bound, std::uint64_t key);
 
-// Sets `kept` of all units as the state says.
 void KeepUnits(const std::vector<bool>& kept, std::vector<CrashUnit>* units);
 
 }  // namespace wringer::sim

@@ -86,9 +86,8 @@ bool SimDisk::HasUnits(const Inode& file, std::uint64_t low,
 bool SimDisk::HasDamage(const Inode& file, std::uint64_t low,
                         std::uint64_t high) {
   return std::any_of(
-      file.damages.begin(), file.damages.end(), [&](const MediaDamage& damage) {
-        return damage.offset < high && damage.offset + damage.length > low;
-      });
+      file.damages.begin(), file.damages.end(),
+      [&](const MediaDamage& damage) { return damage.Overlaps(low, high); });
 }
 
 void SimDisk::EvictRange(Inode& file, std::uint64_t low, std::uint64_t high) {
@@ -102,7 +101,7 @@ void SimDisk::EvictRange(Inode& file, std::uint64_t low, std::uint64_t high) {
 absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
                                  std::uint64_t high, bool from_device) {
   for (MediaDamage& damage : file.damages) {
-    if (damage.offset >= high || damage.offset + damage.length <= low) continue;
+    if (!damage.Overlaps(low, high)) continue;
     const bool unreadable = damage.kind == MediaDamage::Kind::kUnreadable;
     const bool reported = unreadable || options_.profile.checksummed;
     if (unreadable && !from_device) damage.seen = false;  // the read succeeds
@@ -124,8 +123,7 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
 
 void SimDisk::ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high) {
   std::erase_if(file.damages, [&](MediaDamage& damage) {
-    if (damage.offset >= high || damage.offset + damage.length <= low)
-      return false;
+    if (!damage.Overlaps(low, high)) return false;
     // Flipped or misplaced bytes stay wrong until all of them are replaced,
     // because a write to another part of the sector stores them again. Other
     // damage has no such bytes, so any overlapping write ends it.
@@ -312,7 +310,8 @@ absl::Status SimDisk::Arrive(Inode& file, std::uint64_t first,
                              std::uint64_t end, std::uint64_t wanted) {
   if (faults_.empty() && file.misreads.empty()) return absl::OkStatus();
   end = std::min(end, PagesFor(file.bytes.size()));
-  // These pages left the cache, and the device has read them again.
+  // The device has just read the pages that are not in the cache again. So
+  // forget their old wrong bytes.
   std::erase_if(file.misreads, [&](const Misread& misread) {
     return !Resident(file, misread.page);
   });

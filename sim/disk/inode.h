@@ -69,8 +69,8 @@ struct FileUnit {
   }
 };
 
-// A change in the journal that is not a size: one E, R, or rename (E and R at
-// once), an exchange of two names, or new attributes of an inode.
+// A change of metadata other than a size: a name is added (E) or removed (R), a
+// rename (E and R at once), an exchange of two names, or new attributes.
 struct NameUnit {
   enum class Kind : std::uint8_t {
     kAdd,
@@ -121,6 +121,10 @@ struct MediaDamage {
   // For kWrong and kMisplaced: the wrong bytes that no write has replaced.
   std::uint64_t wrong_low = 0;
   std::uint64_t wrong_high = 0;
+
+  bool Overlaps(std::uint64_t low, std::uint64_t high) const {
+    return offset < high && offset + length > low;
+  }
 };
 
 // A cached page that contains the bytes of another page. The bytes on the media

@@ -169,8 +169,8 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   if (size < old_size && file.lost_units > 0) {
     EvictRange(file, size, old_size);
   }
-  // Growth joins the journal at once, unless earlier growth still waits for its
-  // data: sizes are committed in order.
+  // A larger size enters the file system's journal at once, unless an earlier
+  // append is not written back yet. Sizes must be committed in order.
   const bool waits = std::any_of(
       file.units.begin(), file.units.end(), [&](const FileUnit& earlier) {
         return earlier.is_write() && earlier.extends &&

@@ -52,7 +52,7 @@ class DiskHost {
   virtual void DisarmFlusher() = 0;
 };
 
-// Which callers are told of a failed write-back.
+// Which callers get the error of a failed write-back.
 enum class SyncReporting : std::uint8_t {
   kEachDescription,  // each file open at the time, once (Linux 4.13)
   kFirstOnly,        // only the first one that syncs
@@ -131,7 +131,7 @@ struct SeenLoss {
 struct DiskStats {
   std::uint64_t reads = 0, bytes_read = 0;  // calls
   std::uint64_t writes = 0, bytes_written = 0;
-  std::uint64_t syncs = 0, directory_syncs = 0;
+  std::uint64_t syncs = 0;
   std::uint64_t device_reads = 0, device_bytes_read = 0;
   std::uint64_t device_bytes_written = 0;
   std::uint64_t pages_read_ahead = 0;
@@ -158,8 +158,8 @@ class SimDisk {
   CrashReport OsCrash(const CrashOptions& crash = {});
   // The disk is empty afterwards.
   WipeReport Wipe();
-  // The disk has these contents afterwards (an old image, or that of another
-  // disk).
+  // Replaces the contents of the disk by `image`, which may come from another
+  // disk.
   void Restore(const DurableImage& image);
 
   // Like the system call sync(): makes all changes up to number `upto` durable.

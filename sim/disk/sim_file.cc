@@ -314,12 +314,12 @@ absl::Status SimFile::SyncRange(std::uint64_t low, std::uint64_t high,
   return late ? earlier : TakeError();
 }
 
-absl::Status SimFile::Sync() {
-  WR_RETURN_IF_ERROR(view_->Enter("Sync"));
+absl::Status SimFile::SyncFile(bool full) {
+  WR_RETURN_IF_ERROR(view_->Enter(full ? "Sync" : "DataSync"));
   if (disk().read_only_) return Error("sync", "read-only file system");
   WR_RETURN_IF_ERROR(view_->PassHangs(DiskOp::kSync, inode_->path));
   view_->Charge(0);
-  return SyncRange(0, SimDisk::kWholeFile, true);
+  return SyncRange(0, SimDisk::kWholeFile, full);
 }
 
 absl::Status SimFile::SyncUpTo(UnitSeq upto, bool full, std::uint64_t low,
@@ -350,14 +350,6 @@ void SimFile::SetAttributes(std::string attributes) {
 
 void SimFile::NoteClosed() {
   if (view_->Live()) disk().SealRewrite(*inode_);
-}
-
-absl::Status SimFile::DataSync() {
-  WR_RETURN_IF_ERROR(view_->Enter("DataSync"));
-  if (disk().read_only_) return Error("sync", "read-only file system");
-  WR_RETURN_IF_ERROR(view_->PassHangs(DiskOp::kSync, inode_->path));
-  view_->Charge(0);
-  return SyncRange(0, SimDisk::kWholeFile, false);
 }
 
 std::uint64_t SimFile::Size() const {

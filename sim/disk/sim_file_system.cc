@@ -50,8 +50,7 @@ SimFileSystem::SimFileSystem(SimDisk* disk, std::unique_ptr<DiskCaller> caller)
   view_->mount = disk->mount();
 }
 
-// Runs the checks that precede every change of a name. Waits while the disk is
-// stalled.
+// Runs the checks before a change of a name. Waits while the disk is stalled.
 absl::Status SimFileSystem::BeginChange(Slice call, Slice path) {
   WR_RETURN_IF_ERROR(view_->Enter(call));
   view_->Charge(0);

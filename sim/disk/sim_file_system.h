@@ -115,17 +115,17 @@ class SimFile final : public env::File {
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
     return Write(offset, bytes, options_.direct, /*atomic=*/false);
   }
-  // Repeats a recorded write. If it was `direct`, a new file size does not use
-  // DiskProfile::size_before_tail, even if this file is not opened for direct
-  // I/O.
+  // Repeats a recorded write. If that write was `direct`, then
+  // DiskProfile::size_before_tail does not apply to it, even if this file is
+  // not opened for direct I/O.
   absl::Status ReplayWrite(std::uint64_t offset, Slice bytes, bool direct) {
     return Write(offset, bytes, direct, /*atomic=*/false);
   }
   absl::Status WriteAtomically(std::uint64_t offset, Slice bytes) override;
   absl::Status Truncate(std::uint64_t size) override;
   absl::Status Allocate(std::uint64_t size) override;
-  absl::Status Sync() override;
-  absl::Status DataSync() override;
+  absl::Status Sync() override { return SyncFile(/*full=*/true); }
+  absl::Status DataSync() override { return SyncFile(/*full=*/false); }
   std::uint64_t Size() const override;
   void Advise(env::Advice advice) override;
 
@@ -164,6 +164,7 @@ class SimFile final : public env::File {
   absl::Status LoadBorders(std::uint64_t offset, std::uint64_t end);
   absl::Status ReadDirect(std::uint64_t offset, std::uint64_t n);
   absl::Status WriteDirect(std::uint64_t offset, std::uint64_t end);
+  absl::Status SyncFile(bool full);
   absl::Status SyncRange(std::uint64_t low, std::uint64_t high, bool full,
                          UnitSeq upto = ~UnitSeq{0});
   // Returns a write-back error that this open file has not reported yet (like

@@ -219,7 +219,7 @@ void SimDisk::Show(const Inode& file, MediaDamage* damage) {
 void SimDisk::ShowStale(Inode& file, std::uint64_t low, std::uint64_t high) {
   for (MediaDamage& damage : file.damages) {
     if (damage.kind != MediaDamage::Kind::kStale || damage.seen) continue;
-    if (damage.offset >= high || damage.offset + damage.length <= low) continue;
+    if (!damage.Overlaps(low, high)) continue;
     Show(file, &damage);
     ++write_losses_[damage.fault.value()].kept;
   }

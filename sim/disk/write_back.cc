@@ -170,7 +170,6 @@ Nanos SimDisk::StartDirectorySync(Inode& directory, UnitSeq upto) {
   request.commit =
       options_.profile.journal && !options_.profile.syncs_own_names;
   request.directory = directory.id;
-  ++stats_.directory_syncs;
   Nanos at = request.issued;
   if (!tree_.pending().empty()) {
     stats_.device_bytes_written += kJournalBytes;

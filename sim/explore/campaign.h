@@ -5,8 +5,8 @@
 // Each worker appends the records of its runs to its own file. The parent
 // process, called the collector, assigns the runs, sums up the results and
 // maintains the index. If a run crashes its worker, hangs or uses too much
-// memory, the collector writes the record. If a worker is killed from outside,
-// this is not a finding: its run goes to another worker. If that worker is
+// memory, the collector writes the record. A worker that another program kills
+// is not a finding: its run goes to a second worker. If the second worker is
 // killed too, the run counts as lost.
 //
 // A campaign can be spread over several processes, on any machines that share
@@ -45,7 +45,7 @@ namespace wringer::sim {
 struct CampaignOptions {
   WorkerPoolOptions pool;
   std::optional<std::int64_t> real_ns;  // time budget for starting runs
-  std::optional<std::uint64_t> runs;    // only the first runs of the plan
+  std::optional<std::uint64_t> runs;    // execute at most this many runs
   std::optional<Shard> shard;           // execute only this shard's runs
   // Chooses the seeds. If null, all seeds run in order. A guide requires a plan
   // that supports SeedPlan::NumberOf.
@@ -84,8 +84,8 @@ class Campaign {
   // Loads the records that other processes have written since the last call.
   // Returns the same errors as Resume.
   absl::Status Collect(const OnRecord& on_record);
-  // After all shards have ended: every run of a finite plan without a record
-  // counts as lost.
+  // Call after all shards have ended. If the plan is finite, marks every run
+  // without a record as lost.
   void FindLost();
 
   const Tally& tally() const { return tally_; }

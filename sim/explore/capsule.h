@@ -1,9 +1,8 @@
 // A capsule: one failing run in one scenario file. It holds the fully resolved
 // scenario, every fault as an explicit row, and the seed. The table [capsule]
 // describes the original run: its build, verdict and digest, and "checkpoints":
-// values that the digest had during the run. With them a replay can tell not
-// only that it differs from the original run but also where the difference
-// begins.
+// values that the digest had during the run. The checkpoints show where a
+// replay begins to differ from the original run.
 //
 // At most kCheckpointsMost checkpoints are kept, so a capsule stays well below
 // 64 KiB however long the run was.
@@ -36,8 +35,8 @@ struct CapsuleVerdict {
 Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
                      const CapsuleVerdict& verdict, const std::string& build);
 
-// Returns kDataLoss if faults or operations are missing from the capsule,
-// because it then describes another run.
+// Returns kDataLoss if the capsule has more or fewer faults or operations than
+// the original run.
 // REQUIRES: scenario.capsule.
 absl::Status CheckWhole(const Scenario& scenario);
 

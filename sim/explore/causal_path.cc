@@ -11,15 +11,14 @@ namespace {
 
 // The message id in a trace detail: "m#812" for "m#812 to n2 97B".
 std::string MessageOf(Slice detail) {
-  const std::size_t blank = detail.find(' ');
-  return std::string(detail.data(), std::min(blank, detail.size()));
+  return std::string(detail.substr(0, detail.find(' ')));
 }
 
-// The node named after `word` in a trace detail such as "... to n2 97B".
-std::string NameBehind(Slice detail, Slice word) {
+// The sender in a trace detail: "n1" for "m#812 from n1: cut".
+std::string SenderOf(Slice detail) {
   const std::vector<std::string> words = absl::StrSplit(detail, ' ');
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
-    if (words[i] != word) continue;
+    if (words[i] != "from") continue;
     std::string name = words[i + 1];
     if (!name.empty() && name.back() == ':') name.pop_back();
     return name;
@@ -86,7 +85,7 @@ void CausalPath::OnTrace(const TraceLine& line) {
     return;
   }
   const auto it = sent_.find(id);
-  const std::string from = NameBehind(line.detail, "from");
+  const std::string from = SenderOf(line.detail);
   const Message message = it != sent_.end() ? it->second : Message{};
   const std::string when =
       it != sent_.end()

@@ -43,7 +43,7 @@ struct PathStep {
   NodeId node;
   std::string what;   // "has entry 17"
   std::string cause;  // "from n2, sent at 7.108500000 s (m#812)"
-  // Number of further messages lost in this way, and the time of the last loss.
+  // For a lost message: how many more the link lost, and when it lost the last.
   std::uint64_t more = 0;
   Nanos last = 0;
 };
@@ -81,7 +81,7 @@ class CausalPath final : public RunWitness {
     Nanos sent = 0;
   };
 
-  // A link that lost messages of a call: the call, sender, receiver, reason.
+  // Identifies a link that lost messages: call, sender, receiver and reason.
   using LostLink =
       std::tuple<const PathCall*, std::string, NodeId, std::string>;
 

@@ -126,17 +126,17 @@ std::string FindingsJson(const std::vector<ComparedKind>& kinds,
   json.Object().Field("format", kFindingsFormat).Field("runs", runs);
   json.Key("kinds").Array();
   for (const auto& [status, kind, new_elsewhere] : kinds) {
-    json.Object().Field("name", Slice(kind.Name()));
+    json.Object().Field("name", kind.Name());
     json.Field("status", KindStatusName(status));
-    json.Field("violation", Slice(kind.violation));
-    json.Field("fingerprint", Slice(kind.fingerprint));
-    json.Field("rule", Slice(kind.rule)).Field("role", Slice(kind.role));
-    json.Field("phase", Slice(kind.phase)).Field("count", kind.count);
-    json.Field("scenario", Slice(kind.scenario)).Key("scenarios").Array();
+    json.Field("violation", kind.violation);
+    json.Field("fingerprint", kind.fingerprint);
+    json.Field("rule", kind.rule).Field("role", kind.role);
+    json.Field("phase", kind.phase).Field("count", kind.count);
+    json.Field("scenario", kind.scenario).Key("scenarios").Array();
     for (const FailureKind& place : kind.places) json.String(place.scenario);
     json.End();
-    json.Field("seed", Slice(SeedName(kind.seed)));
-    json.Field("summary", Slice(kind.summary)).End();
+    json.Field("seed", SeedName(kind.seed));
+    json.Field("summary", kind.summary).End();
   }
   json.End().End();
   return out + "\n";

@@ -17,7 +17,7 @@ std::string CauseOfDeath(const JobResult& result) {
     if (absl::StrContains(line, "check failed") ||
         absl::StrContains(line, "ERROR: ") ||
         absl::StrContains(line, "runtime error: ")) {
-      return std::string(line.data(), line.size());
+      return std::string(line);
     }
   }
   return result.signal != 0

@@ -68,8 +68,9 @@ bool IsDrawn(Role role) {
   return role == Role::kAny || role == Role::kMinority;
 }
 
-// Which node "old-leader" means depends on whether earlier faults name their
-// targets by role. So if this returns true, no role may be replaced by a node.
+// True if the fault uses the role "old-leader". This role means the node that
+// an earlier fault hit as "leader". So if one fault uses it, all faults must
+// keep their roles instead of node names.
 bool NeedsOldLeader(const FaultSpec& fault) {
   const auto is_old_leader = [](Role role) { return role == Role::kOldLeader; };
   return HasRole(fault, is_old_leader) ||

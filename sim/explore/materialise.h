@@ -2,9 +2,9 @@
 // every fault, where possible with the nodes that it hit, and every operation
 // with its client, time, key and size.
 //
-// Under the same seed the new scenario has the same digest. Its rows do not
-// depend on each other, so the shrinker can remove some without changing the
-// others.
+// With the same seed, the new scenario gives the same digest as the original.
+// The rows do not depend on each other, so the shrinker can remove some without
+// changing the others.
 #ifndef WR_SIM_EXPLORE_MATERIALISE_H_
 #define WR_SIM_EXPLORE_MATERIALISE_H_
 

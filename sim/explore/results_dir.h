@@ -103,13 +103,13 @@ class ResultsDir {
   std::string prefix_;          // prefix of the names of record files
 };
 
-// Removes the run records of old dated folders below `root` whose label begins
-// with `command`, and keeps those of the newest `keep`. Their findings stay,
-// because their paths were printed and may be written down elsewhere. A folder
-// without findings is removed, except for files of the user. Never touches the
-// target of `latest`, a folder in use, a sweep with failures that it has not
-// reported yet, or `baseline` (a folder or its findings.json). Returns the
-// number of folders from which something was removed.
+// Removes the run records from the dated folders below `root` whose label
+// begins with `command`, except from the newest `keep` folders. Findings stay,
+// because users may have noted their paths. A folder without findings is
+// removed, except for files of the user. Never touches the target of `latest`,
+// a folder in use, a sweep with unreported failures, or `baseline` (a folder or
+// its findings.json). Returns the number of folders from which something was
+// removed.
 std::size_t PruneResults(const std::string& root, Slice command,
                          std::size_t keep, const std::string& baseline = "");
 // Dated folders below `root`, newest first.

@@ -11,8 +11,8 @@
 namespace wringer::sim {
 namespace {
 
-// Seeds and digests are unsigned 64-bit numbers, which SQLite's integers
-// cannot hold. They are stored as text, in the form used everywhere else.
+// Seeds and digests are unsigned 64-bit numbers, which SQLite's integers cannot
+// hold. They are stored as hexadecimal text.
 constexpr char kSchema[] = R"(
 PRAGMA synchronous = OFF;
 CREATE TABLE runs (

@@ -145,21 +145,20 @@ std::string EncodeRecord(const RunRecord& r) {
   std::string line;
   JsonWriter json(&line);
   json.Object().Field("format", kRecordFormat);
-  json.Field("scenario", Slice(r.scenario))
-      .Field("identity", Slice(r.identity));
-  json.Field("seed", Slice(SeedName(r.seed))).Field("build", Slice(r.build));
+  json.Field("scenario", r.scenario).Field("identity", r.identity);
+  json.Field("seed", SeedName(r.seed)).Field("build", r.build);
   json.Field("verdict", RunVerdictName(r.verdict));
-  json.Field("violation", Slice(r.violation));
-  json.Field("fingerprint", Slice(r.fingerprint)).Field("rule", Slice(r.rule));
-  json.Field("role", Slice(r.role)).Field("phase", Slice(r.phase));
-  json.Field("summary", Slice(r.summary)).Field("model", Slice(r.model));
+  json.Field("violation", r.violation);
+  json.Field("fingerprint", r.fingerprint).Field("rule", r.rule);
+  json.Field("role", r.role).Field("phase", r.phase);
+  json.Field("summary", r.summary).Field("model", r.model);
   json.Key("coverage").Array().Uint(r.coverage.answers);
   json.Uint(r.coverage.judged).End().Key("digest").Hex(r.digest);
   json.Field("events", r.events).Field("operations", r.operations);
   json.Field("operations_ok", r.operations_ok);
   json.Field("simulated_ns", r.simulated_ns).Key("faults");
   WriteFaults(r, &json);
-  if (!r.untested.empty()) json.Field("untested", Slice(r.untested));
+  if (!r.untested.empty()) json.Field("untested", r.untested);
   json.Key("checks");
   WriteCounts(r.checks, &json);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);

@@ -36,8 +36,8 @@ struct FaultCounts {
   void Add(const FaultCounts& more);
   // A fault that fired (was started) is effective if it changed something. It
   // is masked if there was nothing to change, such as a crash of a node that
-  // was already down. This counts the rest: they changed nothing, and no reason
-  // is known.
+  // was already down. All other fired faults are idle: they changed nothing,
+  // for no known reason.
   std::uint64_t idle() const { return fired - effective - masked; }
   bool operator==(const FaultCounts&) const = default;
 };

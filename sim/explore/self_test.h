@@ -19,8 +19,7 @@ struct FaultCheck {
   bool ok() const { return bit && inert_noticed; }
 };
 
-// All kinds that act on a cluster. kHeal is missing, because it only ends
-// other faults.
+// All kinds except kHeal, which only ends other faults.
 std::vector<FaultKind> CheckedKinds();
 // A small cluster that runs a few seconds with one fault of this kind, and with
 // a second fault if the first needs it to have an effect.

@@ -41,9 +41,7 @@ void Keep(UndecidedRun run, std::vector<UndecidedRun>* runs) {
 
 std::string NameOf(const std::string& violation,
                    const std::string& fingerprint) {
-  const std::size_t slash = violation.find('/');
-  const std::string what =
-      slash == std::string::npos ? violation : violation.substr(slash + 1);
+  const std::string what = violation.substr(violation.find('/') + 1);
   return fingerprint.empty() ? what : absl::StrCat(what, "-", fingerprint);
 }
 

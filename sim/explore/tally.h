@@ -1,9 +1,9 @@
 // The totals of a campaign: runs, speed, kinds of failure, effects of faults
 // and reached marks.
 //
-// The totals do not depend on the order of the run records, except for the
-// example run of a kind if several runs have equally few events. So a resumed
-// campaign has the same totals as one without interruption.
+// The totals do not depend on the order of the run records, so resuming a
+// campaign does not change them. Only the example run of a FailureKind may
+// differ, if several runs have the same number of events.
 #ifndef WR_SIM_EXPLORE_TALLY_H_
 #define WR_SIM_EXPLORE_TALLY_H_
 

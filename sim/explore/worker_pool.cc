@@ -20,8 +20,8 @@ namespace {
 
 constexpr std::size_t kMaxErrorText = 64 << 10;
 constexpr int kTickMillis = 100;
-// Once its time limit has passed, a worker counts as hanging if it ran, or
-// waited for a CPU, for at most 1/kStarvedShare of the time.
+// After its time limit, a worker counts as hanging if it was almost always
+// blocked: it ran or waited for a CPU for at most 1/kStarvedShare of the time.
 constexpr std::int64_t kStarvedShare = 20;
 // A worker that is blocked at least half of the time counts as hanging after
 // kPatience times its time limit.

@@ -47,13 +47,13 @@ class ClockInjector : public Injector {
       faults.Add(&fault);
       Apply(fault.kind, faults, runtime);
     }
-    if (fault.kind == FaultKind::kClockStep) Measure();
+    if (fault.kind == FaultKind::kClockStep) shift_ = Shift();
   }
 
   void End() override {
     const FaultKind kind = context_.fault->pinned.kind;
     if (kind == FaultKind::kClockStep) return;
-    Measure();
+    shift_ = Shift();
     ended_ = true;
     for (const Victim& victim : victims_) {
       NodeFaults& faults = context_.FaultsOn(victim.runtime->id());
@@ -93,7 +93,6 @@ class ClockInjector : public Injector {
     }
     return greatest;
   }
-  void Measure() { shift_ = Shift(); }
 
   InjectorContext context_;
   std::vector<Victim> victims_;

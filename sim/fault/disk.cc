@@ -44,7 +44,6 @@ class DiskFault {
   virtual ~DiskFault() = default;
   virtual void End() {}
   virtual FaultEffect effect() const = 0;
-  // True if the node must be restarted when the fault ends.
   virtual bool needs_restart() const { return false; }
 };
 

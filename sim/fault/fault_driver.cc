@@ -161,7 +161,7 @@ bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   if (trigger.node->kind == Target::Kind::kNode) {
     return trigger.node->node == node;
   }
-  // A trigger draws no node: "any" matches every replica.
+  // In a trigger, "any" matches every replica; Resolve would draw only one.
   if (trigger.node == Target::Of(Role::kAny)) return IsReplica(node);
   FaultSpec probe;
   probe.nodes = {*trigger.node};
@@ -191,7 +191,7 @@ void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
     if (trigger.kind != kind || trigger.fault != cause.spec.id) continue;
-    // A trigger with a node waits for a fault that names this node.
+    // If the trigger has a node, `cause` must have hit this node.
     const std::vector<NodeId>& named = cause.resolved.nodes;
     const auto match =
         std::find_if(named.begin(), named.end(),

@@ -89,7 +89,7 @@ class FaultDriver {
   static void OnEndEvent(void* driver, std::uint64_t index);
 
   void Add(FaultSpec spec);
-  // Whether a fault whose kind satisfies `of` is in force on the node.
+  // Whether the node has an active fault for whose kind `of` returns true.
   bool Suffers(NodeId node, bool (*of)(FaultKind)) const;
   static bool HitsOnly(const Fault& fault, const std::set<NodeId>& nodes);
   bool Matches(const FaultTrigger& trigger, NodeId node) const;

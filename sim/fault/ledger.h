@@ -19,7 +19,6 @@
 
 namespace wringer::sim {
 
-// The effect of a fault, as its injector counted it.
 struct FaultEffect {
   std::uint64_t count = 0;  // messages, bytes, calls, ...; 0: no effect
   std::string text;         // "3 unsynced log entries lost"

@@ -60,7 +60,8 @@ Nanos HealedEndOf(const FaultSpec& fault, const std::vector<FaultSpec>& heals) {
   return end;
 }
 
-// From `begin` to `end`, both included, a fault uses `count` of a limit.
+// A fault takes `count` of a limit in `at_most` (for example, of the nodes that
+// may be down) from `begin` to `end`, both included.
 struct LimitUse {
   Nanos begin;
   Nanos end;
@@ -95,8 +96,8 @@ std::uint64_t DrawIn(const CountRange& range, RandomStream* random) {
   return range.low + random->Below(range.high - range.low + 1);
 }
 
-// Returns a nonzero bound of the range, because a clock change of 0 has no
-// effect.
+// Returns a bound of the range that is not 0. Used if a clock fault has drawn
+// the value 0, which would have no effect.
 template <typename T>
 T OtherThan0(const Range<T>& range) {
   return range.high != 0 ? range.high : range.low;

@@ -18,7 +18,8 @@ namespace {
 bool IsSilent(const SeenLoss& loss, const std::vector<std::string>& files) {
   const auto file = std::lower_bound(files.begin(), files.end(), loss.path);
   if (file == files.end() || *file != loss.path) return false;
-  // SQLite's log gets such a proof only from time to time (log_seal.h).
+  // In SQLite's log, this proof is written only from time to time (log_seal.h),
+  // so any loss there may go unnoticed.
   if (absl::EndsWith(loss.path, "-wal")) return true;
   constexpr Slice kSegment = "/wal-";
   const std::size_t name = Slice(loss.path).rfind(kSegment);
@@ -110,9 +111,9 @@ std::uint64_t NodeDisk::TakeDamagedEnds() {
   const std::vector<std::string> files = image.Files();
   return std::uint64_t(
       std::count_if(places.begin(), places.end(), [&](const SeenLoss& place) {
-        // In SQLite's log, a seal proves that earlier records were durable. The
-        // last seals are not synced (log_seal.h), so a power loss may drop
-        // them.
+        // In SQLite's log, a record called a seal proves that earlier records
+        // were durable. The last seals are not synced (log_seal.h), so a power
+        // loss may drop them.
         const bool sealed = absl::EndsWith(place.path, "-wal") && !power_lost_;
         return !sealed && IsSilent(place, files);
       }));

@@ -32,8 +32,8 @@ class NodeFaults {
   // The drift of the node's clocks before the first clock-drift fault, in parts
   // per billion.
   std::int64_t own_drift = 0;
-  // Several faults may keep the node down at once. This is the last time at
-  // which a fault ended while it was the oldest of them.
+  // Several faults may keep the node down at once; the one that began first is
+  // the oldest. This is the last time at which such an oldest fault ended.
   Nanos oldest_death_ended = 0;
 
  private:

@@ -66,8 +66,8 @@ class OldDiskInjector : public Injector {
       const DeathReport death = cluster.Kill(node, Death::kPowerLoss, {});
       NodeDisk* const disk = cluster.Disk(node);
       // A node that never syncs may have had all its changes in the page cache.
-      // The images are then equal, so changes lost with the power count as one
-      // file.
+      // The two images are then equal, although the node has lost data. So
+      // count one changed file if the power loss has dropped any change.
       const std::uint64_t changed = std::max<std::uint64_t>(
           FilesThatDiffer(disk->disk().SyncedImage(), copy),
           death.units_lost > 0);
@@ -163,8 +163,8 @@ class ForeignDiskInjector : public Injector {
     if (disk == nullptr) return " has no disk";
     if (!context_.cluster->Up(node)) return " was already down";
     if (HasForeignDisk(context_, node)) return kHadForeignDisk;
-    // A replica that finds no files would start as after a wipe, which is
-    // another fault.
+    // A replica that finds no files would start as after a wipe. That is a
+    // different kind of fault, so skip this node.
     return disk->refuses(disk->disk().VisibleImage(), copy)
                ? nullptr
                : " would find no data of its groups on that disk";

@@ -24,7 +24,7 @@ Death DeathOf(FaultKind kind) {
   return kind == FaultKind::kWipe ? Death::kWipe : Death::kProcess;
 }
 
-// The worst state that the faults cause.
+// Returns the worst of the states into which the faults put the node.
 NodeState StateOf(const NodeFaults& faults) {
   NodeState state = NodeState::kRunning;
   for (const FaultSpec* fault : faults.all()) {
@@ -124,7 +124,8 @@ class DeathInjector : public Injector {
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
   Nanos now() const { return context_.cluster->world().now(); }
-  // A node that is down may still have a page cache or a disk to lose.
+  // True if the fault can destroy something on the node. A node that is down
+  // may still have a page cache or a disk to lose.
   bool Reaches(NodeId node) const {
     if (context_.cluster->Up(node)) return true;
     const NodeState state =

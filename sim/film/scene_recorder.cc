@@ -148,8 +148,9 @@ void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
   }
 }
 
-// Adds events for the state of the nodes before the film. kAppend shows an
-// entry as not yet on disk, so it must come before the node's last kDurable.
+// Adds events that describe the state of the nodes when the film begins.
+// kAppend shows an entry as not yet on disk, so these events must come before
+// the node's last kDurable.
 void SceneRecorder::Begin() {
   const std::map<NodeId, Before> all = std::exchange(before_, {});
   for (const auto& [node, before] : all) {

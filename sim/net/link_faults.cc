@@ -92,8 +92,8 @@ void SimNetwork::Hold(Message* message) {
 }
 
 // Returns true with probability `base_ppm` (from the link's model) plus the
-// `added` probability of each fault. A single draw decides, so a fault only
-// adds to the events that happen anyway. A drawn value below `base_ppm` is
+// `added` probability of each fault. A single draw decides, so a message that
+// is hit without a fault is also hit with it. A drawn value below `base_ppm` is
 // attributed to the model, a higher value to the faults.
 bool SimNetwork::ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
                                   std::uint32_t base_ppm,

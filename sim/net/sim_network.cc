@@ -250,7 +250,8 @@ void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes) {
   if (twice) LaunchCopy(link, *sent, ordinal, departs);
 }
 
-// The copy travels independently. Its draws use ~ordinal, which no message has.
+// The copy travels independently. Its draws use the number ~ordinal, so they
+// differ from the draws of all other messages.
 void SimNetwork::LaunchCopy(Link& link, const Message& original,
                             std::uint64_t ordinal, Nanos departs) {
   ++stats_.duplicated;
@@ -392,7 +393,7 @@ void SimNetwork::ReceiverDied(std::uint32_t index) {
     if (fifo_ || message->arrives <= world_->now()) {
       Lose(message, "receiver died");
     } else {
-      // The next incarnation may receive it.
+      // A datagram that is still in flight may reach the next incarnation.
       world_->Cancel(message->event);
       ScheduleArrival(message);
     }

@@ -121,8 +121,8 @@ class SimNetwork {
  private:
   friend class SimBus;
 
-  // The random draws of a message. Each has a key of its own, so that a draw
-  // that is skipped does not change the others.
+  // The kinds of random draws for a message. Each kind has its own key, so
+  // skipping one draw does not change the other draws.
   enum class Draw : std::uint64_t {
     kLatency,
     kLoss,

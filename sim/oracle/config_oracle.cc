@@ -11,10 +11,6 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-bool Includes(const Nodes& all, const Nodes& part) {
-  return std::includes(all.begin(), all.end(), part.begin(), part.end());
-}
-
 }  // namespace
 
 // In the worst case, each majority contains all nodes that are only in its own
@@ -48,7 +44,7 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
   }
   const bool sealed = view.primary == kNoNode;
   if ((!sealed && !absl::c_binary_search(view.in_sync, view.primary)) ||
-      !Includes(view.members, view.in_sync)) {
+      !absl::c_includes(view.members, view.in_sync)) {
     log_->Add(
         installed.node, "view",
         absl::StrCat("the primary of epoch ", view.epoch.value(),
@@ -61,8 +57,9 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
 void ConfigOracle::CheckStep(NodeId node,
                              const replication::ClusterView& before,
                              const replication::ClusterView& view) {
-  // After a promotion by hand, and in the middle of a round, the config service
-  // jumps to the next multiple of kEpochsPerRound.
+  // Epochs are divided into rounds of kEpochsPerRound. After an operator has
+  // promoted a node, or in the middle of a round, the config service may jump
+  // to the first epoch of the next round.
   const bool jumps = view.epoch > before.epoch &&
                      view.epoch.value() % replication::kEpochsPerRound == 0;
   if (view.epoch != before.epoch.next() && !jumps) {
@@ -93,7 +90,7 @@ void ConfigOracle::CheckStep(NodeId node,
         node, "view",
         absl::StrCat(NodeName(view.primary), " leads epoch ",
                      view.epoch.value(), " and was not in sync before it"));
-  } else if (!Includes(before.in_sync, view.in_sync)) {
+  } else if (!absl::c_includes(before.in_sync, view.in_sync)) {
     log_->Add(node, "view",
               absl::StrCat("epoch ", view.epoch.value(),
                            " has a new primary and a node newly in sync"));

@@ -45,9 +45,9 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
     if (leader->leads) CheckLeader(node, *status, leader);
   }
 
-  // Set if a config service that had lost data granted an epoch a second time:
-  // how many findings the log had then. All rules for replicas assume that
-  // epochs are unique, so later findings prove nothing.
+  // Set if a config service lost data and then granted an epoch a second time.
+  // The value is the number of findings in `log_` at that moment. Later
+  // findings prove nothing, because all rules assume that epochs are unique.
   std::optional<std::size_t> before_regrant() const { return before_regrant_; }
 
  private:

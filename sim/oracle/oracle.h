@@ -22,7 +22,6 @@
 
 namespace wringer::sim {
 
-// A violation of a rule of the design.
 struct Finding {
   Nanos at = 0;
   std::uint64_t event = 0;  // number of the world's event
@@ -125,9 +124,9 @@ class Oracle : public replica::ReplicaObserver {
   // A "silent loss": the node lost synced data, and its disk shows no sign of
   // the loss. Follows a call of OnDiskDamaged.
   virtual void OnSilentLoss(NodeId) {}
-  // After a silent loss, a node begins to lead this term with a log that lacks
-  // entries which a replica has executed, or which an earlier leader of the
-  // same term has made.
+  // A node begins to lead this term after a silent loss, and its log lacks
+  // entries. A replica had already executed these entries, or an earlier leader
+  // of the same term had created them.
   virtual void OnEntriesLost(Term) {}
   // After a silent loss, the term began twice, and a replica may still have its
   // old entries. So two different entries may have the same term and index.

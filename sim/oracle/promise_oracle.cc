@@ -109,8 +109,8 @@ void PromiseOracle::ReleaseReplaced(const replica::ReplicaView& view,
   if (view.replication->term <= ledger->log.term) return;
   const bool replaced = view.durable.log.term > ledger->log.term &&
                         view.durable.log.index <= ledger->log.index;
-  // The view does not show how many of the promised entries are left below the
-  // replaced ones, so expect none.
+  // `view` does not show how many promised entries remain before the replaced
+  // ones. So do not require any of them.
   const LogPosition left = replaced ? LogPosition{} : view.durable.log;
   ledger->log = std::min({ledger->log, view.log_last, left});
 }
@@ -249,7 +249,8 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.log = std::min(ledger.log, left);
   ledger.written = std::min(ledger.written, left);
   ledger.meta = std::min(ledger.meta, view.durable.meta);
-  // A bad recovery affects the first promise after it, so run check 2 on that.
+  // A bug in recovery would affect the first promise after the boot. So run
+  // check 2 on this promise.
   if (ledger.power_lost) ledger.suspect = std::max(ledger.suspect, 1u);
   ledger.power_lost = false;
   ledger.damaged = std::exchange(ledger.damaged_in_boot, false);
@@ -287,8 +288,8 @@ void PromiseOracle::OnStateLost(NodeId node, const absl::Status&) {
 
 void PromiseOracle::OnDiskDamaged(NodeId node) {
   Ledger& ledger = ledgers_[node];
-  // A second bad sector may destroy both a record and the later record that
-  // says that this one was durable.
+  // If the disk is damaged twice, both a record and the later record that
+  // proves it durable may be lost. So nothing counts as proven any more.
   if (ledger.damaged) ledger.proven = {};
   ledger.damaged = ledger.ever_damaged = true;
   const std::optional<replica::ReplicaView> view = probe_->Look(node);

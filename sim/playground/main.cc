@@ -98,9 +98,10 @@ std::string Answer(const Request& request, const PrintedRun& run) {
   return reports::DigestText(run.result.digest) + "\n";
 }
 
-// A design may fail checks that it does not promise. The page must show this,
-// but not as a failure. Judge reports such checks only if some violation is
-// expected. So expect one, and then add all that Judge finds.
+// A design may violate guarantees that it does not promise. The page must show
+// these violations, but not as a failure. Judge reports them only if the
+// scenario expects a violation. So first expect an arbitrary violation, and
+// then expect all violations that Judge has found.
 sim::Verdict JudgeForPage(const sim::RunResult& result,
                           sim::Scenario* scenario) {
   sim::Verdict promised = sim::Judge(*scenario, result);

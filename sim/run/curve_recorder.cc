@@ -136,8 +136,8 @@ void CurveRecorder::LookAtLogs(Group* group) {
 
 void CurveRecorder::LookAtStores() {
   for (Node& node : nodes_) {
-    // While a node boots, the oracle knows only some of its keys. So keep the
-    // previous lag.
+    // While a node boots, the StoreMirror knows only some of its keys. So keep
+    // the previous lag.
     if (node.node->up() && !node.node->serving()) continue;
     node.lag = cluster_->stores()->KeysBehind(node.node->id());
   }
@@ -195,8 +195,8 @@ void CurveRecorder::Record(Nanos now) {
   next_look_ = now + width_ / kLooksInBucket;
 }
 
-// For each node, counting visits the links to it and their messages. So it
-// is done less often if there are many nodes or messages.
+// Counts the messages that wait for each node. This visits all links and their
+// messages, so it is done less often if there are many nodes or messages.
 void CurveRecorder::CountWaiting(Nanos now) {
   constexpr std::uint64_t kFew = 1000;
   if (now < next_count_) return;

@@ -27,7 +27,8 @@ void Recoverability::NoteFaults(const Ledger& ledger) {
 
 bool Recoverability::Damages(const FaultSpec& fault, NodeId node) const {
   if (DamagesDisk(fault.kind)) return true;
-  // The config group always syncs, even if the replicas do not.
+  // A power loss destroys acknowledged data only on a node that does not sync.
+  // Config nodes always sync.
   return InfoOf(fault.kind).breaks == FaultClass::kPowerLoss &&
          !IsConfigNode(node) &&
          (!SyncsBeforeAck(scenario_->wal) ||
@@ -118,8 +119,8 @@ bool Recoverability::GroupAgrees(const Group& group) const {
 }
 
 // For models without a log: true if, for each key, its owners in the core
-// agree. Always false unless nodes failed permanently: if a node only refuses
-// to use its damaged disk, all owners must agree.
+// agree. Returns false if no node has failed permanently. In that case all
+// owners must agree, including a node that has halted with a damaged disk.
 bool Recoverability::StoresAgree(
     const std::vector<const SimNode*>& core) const {
   if (lost_.empty() || core.empty()) return false;

@@ -78,7 +78,8 @@ class AgreementTimer {
   void Look(Nanos now, bool agree) {
     if (agree && differed_) {
       const Nanos length = now - agreed_at_;
-      // The report of a violation names the moment at which they agreed.
+      // If the limit is exceeded, record the time since the end of the load:
+      // the report shows it as the moment at which the replicas agreed.
       took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
     }
     if (agree) agreed_at_ = now;
@@ -137,7 +138,8 @@ class Runner {
   std::vector<NodeId> HealedNodes() const;
   Nanos LastFailures() const;
   Nanos LinksFreeAt() const;
-  // The groups with a shard that accepts no write; only the first if not `all`.
+  // Returns the groups that have a shard which accepts no write. If `all` is
+  // false, returns only the first such group.
   std::set<GroupId> GroupsWithoutWrites(bool all);
   bool CoreWrites(std::uint64_t key);
   std::optional<std::uint64_t> KeyOf(const shard::KeyRange& keys) const;
@@ -170,8 +172,8 @@ class Runner {
   void AwaitReady(Nanos deadline) {
     RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
-  // Runs a script over all keys until `done`. That may take longer than
-  // `period`, as long as each period brings many answers.
+  // Runs the world until `done` returns true, for a script that visits all
+  // keys. Gives up after a `period` in which only few operations succeeded.
   template <typename Done>
   bool RunScript(Nanos period, Done done) {
     constexpr std::uint64_t kMany = 500;
@@ -503,7 +505,6 @@ void Runner::Settle() {
   }
 }
 
-// Finds out why the cluster did not settle, and whether it answers writes.
 void Runner::FindWhyStuck() {
   result_.waited = world_.scenario_now() - result_.load_ended;
   result_.stuck_because = core_->WhyNot();
@@ -620,8 +621,8 @@ void Runner::LastLook() {
   }
   result_.refusing = core_->Refusing();
   const std::vector<const SimNode*> core = core_->Core();
-  // If the core agrees, it answers reads, even if a node with a damaged disk
-  // refuses to start.
+  // The final reads are skipped only if the run is stuck and a node does not
+  // serve or has failed permanently.
   const bool serving = result_.end != RunEnd::kStuck ||
                        (result_.lost.empty() && cluster_->AllServing());
   FinalLook look(cluster_.get(), core_.get(), &result_.history);
@@ -634,16 +635,17 @@ void Runner::LastLook() {
   look.Write(result_.load_ended, result_.converged_after,
              scenario_.expect.converges, ReferenceReplica(core));
   const bool log = cluster_->capabilities().has_log;
-  // Leaderless stores may agree although nodes wait forever for a rebuild.
+  // Leaderless stores may agree even in a stuck run, in which some nodes wait
+  // forever for the rebuild of their data.
   const bool agree = result_.converged_after ||
                      (!log && !result_.dead.empty() && cluster_->Converged());
   if (agree && !oracles_.empty()) CountLost(core);
   if (result_.converged_after) {
     result_.txn_versions = look.TxnVersions(&result_.txn_expired);
   }
-  // In a stuck run, differing dumps are not used as proof of data loss in two
-  // cases. With a log, StateOracle has already compared the replicas entry by
-  // entry. And an unanswered test write may be on some replicas only.
+  // In a stuck run, differing dumps do not prove a loss of data in two cases:
+  // (1) with a log, because StateOracle has already compared the replicas entry
+  // by entry; (2) after a test write, which may be on only some replicas.
   if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
@@ -737,7 +739,7 @@ void Runner::CollectFaults() {
 void Runner::CollectMetrics() {
   RunMetrics& metrics = result_.metrics;
   metrics.operations = cluster_->recorder().counts();
-  // Open operations never get an answer: the run is over.
+  // The run is over, so operations without an answer have an unknown outcome.
   metrics.operations.unknown += cluster_->recorder().open();
   metrics.network = cluster_->network().stats();
   for (const auto& oracles : oracles_) {
@@ -750,7 +752,7 @@ void Runner::CollectMetrics() {
     one.node = node->id();
     if (node->up()) {
       for (const auto& replica : node->replicas()) {
-        // In other states the engine may not be open.
+        // A replica that does not serve may have no open storage engine.
         if (replica->Inspect().state == replica::ReplicaState::kServing) {
           one.stalled += replica->engine_stats().stalled;
         }

@@ -19,8 +19,8 @@ namespace {
 constexpr OraclePromises kGroupPromises = {.synced = true,
                                            .applied_is_final = true};
 
-// How long tombstones are kept; 0: forever. If versions are counters and not
-// times of a clock, the age of a tombstone is unknown, so it is kept forever.
+// How long tombstones are kept; 0: forever. If versions are counters instead of
+// clock times, the age of a tombstone is unknown, so it is kept forever.
 Nanos KeepsTombstones(const Scenario& s) {
   const bool by_clock = DesignOf(s).PromisesOfCopies(s).clock_versions;
   return by_clock ? s.replication.quorum.gc_grace : 0;
@@ -184,8 +184,7 @@ void RunOracles::WatchLeases() {
 }
 
 void RunOracles::WatchElections() {
-  const bool group = !cluster_->config_members().empty();
-  if (group) {
+  if (!cluster_->config_members().empty()) {
     group_watchers_.push_back(&votes_);
     group_elections_ = NewElections(cluster_->ConfigNodes(),
                                     cluster_->ConfigNodes(), &group_watchers_);
@@ -344,7 +343,8 @@ std::string RunOracles::MissingAfterPowerLoss(
     NodeId id, LogPosition log, MetaVersion meta,
     const std::vector<LogIndex>& known) const {
   SimNode* node = cluster_->FindProcess(id);
-  // A fault has lost data that the node cannot detect yet; that is not a bug.
+  // Skip the check if a fault has destroyed data and the node cannot detect
+  // that yet. Missing data is then not a bug of the node.
   if (node->node_disk().HidesLosses()) return "";
   log_store::LogStoreOptions options = ReplicaOn(id)->options().log;
   options.bootstrap = false;

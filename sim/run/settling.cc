@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
+#include "sim/design/common.h"
 #include "sim/design/design.h"
 
 namespace wringer::sim {
@@ -12,7 +13,7 @@ namespace {
 
 // A queue of this many messages is a backlog; healthy nodes have a few.
 constexpr std::uint64_t kLongQueue = 100;
-// More entries than elections alone would add in one period of settling.
+// Elections alone add fewer log entries than this in one period of settling.
 constexpr std::uint64_t kManyEntries = 100;
 
 Nanos ClientPatience(const WorkloadSpec& workload) {
@@ -73,19 +74,17 @@ std::string UnexecutedText(const Recoverability& core) {
 
 // "the disks of n1, n2 are full: raise disk.capacity"; empty if none is.
 std::string FullDisksText(const Recoverability& core) {
-  std::string nodes;
-  std::size_t count = 0;
+  std::vector<NodeId> nodes;
   for (const SimNode* node : core.Core()) {
     const SimDisk& disk = node->disk();
     const bool full = disk.stats().no_space_errors > 0 &&
                       disk.free_bytes() < disk.options().capacity_bytes / 100;
-    if (!full) continue;
-    absl::StrAppend(&nodes, count++ == 0 ? "" : ", ", NodeName(node->id()));
+    if (full) nodes.push_back(node->id());
   }
-  if (count == 0) return "";
-  return absl::StrCat(count == 1 ? "the disk of " : "the disks of ", nodes,
-                      count == 1 ? " is" : " are",
-                      " full: raise disk.capacity");
+  if (nodes.empty()) return "";
+  const bool one = nodes.size() == 1;
+  return absl::StrCat(one ? "the disk of " : "the disks of ", NodeNames(nodes),
+                      one ? " is" : " are", " full: raise disk.capacity");
 }
 
 }  // namespace

@@ -56,15 +56,13 @@ struct Zone {
 
 struct ClusterSpec {
   std::uint32_t nodes = 3;  // named n1 .. nN
-  std::vector<Zone> zones;  // by name; a node is in one zone at most
-  // Groups of replicas, each with a log and a part of the keys. 1: every node
-  // has a replica of all data.
+  std::vector<Zone> zones;  // sorted by name; no node is in two
+  // The number of data groups. With 1, every node has a replica of all data.
   std::uint32_t groups = 1;
   std::uint32_t copies = 3;  // replicas per group, if groups > 1
   // The initial number of shards, assigned to the groups round-robin. 0: one
   // for each group.
   std::uint32_t shards = 0;
-  // How keys are assigned to shards.
   shard::Placement placement = shard::Placement::kRange;
   shard::BalancerOptions balancer;
   ConfigServiceKind config_service = ConfigServiceKind::kScripted;

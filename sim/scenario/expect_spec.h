@@ -59,7 +59,7 @@ struct ThroughputSpec {
 
 // How far replicas may be behind during the load.
 struct LagSpec {
-  // Log entries; keys in models without a log. Unset: not judged.
+  // In log entries, or in keys if the model has no log. Unset: not judged.
   std::optional<std::uint64_t> max;
   Nanos catch_up = 0;  // how long the lag may exceed `max` without a break
   bool outside_faults = true;
@@ -80,8 +80,8 @@ struct ExpectSpec {
   // Violations that may come with `violation`; any other fails the run.
   std::vector<std::string> also;
   std::optional<Nanos> converges;  // time limit from the start of settling
-  // The cluster must serve again once the faults are over. False: it may stay
-  // unavailable if the faults exceeded what its design withstands.
+  // If true, the cluster must serve again after the faults. If false, it may
+  // stay unavailable after more faults than its design can survive.
   bool survives = true;
   AvailabilitySpec availability;
   LatencySpec latency;
@@ -92,8 +92,8 @@ struct ExpectSpec {
   bool operator==(const ExpectSpec&) const = default;
 };
 
-// For a file that checks a fixed bug: names its violation. If that comes back
-// only where the design allows it, the run passes with a warning.
+// Describes the fixed bug that a scenario tests. If the bug's violation appears
+// again but the design allows it, the run passes with a warning.
 struct RegressionSpec {
   std::string violation;
   std::string found;     // "seed 0x5eed11, 1a2b3c4"
@@ -101,8 +101,8 @@ struct RegressionSpec {
   bool operator==(const RegressionSpec&) const = default;
 };
 
-// For a file that stores one failing run: a record of that run, so that a
-// replay can check that it is identical. It does not change the run.
+// A record of one failing run. `wringer replay` uses it to check that the
+// repeated run is identical. The record does not change the run.
 struct CapsuleSpec {
   std::uint32_t format = 1;
   std::string build;  // "0.1.0 (1a2b3c4 gcc 12.2.0)"

@@ -49,8 +49,8 @@ enum class FaultTargets : std::uint8_t {
   kFaults,  // other faults
 };
 
-// How reports describe a fault. $0 is replaced by the nodes, $1 by the target
-// text of the ledger.
+// How reports describe a fault. $0 is replaced by the nodes, $1 by
+// LedgerEntry::target.
 struct FaultPhrases {
   const char* now;                 // a title: "disk of n2 is full"
   const char* past = "";           // in a sentence: "the disk of n2 was full"

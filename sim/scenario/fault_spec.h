@@ -1,10 +1,9 @@
 // The fault plan as plain data. sim/fault carries it out, and the shrinker
 // edits it.
 //
-// A fault has an id (unique in the file; it is the key of the fault's random
-// draws and names its entry in the ledger), a trigger, a kind, targets and
-// parameters. Parameters that a kind does not use keep their defaults; the
-// parser rejects them if they are written.
+// A fault has an id, a trigger, a kind, targets and parameters. The id is
+// unique in the file; the fault's random draws and its ledger entry use it as
+// their key. The parser rejects parameters that the kind does not use.
 #ifndef WR_SIM_SCENARIO_FAULT_SPEC_H_
 #define WR_SIM_SCENARIO_FAULT_SPEC_H_
 
@@ -55,7 +54,12 @@ struct FaultTrigger {
   bool operator==(const FaultTrigger&) const = default;
 };
 
-// True if the trigger waits for a new leader, on whichever node.
+inline bool WaitsForFault(const FaultTrigger& trigger) {
+  return trigger.kind == FaultTrigger::Kind::kFault ||
+         trigger.kind == FaultTrigger::Kind::kEnd;
+}
+
+// True if the trigger waits for any node to become leader.
 inline bool WaitsForAnyElection(const FaultTrigger& trigger) {
   if (trigger.node) return false;
   return trigger.kind == FaultTrigger::Kind::kRole
@@ -154,11 +158,11 @@ struct FaultSpec {
   std::uint64_t writes = 1;  // lost-write: how many; 0: all until the end
   bool misdirected = false;  // lost-write: the bytes overwrite another page
   std::uint64_t reads = 1;   // misdirected-read: how many; 0: all until the end
-  // misdirected-read: the same locations stay wrong until they are rewritten.
+  // misdirected-read: reads of a location stay wrong until it is rewritten.
   bool sticky = false;
-  // old-disk: the whole disk is rolled back, like a snapshot of a virtual
-  // machine. Otherwise files are restored from a backup, which a node can
-  // detect.
+  // old-disk: if true, the whole disk is rolled back, like a snapshot of a
+  // virtual machine. If false, files are restored from a backup, which a node
+  // can detect.
   bool snapshot = false;
   // io-error, io-hang, bit-rot, bad-sector, lost-write, misdirected-read
   FileClass files = FileClass::kAny;
@@ -262,8 +266,8 @@ struct FaultLimits {
   bool operator==(const FaultLimits&) const = default;
 };
 
-// Weights and ranges of the nemesis, which draws an explicit list of FaultSpec
-// from the seed before the run starts (sim/fault).
+// The options of the nemesis (sim/fault). Before the run starts, the nemesis
+// draws a list of FaultSpec from these options and the seed.
 struct RandomFaultsSpec {
   Nanos from = 0;
   std::optional<Nanos> until;                       // unset: run.length

@@ -8,12 +8,11 @@
 namespace wringer::sim {
 namespace {
 
-// Adds the nodes or clients of `region` whose names begin with `kind`, such as
-// n1 and n4.
+// Adds the nodes or clients of `region`. `kind` is the letter of their names.
 void AddParties(const char* kind, std::uint32_t count, std::size_t region,
                 std::vector<Target>* out) {
   for (std::uint32_t i = 1; i <= count; ++i) {
-    if ((i - 1) % kRegions != region) continue;
+    if (RegionOf(i) != region) continue;
     out->push_back(Target::Node(ParseNodeName(absl::StrCat(kind, i))));
   }
 }
@@ -97,7 +96,7 @@ void SetRegions(const Topology& topology, Scenario* scenario) {
   for (std::size_t region = 0; region < kRegions; ++region) {
     Zone zone{absl::StrCat("region", region + 1), {}};
     for (std::uint32_t n = 1; n <= scenario->cluster.nodes; ++n) {
-      if ((n - 1) % kRegions == region) zone.nodes.emplace_back(n);
+      if (RegionOf(n) == region) zone.nodes.emplace_back(n);
     }
     if (!zone.nodes.empty()) scenario->cluster.zones.push_back(zone);
   }

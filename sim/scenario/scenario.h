@@ -2,10 +2,9 @@
 // plain data. Together with the build and the seed, it determines the run.
 //
 // A default-constructed Scenario is a valid one: three nodes, synchronous
-// primary-backup over the memory engine on a LAN, no faults. Parsing
-// (file/scenario_file.h) yields only scenarios that pass every check there
-// (unless ParseOptions::across is false); code that consumes one may rely on
-// that.
+// primary-backup over the memory engine on a LAN, no faults. A scenario from
+// ParseScenario (file/scenario_file.h) has passed all checks, unless
+// ParseOptions::across was false.
 #ifndef WR_SIM_SCENARIO_SCENARIO_H_
 #define WR_SIM_SCENARIO_SCENARIO_H_
 
@@ -33,7 +32,7 @@ inline constexpr std::uint32_t kScenarioFormat = 1;
 // already failed; but a sweep reports a run that exceeds `wall` as a hang.
 struct RunLimits {
   std::uint64_t events = 50'000'000;
-  Nanos wall = 120 * kSecond;  // real time, watched from outside the world
+  Nanos wall = 120 * kSecond;  // real time, not simulated time
   bool operator==(const RunLimits&) const = default;
 };
 
@@ -56,7 +55,7 @@ struct RunSpec {
 };
 
 struct Scenario {
-  // These are defined in scenario.cc, because each is kilobytes of code.
+  // Not inline, because each of these functions compiles to kilobytes of code.
   Scenario();
   Scenario(const Scenario&);
   Scenario(Scenario&&) noexcept;

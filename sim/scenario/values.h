@@ -1,9 +1,9 @@
 // The small value types of scenarios: ranges, delays, parts per million.
 //
-// Integers only. Times are Nanos, sizes bytes, probabilities and shares parts
-// per million. Every use of a range draws a new value from it; equal ends mean
-// a constant. Defaults in these structs are the defaults of the file format:
-// the schema table reads them from a default-constructed object.
+// All values are integers: times in nanoseconds, sizes in bytes, probabilities
+// in parts per million. Every use of a range draws a new value from it. The
+// default values in the scenario's structs are also the defaults of the file
+// format.
 #ifndef WR_SIM_SCENARIO_VALUES_H_
 #define WR_SIM_SCENARIO_VALUES_H_
 

@@ -35,10 +35,10 @@ struct MixSpec {
   std::uint32_t del = 0;   // written `delete`
   std::uint32_t cas = 0;   // not under a quorum model: no consensus per key
   std::uint32_t scan = 0;  // of many keys at once; not under a quorum model
-  // Changes of counters and sets (sim/workload/merge_plan.h), if several
-  // regions accept writes.
+  // Changes of counters and sets (sim/workload/merge_plan.h). They need a
+  // design in which several regions accept writes.
   std::uint32_t merge = 0;
-  // Transactions (sim/workload/txn_source.h), on keys of their own.
+  // Transactions (sim/workload/txn_source.h). They use separate keys.
   std::uint32_t transfer = 0;
   std::uint32_t multi = 0;
   std::uint32_t pair = 0;
@@ -95,7 +95,7 @@ struct WriteLevelSpec {
   bool operator==(const WriteLevelSpec&) const = default;
 };
 
-// True if the level asks for less than a copy on disk.
+// True if the level asks only for a copy in memory or in the page cache.
 inline bool AsksForMemory(const WriteLevelSpec& level) {
   return level.kind == WriteLevelSpec::Kind::kMem ||
          level.kind == WriteLevelSpec::Kind::kOs;
@@ -182,13 +182,12 @@ struct WorkloadSpec {
   KeysSpec keys;
   SizeRange values{16, 128};  // bytes
   bool records = false;       // puts write records of fields, not strings
-  // Time at which a client creates an index on the records' color field.
-  // 0: never. If it is set, half of the scans ask for one color, also before
-  // that time.
+  // When a client creates an index on the records' color field; 0: never. If
+  // not 0, half of the scans filter by color, even before the index exists.
   Nanos index_at = 0;
   std::uint32_t accounts = 16;  // number of accounts that transfers use
-  // If true, a resource that a lock protects refuses the writes of a client
-  // once a later holder of the lock has written to it.
+  // If true, locks use fencing tokens: after a client has written to the locked
+  // resource, the resource refuses writes from earlier holders of the lock.
   bool fencing = true;
   // If true, transactions write with an operation that exists only in the
   // newest format (engine/base/format.h), whenever it gives the same result.
@@ -214,7 +213,7 @@ struct WorkloadSpec {
   // ignored.
   std::vector<ScriptedOp> script;
   // If not 0, the script lists the operations of a run that had this number of
-  // clients. The written values then get the same contents as in that run.
+  // clients. The script then writes the same bytes as that run.
   std::uint32_t script_of = 0;
   bool operator==(const WorkloadSpec&) const = default;
 };

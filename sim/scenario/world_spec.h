@@ -38,9 +38,8 @@ struct LinkQuality {
   bool operator==(const LinkQuality&) const = default;
 };
 
-// Other properties for some links: those between the nodes of the two targets
-// in `between` (both ways), or those from `from` to `to` (one way). Later
-// entries win.
+// Overrides the properties of some links: both ways between the two targets in
+// `between`, or one way from `from` to `to`. Later entries win.
 struct LinkSpec {
   std::vector<Target> between;  // exactly two, or empty
   std::vector<Target> from;     // with `to`
@@ -118,7 +117,7 @@ struct ClockSpec {
   bool operator==(const ClockSpec&) const = default;
 };
 
-// CPU time of a node's work on its one core. Constants, never measured.
+// The simulated CPU time of a node's work. Each node has one core.
 struct CpuSpec {
   Nanos message = 3 * kMicrosecond;  // per message sent or handled
   Nanos apply = 2 * kMicrosecond;    // per command executed

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "sim/design/common.h"
 #include "sim/design/design.h"
 #include "sim/design/expectation.h"
 #include "sim/verdict/losses.h"
@@ -106,8 +107,8 @@ bool IsStated(const ExpectSpec& expect, const std::string& id) {
   if (id == "regular") return expect.consistency == Consistency::kRegular;
   if (id == "lost-acks") return expect.lost_acks.has_value();
   if (id == "convergence") {
-    // A file that expects a violation does not require this check, because it
-    // may be a shrunk run with no data left to compare.
+    // A scenario that expects a violation does not require this check: it may
+    // be a shrunk scenario with no data left to compare.
     return !expect.violation &&
            (expect.converges || expect.consistency == Consistency::kEventual);
   }
@@ -143,7 +144,8 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
   if (!kind) return MayViolate(scenario, {});
   std::uint8_t may = MayViolate(scenario, {*kind});
   if (kind == FaultKind::kClockDrift) {
-    // Only the rate of this fault counts, because others may never fire.
+    // MayViolate looks at the rates of all drift faults in the scenario. Keep
+    // only this fault, because the other faults may never fire.
     Scenario alone = scenario;
     alone.faults.timeline = {entry.fault};
     alone.faults.random.reset();
@@ -258,10 +260,7 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
   const auto agree = absl::c_count_if(
       replicas,
       [](const reports::FinalReplica& replica) { return replica.reachable; });
-  std::string names;
-  for (const NodeId node : result.refusing) {
-    absl::StrAppend(&names, names.empty() ? "" : ", ", NodeName(node));
-  }
+  std::string names = NodeNames(result.refusing);
   absl::StrAppend(&names, result.refusing.size() == 1 ? " does not" : " do not",
                   " serve any more");
   for (CheckResult& check : *checks) {

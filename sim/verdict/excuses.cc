@@ -74,9 +74,9 @@ class Excuses {
     bool abandoned = false;
   };
 
-  // True if the node that answered led a term that was abandoned, or if another
-  // node had replaced it as leader. The second case applies only from
-  // `from_ns_` on: before that, a node must notice every failover.
+  // True if the node that answered led a term that left no entry in the final
+  // log, or if another node had replaced it as leader. The second case counts
+  // only from `from_ns_` on; earlier, an old leader must not answer reads.
   bool Outdated(const Operation& read) const {
     for (auto leadership = leaderships_.rbegin();
          leadership != leaderships_.rend(); ++leadership) {

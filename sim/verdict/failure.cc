@@ -92,8 +92,8 @@ Sight SightOf(const RunResult& result, const Verdict& verdict,
   Sight sight;
   const Failure own = FailureOf(verdict);
   sight.same = own.id == wanted.id && own.fingerprint == wanted.fingerprint;
-  // A cluster that no longer settles shows violations that do not come from the
-  // wanted bug.
+  // If only this run is stuck, the failure counts as different: a stuck cluster
+  // may show violations that do not come from the wanted bug.
   if (own.stuck && !wanted.stuck) sight.same = false;
   if (!sight.same) return sight;
   sight.seen_at = SeenAt(result, verdict, wanted);

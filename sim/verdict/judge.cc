@@ -13,6 +13,7 @@
 #include "reports/check/check_history.h"
 #include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
+#include "sim/design/common.h"
 #include "sim/design/design.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
@@ -33,18 +34,14 @@ using reports::Violation;
 
 // " without n2, n5, failed for good"; empty if every node was healed.
 std::string WithoutText(const RunResult& result) {
-  std::string text;
-  for (const NodeId node : result.lost) {
-    absl::StrAppend(&text, text.empty() ? " without " : ", ", NodeName(node));
-  }
-  if (!text.empty()) text += ", failed for good";
-  return text;
+  if (result.lost.empty()) return "";
+  return absl::StrCat(" without ", NodeNames(result.lost), ", failed for good");
 }
 
-// Whether scans and transactions must be right. A weaker `consistency` applies
-// only to single keys, so it does not cancel what the design promises for scans
-// and transactions; only "none" does. Here and below, `may` holds the Hazard
-// bits: what the design is allowed to violate.
+// Whether scans and transactions must be correct. A weaker `consistency`
+// applies only to single keys, so it does not cancel the design's promises for
+// scans and transactions. Only "none" cancels them. Here and below, `may` holds
+// the Hazard bits: what the design is allowed to violate.
 bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
   return expect.consistency == Consistency::kLinearizable ||
          (expect.consistency != Consistency::kNone && (may & kLin) == 0);
@@ -117,7 +114,7 @@ SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
   return sessions;
 }
 
-// Each session guarantee is promised separately.
+// Sets `promised` separately for the check of each session guarantee.
 void PromiseSessions(const SessionGuarantees& asked,
                      std::vector<CheckResult>* checks) {
   const std::pair<const char*, bool> guarantees[] = {
@@ -191,7 +188,6 @@ std::string IdOf(const CheckResult& check) {
   return absl::StrCat("safety/", check.id);
 }
 
-// True if the check found the violation `id`.
 bool Shows(const CheckResult& check, const std::string& id) {
   if (check.status != CheckStatus::kViolated) return false;
   if (check.findings.empty()) return IdOf(check) == id;
@@ -465,7 +461,7 @@ class Judgement {
         Note({IdOf(check), check.summary}, check, &found);
       }
     }
-    // A lost acknowledgement explains the stale reads that follow from it.
+    // List a lost write first, because it explains the stale reads that follow.
     const auto lost = absl::c_find_if(
         found, [](const Violation& v) { return v.id == "safety/lost-ack"; });
     if (lost != found.end()) std::rotate(found.begin(), lost, lost + 1);
@@ -495,7 +491,7 @@ class Judgement {
   // does not appear.
   void JudgeLoad() {
     TellShortPreload();
-    // Includes the final reads: a cluster that answers them is not dead.
+    // `ops` includes the final reads: a cluster that answers them is not dead.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called > 0 && ops.ok == 0 && result_.stuck_because.empty()) {
       return Add("liveness/no-answer", "no operation was ever answered");
@@ -538,8 +534,8 @@ class Judgement {
       fired |= entry.fired;
       effective |= entry.verdict() == FaultVerdict::kEffective;
     }
-    // Some random faults find no target. A scenario that expects a violation
-    // does not need an effective fault.
+    // Here it is enough that a fault fired. A random fault may find no target,
+    // and a scenario that expects a violation does not need an effective fault.
     const bool may_miss = scenario_.faults.random || scenario_.expect.violation;
     if (entries.empty() || effective || (fired && may_miss)) return;
     verdict_.untested = true;

@@ -34,11 +34,10 @@ struct Verdict {
   // The violation that explains the others comes first, excused ones come last.
   std::vector<reports::Violation> violations;
   bool inconclusive = false;
-  // True if none of the planned faults had an effect (with random faults or
-  // expect.violation: if none fired), a planted bug was not reached, or no
-  // check had anything to check (for example, because the only node lost its
-  // disk). A single run is then inconclusive; a sweep may still pass through
-  // other runs of the scenario.
+  // True if the run tested nothing: no planned fault had an effect, a planted
+  // bug was not reached, or no check had anything to check. (With random faults
+  // or expect.violation, it is enough that a fault fired.) A single run is then
+  // inconclusive; a sweep may still pass because of its other runs.
   bool untested = false;
   // The run was told to stop early. Only violations up to that time are judged;
   // expectations about the end of the run are not.

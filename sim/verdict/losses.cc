@@ -128,8 +128,8 @@ TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
   std::size_t writes = 0;  // counts those that are not provably kept
   for (const auto& [version, txns] : successors) {
     const reports::KeyId key = version.first;
-    // Without a loss, each version is replaced at most once. If the chain does
-    // not show which successor was kept, assume the one that returned last.
+    // Without a loss, each version is replaced at most once. If `kept` does not
+    // show which of the successors was kept, assume the one that returned last.
     const bool shown =
         kept.contains(version) || kept.contains({key, reports::kInitialTag});
     const Transaction* last = *std::max_element(

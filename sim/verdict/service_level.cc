@@ -198,8 +198,8 @@ Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
 }
 
 // Clients start when the cluster is ready, so they do not see an earlier
-// outage. The run is then inconclusive, if an expectation includes the times of
-// faults.
+// outage. If a fault ended before the first call, and an expectation also
+// covers the times of faults, this makes the run inconclusive.
 void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
                       Verdict* verdict) {
   const LatencySpec& latency = expect.latency;
@@ -210,7 +210,7 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
   if (!matters) return;
   const Nanos start = TimeOfCalls(result).from_ns;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    // A short fault is not the reason why the clients had to wait.
+    // A fault that is short compared with `start` did not delay the clients.
     const bool is_long = 4 * (entry.ended_at - entry.fired_at) > start;
     if (entry.verdict() != FaultVerdict::kEffective || !is_long ||
         entry.ended_at > start) {
@@ -250,13 +250,15 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       held, verdict);
 }
 
-// A replica has not caught up if its lag only dips below the limit, as it does
-// after each snapshot. So this joins two spells if the break between them is
-// shorter than each of them, and shorter than a second.
+// A spell is a period in which a replica's lag exceeds the limit. The replica
+// has not caught up if its lag only dips below the limit, as it does after each
+// snapshot. So this joins two spells if the break between them is shorter than
+// each of them, and shorter than a second.
 std::vector<LagSpell> Joined(const std::vector<LagSpell>& spells) {
   std::vector<LagSpell> joined;
   for (LagSpell next : spells) {
-    // Look past very short spells: the lag may cross the limit several times.
+    // A very short spell in between must not prevent the joining, so also look
+    // at the spells before it.
     for (std::size_t i = joined.size(); i-- > 0;) {
       const LagSpell& earlier = joined[i];
       const Nanos gap = next.first - earlier.last;

@@ -25,9 +25,9 @@ using reports::ServedStream;
 using reports::ShortDuration;
 using reports::Tally;
 
-// HardlyAny decides that a stream was not served only from at least this many
-// operations; the number depends on whether none or some of them succeeded.
-// With fewer operations, one fault may have hit them all.
+// HardlyAny needs this many operations to decide that a stream was not served:
+// the first number if none of them succeeded, the second if some did. With
+// fewer operations, one fault may have hit them all.
 constexpr std::uint64_t kEnoughIfNone = 5;
 constexpr std::uint64_t kEnoughIfSome = 20;
 constexpr Nanos kLongEnough = 2 * kSecond;
@@ -62,7 +62,8 @@ Nanos TimeToServe(const Scenario& scenario, const RunResult& result) {
     const FaultClass breaks = InfoOf(entry.fault.kind).breaks;
     return breaks == FaultClass::kDamage || breaks == FaultClass::kPowerLoss;
   };
-  // An attempt from the time of the fault may wait during all the judged time.
+  // A request that was sent during the fault may wait for its whole timeout. If
+  // the timeout could cover a whole judged part, wait for the timeout first.
   const Nanos timeout = scenario.workload.timeout;
   const Nanos least = timeout > kLongEnough ? timeout : 0;
   if (design.facts().has_log ||
@@ -92,7 +93,8 @@ bool IsSlight(const Scenario& scenario, const LedgerEntry& entry) {
          link.delay.high + link.delay.tail <= most / 10;
 }
 
-// Also returns false if the slight pauses together take much of the load.
+// True if a slight fault fired, and the slight pauses together take at most 2%
+// of the load.
 bool HasSlightFaults(const Scenario& scenario, const RunResult& result) {
   bool any = false;
   Nanos paused = 0;
@@ -106,7 +108,8 @@ bool HasSlightFaults(const Scenario& scenario, const RunResult& result) {
   return any && 50 * paused <= result.load_ended;
 }
 
-// Such damage is permanent, because no other node has a copy.
+// True if the fault damages the disk of a single-node cluster. Such damage is
+// permanent, because no other node has a copy.
 bool DamagesTheOnlyCopy(const Scenario& scenario, FaultKind kind) {
   return scenario.cluster.nodes == 1 && InfoOf(kind).instant &&
          InfoOf(kind).breaks == FaultClass::kDamage;
@@ -190,8 +193,8 @@ std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
 }
 
 bool HardlyAny(const ServedStream& stream, const Tally& tally) {
-  // A transaction also fails because of its other groups. So one success shows
-  // that this group serves.
+  // A transaction may also fail because of another group that it uses. So one
+  // success is enough to show that this group serves.
   if (stream.transactions) return tally.ok == 0 && tally.all >= kEnoughIfSome;
   if (tally.ok == 0) return tally.all >= kEnoughIfNone;
   return tally.all >= kEnoughIfSome && tally.ok * 10 <= tally.all;
@@ -209,7 +212,8 @@ std::optional<Interval> UnservedEnd(const Streams& streams,
     const Nanos from = OutageUntil(service, time.to_ns).value_or(last).from_ns;
     const Interval end{std::clamp(from + 1, time.from_ns, last.from_ns),
                        time.to_ns};
-    // Clients that begin to call just before the end have not waited long.
+    // Require calls in the first half of `last`. Clients whose calls began
+    // later have not waited long.
     const bool asked =
         service.Open({last.from_ns, last.to_ns - length / 2}).all > 0;
     if (asked && HardlyAny(stream, service.Open(end))) return end;
@@ -251,14 +255,14 @@ class Serving {
         NodeWasHalted() || (!result_.stuck_because.empty() &&
                             !OnlyLacksRepair(scenario_, result_));
     // A load that is a little too high fills the queues only after some time.
-    // The answers until then have tested the cluster.
+    // That is no violation, and the earlier answers have tested the cluster.
     const bool filled_up =
         quiet_.served_at_first
             ? LoadWasRaised() ||
                   (overload && why.kind != Reason::Kind::kNoAnswer)
             : quiet_.after_burst && overload && LoadWasRaised();
-    // The design may need more time, or a later fault may have been the repair,
-    // such as an operator's command.
+    // Only warn in these cases. The design may need more time, or a later fault
+    // (such as an operator's command) may have repaired the cluster.
     if (filled_up || quiet_.early || ServedLater() || OperatorActsLater()) {
       if (excused) return;
       // The overload may be metastable, so the run must not pass.
@@ -471,8 +475,9 @@ void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
   JudgeFinalReads(scenario, result, verdict);
-  // Slight faults are skipped only if that shows a violation. Otherwise they
-  // count, because one of them may have started a metastable overload.
+  // First judge on trial without the slight faults, and keep that view only if
+  // it shows a violation. Otherwise the slight faults count, because one of
+  // them may have started a metastable overload.
   Verdict trial;
   if (HasSlightFaults(scenario, result)) {
     JudgeQuietTimes(scenario, result, streams, /*skips_slight=*/true, &trial);

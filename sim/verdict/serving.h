@@ -19,12 +19,12 @@ namespace wringer::sim {
 // The label of a warning about an outage that does not fail the run.
 inline constexpr char kNotJudged[] = "NOT JUDGED";
 
-// Judges each part of the load that begins when all earlier faults have ended
-// and the design has had time to repair itself (Design::RepairTime), and ends
-// with the next fault. If there are faults, parts shorter than 2 s are skipped.
-// A burst of load counts as a fault if enough time follows to judge the
-// cluster. A pause or a delay that is far shorter than the timeouts excuses no
-// outage.
+// Judges each quiet part of the load. Such a part begins when all earlier
+// faults have ended and the design has had time to repair itself
+// (Design::RepairTime). It ends with the next fault. If there are faults, parts
+// shorter than 2 s are skipped. A burst of load counts as a fault if enough
+// time follows to judge the cluster. A pause or a delay that is far shorter
+// than the timeouts excuses no outage.
 //
 // A stream (streams.h) is not served if it has enough operations to judge, and
 // at most a tenth of them succeed. If that holds for a whole part, or for at

@@ -26,11 +26,12 @@ constexpr std::size_t kExplainedMost = 100;
 constexpr Nanos kGapMost = kSecond;
 // The load is divided into equal parts. A part is slow if the 99th percentile
 // of its latency is at least kNoticed, and at least kTimesUsual times that of a
-// fast part (a tenth of the parts are faster). The median part is not used for
-// this, because it is slow too if a fault lasts for most of the run.
+// fast part (a tenth of the parts are faster). The median part is not used as
+// the reference: if a fault lasts for most of the run, it is slow too.
 constexpr std::int64_t kTimesUsual = 5;
 constexpr Nanos kNoticed = 10 * kMillisecond;
-// A single call makes a part slow if it reaches the limit above and this one.
+// A single call also makes a part slow, if it takes at least this long and
+// reaches the limit described above.
 constexpr Nanos kLongCall = 500 * kMillisecond;
 constexpr std::size_t kPartsMost = 256;
 

@@ -1,10 +1,10 @@
 // A stream is all reads, or all writes, of one group. This class measures how
 // well each stream was served during the load.
 //
-// With several groups, all transactions share the streams of group 0. There,
-// the transactions of healthy groups hide a dead group. So the writing
-// transactions that use a group are a stream too. An outage in that stream may
-// be due to another group that these transactions use.
+// With several groups, all transactions are in the streams of group 0. In these
+// streams, the successes of healthy groups would hide a dead group. So each
+// group has one more stream: the writing transactions that use the group. An
+// outage in this stream may be due to another group that they use.
 #ifndef WR_SIM_VERDICT_STREAMS_H_
 #define WR_SIM_VERDICT_STREAMS_H_
 
@@ -27,7 +27,6 @@ class Streams {
   // Returns the group that owned `key` at time `ns`; 0 if the cluster had only
   // one group.
   std::uint32_t GroupOf(reports::KeyId key, Nanos ns) const;
-  // Whether the operation belongs to the stream.
   bool IsOf(const reports::Operation& op,
             const reports::ServedStream& stream) const;
   bool IsOf(const reports::History& history, const reports::Transaction& txn,

@@ -76,8 +76,8 @@ struct Wait {
   std::vector<StreamCall> calls;  // of the whole load
   Nanos slow = 0;                 // a call of this length waited long
 
-  // Whether the stream was served well in some part of `span`. Then a condition
-  // that held in all of `span` is not enough to explain the wait.
+  // Whether the stream was served well in some part of `span`. If so, a
+  // condition that held during all of `span` cannot explain the wait alone.
   bool ServedWellIn(const Interval& span) const {
     const Nanos parts = span.length() / kServedWell;
     std::map<Nanos, bool> well;  // by part
@@ -171,10 +171,11 @@ struct Away {
   std::string text;
 };
 
-// Leaves out an absent node if the cluster has already served well without it,
-// because the node may have been removed or replaced. But lists all absent
-// nodes if the group lost its leader (`led` is false) and never served well
-// while all of them were absent. Then the group may have lost its majority.
+// Finds the `members` that were away during `time`. Leaves out a node if the
+// cluster has already served well without it: the node may have been removed or
+// replaced. Exception: lists all absent nodes if the group lost its leader
+// (`led` is false) and never served well while all of them were absent. The
+// group may then have lost its majority.
 Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
             bool led, const Wait& wait, const Interval& time) {
   Away away;
@@ -319,8 +320,8 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
 }
 
 // Adds the causes that are not faults, but part of the workload or the network.
-// These causes are always present. They get the span of the first fault, so
-// that the function Told trusts them as much as that fault.
+// These causes are always present. They get the span of the first suspect, so
+// that Told (below) considers them as likely as that suspect.
 void AddConditions(const Scenario& scenario, const RunResult& result,
                    const ServedStream& stream, const Wait& wait,
                    std::vector<Suspect>* suspects) {
@@ -422,8 +423,8 @@ std::string FailoverText(const Away& away, const Leaders& leaders) {
   return absl::StrCat(text, "no other node took over");
 }
 
-// Clients look for a new leader only when their attempt times out. Returns an
-// empty text unless this made `time` clearly longer than the failover.
+// Clients look for a new leader only when their attempt times out. Returns a
+// text if this wait made `time` clearly longer than the failover; else "".
 std::string LateClientsText(Nanos timeout, const Leaders& leaders,
                             const Interval& time) {
   if (leaders.next.empty()) return "";
@@ -621,8 +622,8 @@ std::string MissingText(const Scenario& scenario, bool reads,
   return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
 }
 
-// What the nodes and the clients showed. A `vague` symptom is reported only if
-// no cause is known.
+// What was observed at the nodes and the clients. A `vague` symptom is reported
+// only if no cause is known.
 struct Symptom {
   Reason::Kind kind;
   std::string text;
@@ -759,7 +760,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const bool led = leaders.mostly_led && leaders.next.empty();
   const Away away = AwayOf(result, members, led, wait, time);
   const Splits splits = SplitsOf(result, members, leaders.first, time);
-  // The config service is needed only to replace a node.
+  // Blame the config service only if a node had to be replaced; otherwise the
+  // cluster does not need this service.
   const bool intact = led && away.nodes.empty() && splits.any.empty();
   const std::string config = intact ? "" : ConfigText(scenario, result, time);
   std::vector<Suspect> suspects =

@@ -143,8 +143,9 @@ void OpSource::ShapeScan(PlannedOp* op) const {
   if (by_color) op->color = std::string(kColors[(bits >> 48) % kColors.size()]);
   const std::uint64_t kind = (bits >> 56) % 8;
   op->descending = kind < 2;
-  // A count without a color would include the keys of transactions, and the
-  // check of scans does not know their versions.
+  // If there are transactions, only count the keys of one color. Otherwise the
+  // count would include the keys of transactions, whose versions the check of
+  // scans does not know.
   op->counts = kind == 2 && (by_color || !has_transactions_);
 }
 
@@ -175,7 +176,7 @@ RandomDraw OpSource::LettersOf(const ScriptedOp& scripted) const {
   if (spec_.script_of == 0) {
     return {RandomKey(seed_, Purpose("workload.script")), scripted.id};
   }
-  // See IdOf.
+  // This reverses IdOf.
   const std::uint64_t client = (scripted.id - 1) % spec_.script_of + 1;
   const std::uint64_t ordinal = (scripted.id - 1) / spec_.script_of;
   RandomDraw draw(RandomKey(seed_, Purpose("workload.op"), client), ordinal);

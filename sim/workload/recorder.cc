@@ -197,8 +197,8 @@ void Recorder::FillReply(const client::Completion& completion,
 }
 
 // After a tombstone is removed, a read returns kInitialTag, as if the key had
-// never been written. This is assumed to be possible after half of the time for
-// which replicas keep tombstones, because clocks differ.
+// never been written. A node with a fast clock removes a tombstone early. So
+// this assumes that it may be gone after half of `tombstones_last_`.
 bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
   if (op.kind != reports::OpKind::kGet || op.found ||
       op.observed_tag != reports::kInitialTag) {
@@ -278,9 +278,9 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
       if (j < result.replaced.size()) {
         access.replaced = wire::TagBeforeExpiry(result.replaced[j]).value();
       }
-      // The answer may lack the result of a group, and so the replaced version.
-      // It must be the version that was read, unless the isolation level is
-      // read committed.
+      // The answer may lack the result of a group, and so the version that the
+      // write replaced. Except under read committed, a write can replace only
+      // the version that its transaction has read.
       if (access.reads && access.replaced == reports::kInitialTag &&
           isolation != txn::Isolation::kReadCommitted) {
         access.replaced = access.seen;
@@ -290,7 +290,7 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
   if (result.fate != client::Fate::kOk) {
     txn.error = history_->InternName(ErrorText(result.reason));
   }
-  // An update that failed while it read still counts as a failed write.
+  // Record an update as a failed write even if it failed before it could write.
   const bool updates =
       op.txn.kind == ScriptKind::kMulti
           ? op.txn.writes != 0

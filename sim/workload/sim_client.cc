@@ -24,7 +24,6 @@ OpId FirstTxnOf(NodeId client, Incarnation incarnation) {
 // This bit marks the id of the read in a read-modify-write.
 constexpr std::uint64_t kReadFirst = std::uint64_t{1} << 59;
 
-// Values that tell OnTimer which timer has fired.
 constexpr std::uint64_t kNextCall = 0;
 constexpr std::uint64_t kCreateIndex = 1;
 
@@ -88,8 +87,8 @@ void SimClient::ArmNext() {
   if (options_.operations && next_ordinal_ >= *options_.operations) return;
   if (!source_->Has(options_.number, next_ordinal_)) return;
   const Nanos elapsed = env_->clock->Monotonic() - origin_;
-  // An open loop keeps its rate: it also waits for the pauses of the operations
-  // that joined the last call.
+  // RESP operations that joined the last call were sent without their pauses.
+  // An open loop must keep its rate, so it waits for these pauses now.
   std::uint64_t ordinal = next_ordinal_;
   while (resp_ != nullptr && options_.open_loop && ordinal > 1 &&
          source_->JoinsPrevious(options_.number, ordinal - 1)) {

@@ -101,7 +101,6 @@ class SimClient final : private client::CompletionSink,
   // Writes the value that `read` returned, with the change of `op` applied.
   void WriteChanged(const PlannedOp& op, client::Completion& read);
   void CallTxn(PlannedOp op);
-  // Reads all accounts.
   void CallAudit(const PlannedOp& op);
   void CreateIndex();
   void StartQuery(const query::Query& query, OpId op, std::uint32_t examine,
@@ -128,8 +127,7 @@ class SimClient final : private client::CompletionSink,
   std::size_t script_next_ = 0;
   std::size_t window_ = 1;
   std::function<void()> on_done_;
-  // Key of each call under way, by op id. Never iterated, because the order of
-  // a hash table is undefined.
+  // Key of each call under way, by op id. Never iterated.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> key_of_;
   std::map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
   // Merge operations that wait for their read, by the id of the read.

@@ -66,7 +66,6 @@ class TxnSource {
       : spec_(spec), seed_(seed) {}
 
   PlannedTxn Make(ScriptKind kind, OpId id) const;
-  // Reads all accounts.
   PlannedTxn MakeAudit() const;
   // Completes a plan of the kind `lock`. `held`: the lock that the client
   // holds, or null.

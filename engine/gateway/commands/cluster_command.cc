@@ -3,7 +3,8 @@
 //
 // Every node serves every command, so clients may use any node. With the option
 // `redirect`, a node that is not the leader redirects commands on keys to the
-// leader, except reads of a connection that has chosen another read level.
+// leader. It does not redirect reads if the connection has changed its read
+// level.
 #include <algorithm>
 #include <string>
 #include <vector>

@@ -68,7 +68,7 @@ bool MayHavePassword(resp::CommandId id) {
 
 // Returns the error if a client may not give itself this name, else null.
 const char* WhyNoName(Slice name) {
-  // Limit the length, because the memory limit of clients ignores names.
+  // Limit the length, because held_bytes() does not count names.
   if (name.size() > 1024) return "ERR Client names have at most 1024 bytes.";
   // CLIENT LIST separates its fields with spaces, and its clients with
   // newlines.
@@ -161,7 +161,7 @@ void Connection::Ping(Writer& out) const {
 
 void Connection::Select(Writer& out) const {
   const std::optional<std::int64_t> index = ParseInteger(parser_[1]);
-  if (!index) return out.Error("ERR value is not an integer or out of range");
+  if (!index) return out.Error(kNotInteger);
   if (*index != 0) return out.Error("ERR DB index is out of range");
   out.Simple("OK");
 }

@@ -188,8 +188,8 @@ class ReplicaObserver {
   virtual void OnStoreRead(const StoreRead&) {}
   // The replica found this damage and is about to set its data aside. After the
   // next start it has no data, and gets it from the other replicas. kAborted
-  // means that the replica has executed entries that the others have lost; then
-  // the log is set aside too.
+  // means that the replica has executed entries that the other replicas have
+  // lost; then the log is set aside too.
   virtual void OnStateLost(NodeId, const absl::Status& /*damage*/) {}
   // The replica refused a replica snapshot, because the received data is
   // damaged.

@@ -63,9 +63,4 @@ absl::Status Validate(const ReplicaOptions& options) {
   return absl::OkStatus();
 }
 
-bool Syncs(const wal::WalOptions& wal) {
-  return wal.sync == wal::SyncPolicy::kEvery ||
-         wal.sync == wal::SyncPolicy::kGroup;
-}
-
 }  // namespace wringer::replica

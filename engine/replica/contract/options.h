@@ -36,9 +36,8 @@ struct ReplicaLimits {
   std::size_t value_bytes = 1 << 20;
   std::size_t open_requests = 10'000;  // more are refused as unavailable
   // How many log entries may wait to be executed. Above this, writes are
-  // refused as unavailable: if the queue grew faster than disks and backups
-  // drain it, no client would get an answer in time (etcd: "too many
-  // requests").
+  // refused as unavailable. Without a limit, the queue could grow until no
+  // client gets an answer in time (etcd: "too many requests").
   std::size_t backlog_entries = 512;
   std::size_t apply_page_bytes = 256 << 10;
   // The applier yields after this many executed entries.
@@ -112,9 +111,6 @@ struct ReplicaOptions {
 
 // Returns kInvalidArgument with the name of the first invalid field.
 absl::Status Validate(const ReplicaOptions& options);
-
-// True if this policy syncs a write before it counts as durable.
-bool Syncs(const wal::WalOptions& wal);
 
 }  // namespace wringer::replica
 

@@ -73,7 +73,8 @@ void ConfigLink::SendRequest() {
 
 bool ConfigLink::OnReply(NodeId from, Slice body) {
   const auto& known = options_.config_nodes;
-  if (std::find(known.begin(), known.end(), from) == known.end()) return false;
+  const auto sender = std::find(known.begin(), known.end(), from);
+  if (sender == known.end()) return false;
   ConfigReply reply;
   if (!config_service::DecodeConfigReply(body, &reply).ok()) return false;
   if (reply.view.epoch == Epoch{0}) {
@@ -82,8 +83,7 @@ bool ConfigLink::OnReply(NodeId from, Slice body) {
   }
   silent_beats_ = 0;
   // Only the leader of the config group sends a view, so ask this member next.
-  target_ = static_cast<std::size_t>(
-      std::find(known.begin(), known.end(), from) - known.begin());
+  target_ = static_cast<std::size_t>(sender - known.begin());
   if (view_.has_value() && reply.view.epoch < view_->epoch) return true;
   if (propose_.has_value() && reply.view.epoch > propose_->expected) {
     propose_.reset();

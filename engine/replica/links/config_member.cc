@@ -138,8 +138,8 @@ void ConfigMember::OnAnswer(const wire::ClientReply& reply) {
   if (stopped_) return;
   if (reply.seq == proposed_) {
     proposed_ = RequestSeq{0};
-    // A command that failed may still take effect. So start again like a new
-    // leader, which waits long enough to see that effect.
+    // A command that failed may still take effect. So reset the judge, as in a
+    // new term. The judge then waits before its next decision.
     if (reply.outcome != Outcome::kOk) judging_term_ = Term{0};
     return;
   }

@@ -97,8 +97,7 @@ class ConfigMember : private env::TimerTarget {
   Term judging_term_;  // the term in which this member decides; 0: none
   RequestSeq seq_;     // number of this member's last request
   // The command that is in the log but not executed yet; 0: none. Until it is
-  // executed, no other command is proposed, and no lease is granted that it
-  // might break.
+  // executed, no other command is proposed, and no lease is granted.
   RequestSeq proposed_;
   std::map<RequestSeq, Asked> rounds_;
   std::string body_;

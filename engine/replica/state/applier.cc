@@ -232,8 +232,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
         "log entry ", entry.index.value(), " is a ",
         wire::OpKindName(command.kind), ", which this version cannot execute"));
   }
-  // Build the key early, for speed: the lookup reads it in wider words than it
-  // was written, and the CPU does that slowly right after the writes.
+  // Build the key long before the lookup, for speed: the CPU is slow to read a
+  // whole word that was just written byte by byte.
   MakeDataKey(command.key, &key_);
   if (command.kind == OpKind::kRegisterSession) {
     const bool open =

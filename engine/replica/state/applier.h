@@ -107,9 +107,9 @@ class Applier {
   std::uint64_t expiries() const { return expiries_; }
 
   // A replica snapshot replaces the engine's contents first, and then Load
-  // reads ownership, locks and indexes from the engine. In between, these do
-  // not match the engine. So a read saves installs() before it begins, and is
-  // invalid if ReplacedSince(installs) is true afterwards.
+  // reads ownership, locks and indexes from the engine. Between the two steps,
+  // the copies in memory are out of date. So a read saves installs() before it
+  // begins, and is invalid if ReplacedSince(installs) is true afterwards.
   std::uint64_t installs() const { return installs_; }
   bool ReplacedSince(std::uint64_t installs) const {
     return installs != installs_ ||

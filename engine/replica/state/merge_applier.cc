@@ -20,8 +20,9 @@ using replication::Version;
 using replication::Versioned;
 
 // A scan stops after this many bytes, so that its result fits the network's
-// limits. A page of data is sent in one message. Hints are sent one by one, and
-// only one page of them per `hint_replay`, so their pages are larger.
+// limits. A page of data must fit in one message. A page of hints may be
+// larger: each hint is a message of its own, and only one page is sent per
+// `hint_replay`.
 constexpr std::size_t kDataPageBytes = 1 << 20;
 constexpr std::size_t kHintPageBytes = 8 << 20;
 
@@ -221,7 +222,7 @@ absl::Status MergeApplier::ApplyPending() {
   }
   if (batch.empty()) return absl::OkStatus();
   EncodeSummary(summary, batch.PutAt(kCursorKey));
-  const storage::Durability durability = Syncs(options_.engine.wal)
+  const storage::Durability durability = SyncsBeforeAck(options_.engine.wal)
                                              ? storage::Durability::kDurable
                                              : storage::Durability::kBuffered;
   ReportCollected();

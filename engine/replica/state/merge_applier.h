@@ -10,9 +10,9 @@
 // loss could still remove. A third fiber scans, so that the reads of clients do
 // not wait behind anti-entropy.
 //
-// A read that has waited beyond its deadline is dropped. Otherwise a slow disk
-// would collect reads whose coordinators have given up, and new reads would
-// wait behind them until they are too late as well.
+// A read that has waited beyond its deadline is dropped, because its
+// coordinator has given up. On a slow disk, executing late reads would make all
+// newer reads late too.
 #ifndef WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
 #define WR_ENGINE_REPLICA_STATE_MERGE_APPLIER_H_
 

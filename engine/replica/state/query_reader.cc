@@ -97,10 +97,9 @@ void QueryReader::Run() {
   --running_;
 }
 
-// The group must own the keys when the view is made, but not while it is read:
-// if the range moves meanwhile, the view still holds the records that the group
-// served at that moment. No record of a range is deleted before the range is
-// frozen, and a frozen range does not change.
+// The group must own the keys only when the view is made. If the range moves to
+// another group later, the view still holds the records that were valid when it
+// was made.
 absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
   query::Page page;
   WR_RETURN_IF_ERROR(query::DecodePage(job.page, &page));

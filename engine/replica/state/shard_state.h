@@ -74,7 +74,7 @@ class ShardState {
   shard::Ownership owned_;
   bool stored_ = false;
   std::optional<shard::Ownership> next_;
-  bool only_closes_ = false;  // next_ still owns the same keys
+  bool only_closes_ = false;  // next_ only refuses new transactions
   shard::Change changed_{};   // the change that produced next_
   shard::Contents held_{};
 };

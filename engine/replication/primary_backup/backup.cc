@@ -192,8 +192,9 @@ void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
   const bool agrees = agreed_ >= std::max(safe_, applied_);
   if (chunk.diverged && !agrees) wants_snapshot_ = true;
   // Damage may have truncated the log to before the applied state. Then only a
-  // snapshot gives the log a new base. Accept this snapshot although it is old,
-  // because the primary may be unable to make a newer one without this node.
+  // snapshot gives the log a new base. Accept this snapshot although it is old:
+  // the primary may need this node's acknowledgements before it can execute
+  // more entries.
   if (log_.last().index < chunk.at.index && chunk.at.index <= safe_) {
     wants_snapshot_ = true;
   }
@@ -225,8 +226,8 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   intake_.Reset();
   if (!installed.ok) {
     // The replica refused the snapshot, for example because it was damaged, the
-    // disk is full, or the state here is newer. Ask for a new one, unless the
-    // epoch has changed and this backup has not found that it needs one.
+    // disk is full, or the state here is newer. Ask for a new one. If the epoch
+    // has changed meanwhile, ask only if `wants_snapshot_` is set.
     const bool current = install_epoch_ == view_.epoch;
     const bool asks = current || wants_snapshot_;
     if (!leads() && view_.primary != kNoNode && asks) {

@@ -15,8 +15,9 @@
 //
 // Reconfiguration: a replica that left the chain would return old values. So
 // the config service grants each in-sync replica a lease, and does not remove
-// it from the set before the lease expires. A replica asks the primary if it
-// has no lease, or if it restarted and may have lost unsynced entries.
+// it from the set before the lease expires. A replica without a lease asks the
+// primary before each read. So does a replica that has restarted and may have
+// lost unsynced entries.
 //
 // A replica whose log position differs from that of the chain gets its entries
 // directly from the primary, as with kStar, and acknowledges them itself.
@@ -89,7 +90,7 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     reply.reply.hint = end;
     return;
   }
-  if (leads()) {  // a chain of one
+  if (leads()) {  // the primary is the whole chain
     ready.reads.push_back({ticket, std::max(safe_, epoch_start_), level, true});
     return;
   }
@@ -113,9 +114,9 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
 }
 
 // Checks whether a restart has lost acknowledged entries, by asking the primary
-// for an index. The commit index in the primary's messages is not enough: the
-// end of the chain commits first, and reads may already have returned such
-// entries. The primary's answer includes them (CommittedMost).
+// for an index. The commit index in the primary's messages may be too low: the
+// last backup commits entries, and serves reads of them, before the primary
+// knows. The primary's answer (CommittedMost) includes these entries.
 void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
   WR_CHECK(!leads());
   if (fresh_at_ >= 0) {
@@ -132,7 +133,8 @@ LogIndex PrimaryBackup::AcknowledgedMost() const {
 }
 
 bool PrimaryBackup::IsDirty(const wire::Command& command) const {
-  // Checking more entries than this costs more than asking with a message.
+  // With more uncommitted entries than this, treat the key as dirty: a message
+  // is cheaper than checking them all.
   constexpr std::uint64_t kMost = 256;
   const LogIndex most = AcknowledgedMost();
   if (most <= safe_) return false;

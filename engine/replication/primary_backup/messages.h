@@ -109,10 +109,13 @@ struct ChainAnswer {
 };
 
 struct Message {
+  // The order is part of the encoding: add new types at the end.
+  using Body =
+      std::variant<Append, Ack, Reject, Stale, SnapshotChunk, SnapshotAck,
+                   FreshAsk, FreshAnswer, Relay, ChainAck, ChainAnswer>;
+
   Term epoch;  // the sender's
-  std::variant<Append, Ack, Reject, Stale, SnapshotChunk, SnapshotAck, FreshAsk,
-               FreshAnswer, Relay, ChainAck, ChainAnswer>
-      body;
+  Body body;
 };
 
 void Encode(const Message& message, std::string* out);

@@ -378,9 +378,9 @@ void PrimaryBackup::StopWaiting(LogIndex index, Ready& ready) {
 void PrimaryBackup::MaybeAdmit(Ready& ready) {
   if (!TakesEpochs(pb_) || !proposed_in_sync_.empty()) return;
   // A new primary does not know yet how far the old primary had committed, so
-  // any entry from before its epoch may be acknowledged. A backup must
-  // therefore reach both `safe_` and `epoch_start_`, as in Kafka
-  // (Partition.isFollowerInSync: high watermark and epoch start).
+  // any entry from before its epoch may be acknowledged. To join the in-sync
+  // set, a backup must therefore reach both `safe_` and `epoch_start_`, as in
+  // Kafka (Partition.isFollowerInSync: high watermark and epoch start).
   const LogIndex enough = WR_MUTANT(kPbAdmitsTooEarly)
                               ? epoch_start_
                               : std::max(safe_, epoch_start_);

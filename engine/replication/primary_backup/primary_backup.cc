@@ -223,14 +223,12 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
       // the configured node, or the node that an operator has promoted since.
       if (MayPromoteItself() && (view_.primary == options_.self ||
                                  (first && view_.primary == kNoNode))) {
-        AdoptView({OwnNextEpoch(), options_.self, view_.members, view_.members},
-                  ready);
+        PromoteItself(ready);
       }
       break;
     case FailoverRule::kUnfenced:
       if (first && options_.bootstrap) {
-        AdoptView({OwnNextEpoch(), options_.self, view_.members, view_.members},
-                  ready);
+        PromoteItself(ready);
       } else {
         BecomeBackup(ready);
       }
@@ -254,10 +252,11 @@ void PrimaryBackup::OnReceive(const Receive& receive, Ready& ready) {
 void PrimaryBackup::OnMessage(NodeId from, const Message& message,
                               Ready& ready) {
   if (!Contains(view_.members, from) || from == options_.self) return;
+  const bool from_primary = std::holds_alternative<Append>(message.body) ||
+                            std::holds_alternative<SnapshotChunk>(message.body);
   if (message.epoch < epoch()) {
     // Fencing: a primary of an older epoch is told that there is a newer one.
-    if (std::holds_alternative<Append>(message.body) ||
-        std::holds_alternative<SnapshotChunk>(message.body)) {
+    if (from_primary) {
       Send(from, {epoch(), Stale{}}, MetaPromise(), ready);
     } else if (leads() && message.epoch < primary_since_) {
       WR_MARK(kPrimaryBackupLateAnswer);
@@ -265,9 +264,6 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
     return;
   }
   if (message.epoch > epoch()) {
-    const bool from_primary =
-        std::holds_alternative<Append>(message.body) ||
-        std::holds_alternative<SnapshotChunk>(message.body);
     AdoptView({Epoch(message.epoch.value()), from_primary ? from : kNoNode,
                view_.members, view_.in_sync},
               ready);
@@ -335,8 +331,8 @@ void PrimaryBackup::CheckDisk(Ready& ready) {
 }
 
 bool PrimaryBackup::DiskHangs() const {
-  // Single disk operations may be slow, and another primary may have an equally
-  // slow disk. So wait much longer than for a missing heartbeat.
+  // Wait much longer than for a missing heartbeat: the disk may only be slow,
+  // and the disk of the next primary may be just as slow.
   constexpr Nanos kTimeouts = 10;
   return std::max(idle_log_, idle_state_) * pb_.heartbeat >=
          kTimeouts * pb_.failover_timeout;
@@ -358,8 +354,7 @@ void PrimaryBackup::OnSilence(Ready& ready) {
     return;
   }
   WR_MARK(kPrimaryBackupSelfPromotion);
-  AdoptView({OwnNextEpoch(), options_.self, view_.members, view_.members},
-            ready);
+  PromoteItself(ready);
 }
 
 void PrimaryBackup::OnPeerChanged(const PeerChanged& change, Ready& ready) {
@@ -403,8 +398,7 @@ void PrimaryBackup::OnPromotion(Ready& ready) {
     status_.refused = "has lost data, and must first be brought up to date";
   }
   if (!status_.refused.empty()) return;
-  AdoptView({OwnNextEpoch(), options_.self, view_.members, view_.members},
-            ready);
+  PromoteItself(ready);
 }
 
 void PrimaryBackup::OnView(const ClusterView& view, Ready& ready) {
@@ -497,7 +491,7 @@ void PrimaryBackup::BecomeBackup(Ready& ready) {
   }
 }
 
-Epoch PrimaryBackup::OwnNextEpoch() const {
+void PrimaryBackup::PromoteItself(Ready& ready) {
   // Entries of an epoch may be on disk before the epoch itself is.
   const std::uint64_t known =
       std::max(view_.epoch.value(), log_.last().term.value());
@@ -505,7 +499,8 @@ Epoch PrimaryBackup::OwnNextEpoch() const {
   // If there is a config service, it uses the first half of each round.
   const bool shared = TakesEpochs(pb_);
   const std::uint64_t first = shared ? kEpochsPerRound / 2 : 0;
-  return Epoch(round * kEpochsPerRound + first + options_.self.value());
+  const Epoch next(round * kEpochsPerRound + first + options_.self.value());
+  AdoptView({next, options_.self, view_.members, view_.members}, ready);
 }
 
 void PrimaryBackup::PersistView(Ready& ready) {
@@ -522,8 +517,8 @@ void PrimaryBackup::SetForgot(bool forgot, Ready& ready) {
 }
 
 bool PrimaryBackup::MayPromoteItself() const {
-  // While a snapshot is being installed, the log is not the one for which this
-  // node was appointed.
+  // A node is appointed because of its log. A snapshot that is being installed
+  // replaces that log.
   if (latched_ || DiskHangs() || intake_.installing()) return false;
   // An empty primary would make its backups delete their data when they
   // resync, as the documentation of Redis warns.

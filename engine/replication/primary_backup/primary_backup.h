@@ -140,9 +140,9 @@ class PrimaryBackup : public Replicator {
   void AdoptView(ClusterView view, Ready& ready);
   void BecomePrimary(Ready& ready);
   void BecomeBackup(Ready& ready);
-  // The next epoch that no other replica takes and the config service never
-  // grants.
-  Epoch OwnNextEpoch() const;
+  // Makes this replica the primary of a new epoch, which no other replica takes
+  // and the config service never grants (kEpochsPerRound).
+  void PromoteItself(Ready& ready);
   void PersistView(Ready& ready);
   void SetForgot(bool forgot, Ready& ready);
   bool MayPromoteItself() const;
@@ -348,8 +348,8 @@ class PrimaryBackup : public Replicator {
   const Relay* relayed_ = nullptr;  // chains: the message being handled
   std::deque<Question> questions_;
   std::uint64_t question_id_ = 0;
-  // The state up to `fresh_index_` was the primary's at time `fresh_at_` or
-  // later.
+  // The log up to `fresh_index_` has all entries that were committed before the
+  // time `fresh_at_` (-1: unknown).
   Nanos fresh_at_ = -1;
   LogIndex fresh_index_;
   bool wants_snapshot_ = false;

@@ -4,13 +4,10 @@
 // once, for any number of backups.
 //
 // Chain replication sends entries the same way, but differs otherwise (see
-// chain.cc). With ship = "relay" everything else works as with kStar, where the
-// primary sends to each backup itself: each backup acknowledges directly to the
-// primary. So the primary knows which backup is late, a write needs fewer hops
-// than if the ack went back along the chain, and the config service handles
-// failed nodes as with kStar. For a bounded read, a backup asks the primary for
-// the newest index and then reads locally (bounded.cc), as in CRAQ (Terrace,
-// Freedman: Object Storage on CRAQ, section 2.3).
+// chain.cc). With ship = "relay", each backup acknowledges directly to the
+// primary, as with kStar. So the primary knows which backup is late, and the
+// acknowledgement need not travel back along the chain. Failover and reads also
+// work as with kStar.
 //
 // If a backup stops, the backups after it in the chain get nothing. After some
 // heartbeats without an answer the primary treats the entries as lost, and

@@ -174,9 +174,9 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
   if (exchange == nullptr) return;
   Items items;
   for (const Item& item : done.items) {
-    // Skip a tombstone that ScanTree() is removing. If it were sent, the two
-    // nodes could swap the tombstone and an older value in every exchange, and
-    // never agree.
+    // Skip a tombstone that ScanTree() is removing. Otherwise this node could
+    // send its tombstone, remove it, and get the peer's older value. The two
+    // nodes would swap roles in each exchange, and never agree.
     if (MayCollect(item)) continue;
     const bool wanted = exchange->leaves.contains(MerkleLeaf(item.first)) &&
                         ring_.Owns(options_.self, item.first) &&

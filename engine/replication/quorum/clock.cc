@@ -12,7 +12,8 @@ namespace wringer::replication::quorum {
 
 namespace {
 // How far the upper bound of the clock (rule 3 in quorum_replicator.h) is set
-// ahead. A new bound is stored when a write finds less than half of this left.
+// ahead. A write stores a new bound if the clock is within half a step of the
+// old one.
 constexpr std::uint64_t kBoundStep = 1 * kSecond;
 }  // namespace
 

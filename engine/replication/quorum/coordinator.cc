@@ -17,21 +17,19 @@ using wire::ReadLevelKind;
 using wire::WriteLevelKind;
 
 bool QuorumReplicator::Supported(const Submit& submit) const {
-  const auto has = [](const auto& values, auto value) {
-    return std::find(values.begin(), values.end(), value) != values.end();
-  };
   const OpKind kind = submit.request.command.kind;
-  if (!has(capabilities_.operations, kind)) return false;
-  // Refuse a time to live if concurrent values are kept (dotted.h), because
-  // they would expire at different times.
+  if (!absl::c_linear_search(capabilities_.operations, kind)) return false;
+  // Refuse a time to live if concurrent values are kept (dotted.h): a key has
+  // one expiry time, but each of its values would need its own.
   if (submit.request.command.time.has_value() && keeps_dots()) return false;
   if (kind == OpKind::kRegisterSession) return true;
   if (kind == OpKind::kGet) {
-    return has(capabilities_.read_levels, submit.request.read_level.kind);
+    return absl::c_linear_search(capabilities_.read_levels,
+                                 submit.request.read_level.kind);
   }
   const wire::WriteLevel& level = submit.request.write_level;
-  return has(capabilities_.write_levels, level.kind) && WriteNeed(level) >= 1 &&
-         WriteNeed(level) <= q_.n;
+  return absl::c_linear_search(capabilities_.write_levels, level.kind) &&
+         WriteNeed(level) >= 1 && WriteNeed(level) <= q_.n;
 }
 
 std::size_t QuorumReplicator::WriteNeed(const wire::WriteLevel& level) const {

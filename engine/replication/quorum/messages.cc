@@ -1,6 +1,7 @@
 #include "engine/replication/quorum/messages.h"
 
 #include "engine/base/coding.h"
+#include "engine/replication/entry_codec.h"
 
 namespace wringer::replication::quorum {
 namespace {
@@ -142,16 +143,6 @@ struct Decoder {
   }
 };
 
-template <std::size_t kIndex = 0>
-bool Emplace(std::size_t tag, Message* message) {
-  if constexpr (kIndex < std::variant_size_v<Message>) {
-    if (tag != kIndex) return Emplace<kIndex + 1>(tag, message);
-    message->emplace<kIndex>();
-    return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 void Encode(const Message& message, std::string* out) {
@@ -162,7 +153,7 @@ void Encode(const Message& message, std::string* out) {
 
 absl::Status Decode(Slice bytes, Message* message) {
   Reader r(bytes);
-  if (!Emplace(r.U8(), message)) r.Fail();
+  if (!EmplaceByIndex(r.U8(), message)) r.Fail();
   if (r.ok()) std::visit(Decoder{r}, *message);
   return r.Finish("quorum message");
 }

@@ -99,8 +99,8 @@ void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,
 
 std::size_t QuorumReplicator::RebuildNeed() const {
   // Every acknowledged write is on W owners, and this node may be one of them.
-  // So it is on at least W - 1 other nodes, and the rebuild finds it even if
-  // it misses W - 2 of the others.
+  // So at least W - 1 other nodes have the write. The rebuild may skip W - 2
+  // nodes and still finds it.
   const std::size_t others = options_.members.size() - 1;
   const std::size_t spare = q_.w >= 2 ? q_.w - 2 : 0;
   return others > spare ? others - spare : 0;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
@@ -38,8 +39,7 @@ void Raft::OnSubmit(const Submit& submit, Ready& ready) {
   const bool too_many =
       asked.kind == WriteLevelKind::kCopies &&
       asked.copies > progress_.size() + (witness_ == kNoNode ? 1 : 0);
-  if (too_many ||
-      std::find(levels.begin(), levels.end(), asked.kind) == levels.end()) {
+  if (too_many || !absl::c_linear_search(levels, asked.kind)) {
     Refuse(submit.ticket, Outcome::kUnsupported, ready);
     return;
   }
@@ -69,8 +69,8 @@ void Raft::Ship(NodeId to, Progress& progress, bool probe, Ready& ready) {
                     raft_.max_batch_entries};
   if (to == witness_) {
     // Between heartbeats, send to the witness only if it is needed. Call
-    // NeedsWitness for heartbeats too, because it reaches the mark
-    // kRaftWitnessNeeded.
+    // NeedsWitness for heartbeats too, so that its mark (kRaftWitnessNeeded) is
+    // counted.
     const bool needed = NeedsWitness();
     if (!needed && !probe) return;
     limits.last = WitnessEnd();
@@ -233,7 +233,7 @@ LogIndex Raft::AgreedIndex() const {
     return QuorumValue<LogIndex>(all, match);
   }
   if (!members_.current().learners.empty() && WR_MUTANT(kRaftLearnersCount)) {
-    // The bug: copies on learners count toward the majority of voters.
+    // The planted bug: copies on learners count toward the majority of voters.
     std::vector<LogIndex> held;
     for (const NodeId node : members_.current().All()) {
       held.push_back(MatchOf(node));

@@ -85,9 +85,9 @@ Membership Raft::Asked(const ChangeMembers& change) const {
       next.demoted.insert(*demoted);
       continue;
     }
-    // Also demote a new member without data instead of giving it a vote. Its
-    // answers do not count yet, so that vote could cost the group its majority
-    // (scenarios/regressions/empty-node-gets-a-vote.toml).
+    // Also demote a new member without data instead of giving it a vote. As a
+    // voter it would raise the size of the majority, but its answers would not
+    // count yet (scenarios/regressions/empty-node-gets-a-vote.toml).
     const bool empty = progress != progress_.end() && progress->second.forgot;
     const bool behind = !leaving.empty() && HasAnswered(node) &&
                         progress->second.match < commit_;

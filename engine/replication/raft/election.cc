@@ -9,12 +9,10 @@
 namespace wringer::replication::raft {
 namespace {
 
-// A leader that executes or stores nothing for this many election timeouts
-// assumes that its disk hangs. Only waiting can distinguish a hung disk from a
-// slow one: a sync or a compaction may take seconds. Ten is a compromise. If
-// the disk was only slow, the group has already waited ten timeouts, and an
-// election adds about one. If the disk hangs, clients wait ten timeouts (3 s by
-// default), not forever.
+// A leader that executes or stores nothing for this many election timeouts (3 s
+// by default) assumes that its disk hangs, and steps down. The limit is high
+// because a healthy disk may need seconds for a sync or a compaction. If the
+// disk was only slow, the needless election adds about one timeout to the ten.
 constexpr int kMostIdleChecks = 10;
 
 }  // namespace
@@ -109,8 +107,8 @@ void Raft::CountVotes(Ready& ready) {
   // Rule 1: the node's own vote counts once it is durable.
   if (pre_campaign_ || durable_meta_ >= vote_version_) {
     // Rule 6: if its log lacks promised entries, the node does not count its
-    // own vote. Only a majority of the others proves that it lacks no committed
-    // entry.
+    // own vote. It needs a majority without itself: only those votes prove that
+    // it has all committed entries.
     const bool complete = log_.last() >= promised_;
     if (forgot_ == 0 && complete) votes.insert(options_.self);
     if (forgot_ != 0 && complete) marked_votes_[options_.self] = forgot_;
@@ -162,8 +160,8 @@ bool Raft::IsPardoned(NodeId node, const Progress& progress) const {
 
 void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
                          Ready& ready) {
-  // Terms are compared first: a long log may end in entries that never
-  // committed (section 5.4.1).
+  // The last terms of the logs are compared before their lengths: a long log
+  // may end in entries that never committed (section 5.4.1).
   const bool blind =
       options_.self == witness_ && WR_MUTANT(kRaftWitnessVotesBlindly);
   const bool log_ok = WR_MUTANT(kRaftVotesByLength)
@@ -250,8 +248,8 @@ bool Raft::DiskHangs() const {
 }
 
 // If disk operations never return, a leader cannot execute entries, so it
-// answers no write. But it still sends heartbeats, so the others elect no new
-// leader. Therefore it steps down, and is no candidate until the disk works
+// answers no write. But it still sends heartbeats, so the followers elect no
+// new leader. Therefore it steps down, and is no candidate until the disk works
 // again. It also steps down if its log does not become durable, because a
 // witness helps to commit only entries that the leader has stored.
 void Raft::CheckExecution(Ready& ready) {

@@ -1,28 +1,21 @@
 #include "engine/replication/raft/messages.h"
 
+#include <type_traits>
+
 #include "engine/base/coding.h"
 #include "engine/replication/entry_codec.h"
 
 namespace wringer::replication::raft {
 namespace {
 
-enum class Tag : std::uint8_t {
-  kVoteRequest = 1,
-  kVoteReply,
-  kAppend,
-  kAppendReply,
-  kSnapshotChunk,
-  kSnapshotReply,
-  kTimeoutNow,
-  kReadIndexRequest,
-  kReadIndexReply,
-  kPardon,
-};
-
-void Put(Tag tag, Writer& w) { w.U8(static_cast<std::uint8_t>(tag)); }
+// A message is: term varint · tag u8 · body. The tag is the index of the
+// body's type in Message::Body, plus 1.
+constexpr std::uint8_t kAppendTag = 3;
+static_assert(
+    std::is_same_v<Append,
+                   std::variant_alternative_t<kAppendTag - 1, Message::Body>>);
 
 void EncodeHead(const Append& m, Writer& w) {
-  Put(Tag::kAppend, w);
   EncodePosition(m.prev, w);
   w.Id(m.commit);
   w.Varint(m.round);
@@ -32,13 +25,11 @@ struct Encoder {
   Writer& w;
 
   void operator()(const VoteRequest& m) const {
-    Put(Tag::kVoteRequest, w);
     w.Bool(m.pre);
     w.Bool(m.transfer);
     EncodePosition(m.last, w);
   }
   void operator()(const VoteReply& m) const {
-    Put(Tag::kVoteReply, w);
     w.Bool(m.pre);
     w.Bool(m.granted);
     if (m.forgot != 0) w.Varint(m.forgot);
@@ -48,7 +39,6 @@ struct Encoder {
     EncodeEntries(m.entries, w);
   }
   void operator()(const AppendReply& m) const {
-    Put(Tag::kAppendReply, w);
     w.Bool(m.ok);
     w.Id(m.ok ? m.match : m.rejected);
     EncodePosition(m.hint, w);
@@ -56,7 +46,6 @@ struct Encoder {
     w.Varint(m.forgot);
   }
   void operator()(const SnapshotChunk& m) const {
-    Put(Tag::kSnapshotChunk, w);
     EncodePosition(m.at, w);
     w.Bytes(m.membership);
     w.Varint(m.offset);
@@ -64,96 +53,76 @@ struct Encoder {
     w.Bytes(m.bytes);
   }
   void operator()(const SnapshotReply& m) const {
-    Put(Tag::kSnapshotReply, w);
     EncodePosition(m.at, w);
     w.Varint(m.next_offset);
     w.Bool(m.installed);
   }
-  void operator()(const TimeoutNow&) const { Put(Tag::kTimeoutNow, w); }
-  void operator()(const ReadIndexRequest& m) const {
-    Put(Tag::kReadIndexRequest, w);
-    w.Varint(m.id);
-  }
+  void operator()(const TimeoutNow&) const {}
+  void operator()(const ReadIndexRequest& m) const { w.Varint(m.id); }
   void operator()(const ReadIndexReply& m) const {
-    Put(Tag::kReadIndexReply, w);
     w.Varint(m.id);
     w.Bool(m.ok);
     w.Id(m.index);
   }
-  void operator()(const Pardon& m) const {
-    Put(Tag::kPardon, w);
-    w.Varint(m.forgot);
-  }
+  void operator()(const Pardon& m) const { w.Varint(m.forgot); }
 };
 
-VoteRequest DecodeVoteRequest(Reader& r) {
-  VoteRequest m;
-  m.pre = r.Bool();
-  m.transfer = r.Bool();
-  m.last = DecodePosition(r);
-  return m;
-}
+struct Decoder {
+  Reader& r;
 
-VoteReply DecodeVoteReply(Reader& r) {
-  VoteReply m;
-  m.pre = r.Bool();
-  m.granted = r.Bool();
-  if (r.remaining() == 0) return m;
-  m.forgot = r.Varint();
-  if (m.forgot == 0) r.Fail();  // 0 is never encoded
-  return m;
-}
-
-Append DecodeAppend(Reader& r) {
-  Append m;
-  m.prev = DecodePosition(r);
-  m.commit = r.As<LogIndex>();
-  m.round = r.Varint();
-  m.entries = DecodeEntries(r, m.prev);
-  return m;
-}
-
-AppendReply DecodeAppendReply(Reader& r) {
-  AppendReply m;
-  m.ok = r.Bool();
-  (m.ok ? m.match : m.rejected) = r.As<LogIndex>();
-  m.hint = DecodePosition(r);
-  m.round = r.Varint();
-  m.forgot = r.Varint();
-  return m;
-}
-
-SnapshotChunk DecodeSnapshotChunk(Reader& r) {
-  SnapshotChunk m;
-  m.at = DecodePosition(r);
-  m.membership = r.String();
-  m.offset = r.Varint();
-  m.last = r.Bool();
-  m.bytes = r.String();
-  return m;
-}
-
-SnapshotReply DecodeSnapshotReply(Reader& r) {
-  SnapshotReply m;
-  m.at = DecodePosition(r);
-  m.next_offset = r.Varint();
-  m.installed = r.Bool();
-  return m;
-}
-
-ReadIndexReply DecodeReadIndexReply(Reader& r) {
-  ReadIndexReply m;
-  m.id = r.Varint();
-  m.ok = r.Bool();
-  m.index = r.As<LogIndex>();
-  return m;
-}
+  void operator()(VoteRequest& m) const {
+    m.pre = r.Bool();
+    m.transfer = r.Bool();
+    m.last = DecodePosition(r);
+  }
+  void operator()(VoteReply& m) const {
+    m.pre = r.Bool();
+    m.granted = r.Bool();
+    if (r.remaining() == 0) return;
+    m.forgot = r.Varint();
+    if (m.forgot == 0) r.Fail();  // 0 is never encoded
+  }
+  void operator()(Append& m) const {
+    m.prev = DecodePosition(r);
+    m.commit = r.As<LogIndex>();
+    m.round = r.Varint();
+    m.entries = DecodeEntries(r, m.prev);
+  }
+  void operator()(AppendReply& m) const {
+    m.ok = r.Bool();
+    (m.ok ? m.match : m.rejected) = r.As<LogIndex>();
+    m.hint = DecodePosition(r);
+    m.round = r.Varint();
+    m.forgot = r.Varint();
+  }
+  void operator()(SnapshotChunk& m) const {
+    m.at = DecodePosition(r);
+    m.membership = r.String();
+    m.offset = r.Varint();
+    m.last = r.Bool();
+    m.bytes = r.String();
+  }
+  void operator()(SnapshotReply& m) const {
+    m.at = DecodePosition(r);
+    m.next_offset = r.Varint();
+    m.installed = r.Bool();
+  }
+  void operator()(TimeoutNow&) const {}
+  void operator()(ReadIndexRequest& m) const { m.id = r.Varint(); }
+  void operator()(ReadIndexReply& m) const {
+    m.id = r.Varint();
+    m.ok = r.Bool();
+    m.index = r.As<LogIndex>();
+  }
+  void operator()(Pardon& m) const { m.forgot = r.Varint(); }
+};
 
 }  // namespace
 
 void Encode(const Message& message, std::string* out) {
   Writer w(out);
   w.Id(message.term);
+  w.U8(static_cast<std::uint8_t>(message.body.index() + 1));
   std::visit(Encoder{w}, message.body);
 }
 
@@ -161,6 +130,7 @@ void EncodeAppend(Term term, const Append& head, const LogView& log,
                   LogIndex to, std::string* out) {
   Writer w(out);
   w.Id(term);
+  w.U8(kAppendTag);
   EncodeHead(head, w);
   EncodeEntries(log, head.prev.index.next(), to, w);
 }
@@ -168,40 +138,8 @@ void EncodeAppend(Term term, const Append& head, const LogView& log,
 absl::Status Decode(Slice bytes, Message* message) {
   Reader r(bytes);
   message->term = r.As<Term>();
-  switch (static_cast<Tag>(r.U8())) {
-    case Tag::kVoteRequest:
-      message->body = DecodeVoteRequest(r);
-      break;
-    case Tag::kVoteReply:
-      message->body = DecodeVoteReply(r);
-      break;
-    case Tag::kAppend:
-      message->body = DecodeAppend(r);
-      break;
-    case Tag::kAppendReply:
-      message->body = DecodeAppendReply(r);
-      break;
-    case Tag::kSnapshotChunk:
-      message->body = DecodeSnapshotChunk(r);
-      break;
-    case Tag::kSnapshotReply:
-      message->body = DecodeSnapshotReply(r);
-      break;
-    case Tag::kTimeoutNow:
-      message->body = TimeoutNow{};
-      break;
-    case Tag::kReadIndexRequest:
-      message->body = ReadIndexRequest{r.Varint()};
-      break;
-    case Tag::kReadIndexReply:
-      message->body = DecodeReadIndexReply(r);
-      break;
-    case Tag::kPardon:
-      message->body = Pardon{r.Varint()};
-      break;
-    default:
-      r.Fail();
-  }
+  if (!EmplaceByIndex(r.U8() - 1u, &message->body)) r.Fail();
+  if (r.ok()) std::visit(Decoder{r}, message->body);
   return r.Finish("raft message");
 }
 

@@ -66,9 +66,9 @@ struct SnapshotReply {
 
 struct TimeoutNow {};  // start an election at once
 
-// Lets the receiver vote without a mark again (rule 9 in raft.h). This is safe
-// because all voters elected the sender, so no disk had a newer log, and the
-// receiver now has the sender's log.
+// Lets the receiver vote without a mark again (rule 9 in raft.h). This is safe:
+// all voters elected the sender, so no disk had a newer log than the sender.
+// And the receiver now has the sender's log.
 struct Pardon {
   std::uint64_t forgot = 0;  // the mark of the receiver's vote
 };
@@ -84,13 +84,15 @@ struct ReadIndexReply {
 };
 
 struct Message {
+  // The order is part of the encoding: add new types at the end.
+  using Body = std::variant<VoteRequest, VoteReply, Append, AppendReply,
+                            SnapshotChunk, SnapshotReply, TimeoutNow,
+                            ReadIndexRequest, ReadIndexReply, Pardon>;
+
   // The sender's term. A message that asks for or grants a pre-vote has the
   // term of the planned election instead.
   Term term;
-  std::variant<VoteRequest, VoteReply, Append, AppendReply, SnapshotChunk,
-               SnapshotReply, TimeoutNow, ReadIndexRequest, ReadIndexReply,
-               Pardon>
-      body;
+  Body body;
 };
 
 void Encode(const Message& message, std::string* out);

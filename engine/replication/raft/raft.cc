@@ -171,9 +171,9 @@ void Raft::RecoverMeta(const Start& start) {
   vote_version_ = meta_version_;
 }
 
-// Rule 9: the disk is an old copy. Draws a new `forgot_` even if one is set,
-// because the group may already have handled the old number. The number is even
-// (see IsOldCopy), unless the copy itself records a lost disk.
+// Rule 9: the disk is an old copy. Draws a new `forgot_` even if the copy has
+// one: the group may have seen that number before, and would ignore it. The
+// number is even (see IsOldCopy), unless the copy itself records a lost disk.
 void Raft::RecoverOldCopy(std::uint64_t entropy) {
   WR_MARK(kRaftForgot);
   const bool empty = forgot_ != 0 && !IsOldCopy(forgot_);

@@ -24,16 +24,16 @@
 //     had acknowledged (`promised_`), and votes only for logs that reach at
 //     least as far (FAST'18 protocol-aware recovery). Until its log is
 //     repaired, its vote for itself does not count: it needs a majority of the
-//     others. This matters if the others are an outdated replica and a witness.
+//     other voters.
 //  7. A node that has lost its disk does not vote. It draws a random number
 //     that identifies this loss, and asks to be demoted to a learner. Once that
 //     is committed, it follows the log like any learner, and becomes a voter
 //     again when it has caught up.
 //  8. A change that replaces voters never reduces fault tolerance. Old voters
 //     leave one by one. Each leaves when a new member has caught up and gets a
-//     vote: in the same change with `joint_membership`, else in the next. Until
-//     then even an unreachable voter stays: it may return with data that
-//     another voter has lost meanwhile.
+//     vote (with `joint_membership`, both happen in one change). Until then
+//     even an unreachable voter stays: it may return with data that another
+//     voter has lost meanwhile.
 //  9. Rule 7 also holds for a node whose disk is an old copy. But if most of
 //     the voters have old copies, no majority can demote them. So such a voter
 //     still votes, but marks its vote. Marked votes count only if all voters
@@ -48,10 +48,10 @@
 //     after an election timeout is not in step. Then the leader's disk may be
 //     the only one with the data.
 // 11. A "thrifty" leader sends each entry at once only to the voters that it
-//     needs for a quorum (Moraru et al., SOSP 2013, section 6.2). The others
-//     are "spare": they get all new entries at the end of a short period. For
-//     the next period the leader picks the voters with the longest logs, so a
-//     spare voter replaces a voter that has become slow.
+//     needs for a quorum (Moraru et al., SOSP 2013, section 6.2). The other
+//     voters are "spare": they get all new entries at the end of a short
+//     period. For the next period the leader picks the voters with the longest
+//     logs, so a spare voter replaces a voter that has become slow.
 #ifndef WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 #define WR_ENGINE_REPLICATION_RAFT_RAFT_H_
 

@@ -106,8 +106,8 @@ std::uint64_t Raft::AnsweredRound() const {
 void Raft::RenewLease(std::uint64_t answered) {
   const auto it = round_sent_at_.find(answered);
   if (it == round_sent_at_.end()) return;
-  // The lease counts from the sending of the round (Gray, Cheriton 1989),
-  // because the voters promise only from then on to elect no other leader. The
+  // The lease counts from the sending of the round (Gray, Cheriton 1989): each
+  // voter's promise to elect no other leader begins no earlier than that. The
   // lease is shortened, because the clocks may run at different speeds.
   Nanos from = it->second;
   if (WR_MUTANT(kLeaseFromReceipt)) from = now_.monotonic;

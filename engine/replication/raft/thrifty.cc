@@ -9,8 +9,8 @@
 namespace wringer::replication::raft {
 
 void Raft::BeginPeriod(Ready& ready) {
-  // Skip this if there is a witness: rule 10 already delays entries, and is
-  // stricter.
+  // With a witness no voter is spare, because rule 10 already decides which
+  // voter gets entries late.
   if (witness_ != kNoNode) return;
   std::vector<NodeId> longest;
   for (const auto& [node, progress] : progress_) {

@@ -56,7 +56,7 @@ class NewTree : public Replacement {
   BtreeEngine* const engine_;
   Edit edit_;
   TreeBuilder builder_;
-  absl::Status status_;  // the first error; after it keys are missing
+  absl::Status status_;  // the first error; it makes the new tree unusable
   bool prepared_ = false;
   Pointer root_;  // once prepared
 };

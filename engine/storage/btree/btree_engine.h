@@ -72,7 +72,7 @@ class BtreeEngine : public StorageEngine {
     std::uint64_t version = 0;
     std::uint64_t live_bytes = 0;
     SequenceNumber sequence{};  // the last batch in the tree
-    Lsn covers{};               // the tree has the journal up to here
+    Lsn covers{};               // the tree has all batches before this LSN
   };
   // The part of `merging_` that is not merged yet.
   struct MergeState {
@@ -83,7 +83,7 @@ class BtreeEngine : public StorageEngine {
     Lsn covers;
   };
   struct VacuumState {
-    std::uint32_t limit = 0;  // pages after it are moved
+    std::uint32_t limit = 0;  // pages from this number on are moved
     std::string next{};
   };
 
@@ -112,7 +112,6 @@ class BtreeEngine : public StorageEngine {
   void Install(Edit* edit, const Pointer& root);
   absl::Status ReplaceBy(Edit* edit, const Pointer& root, SequenceNumber seq);
 
-  // False if tracing is off; callers then skip building the trace text.
   bool Traced() const { return env_->trace->on(env::Component::kStorage); }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -139,8 +138,8 @@ class BtreeEngine : public StorageEngine {
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed
   std::optional<VacuumState> vacuum_;
   bool publish_ = false;  // write a new head after merging and freeing
-  // A checkpoint allows one vacuum. The checkpoint at the end of a vacuum does
-  // not, or vacuums could repeat forever.
+  // Set by each checkpoint, except the one that ends a vacuum. Otherwise
+  // vacuums could repeat forever.
   bool vacuum_allowed_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   // The key where the next Verify begins; unset: it begins a new pass.

@@ -63,7 +63,7 @@ absl::Status Merge::VisitLeaf(const Node& leaf, Bound end) {
     leaf.KeyAt(i, &key);
     WR_RETURN_IF_ERROR(AddKeysBelow(Slice(key)));
     const Value value = leaf.ValueAt(i);
-    // If the key changed, AddKeysBelow adds the change before the next key.
+    // If the key has a new value, the next call of AddKeysBelow adds it.
     const bool changed = !keys_.empty() && keys_.front().key == key;
     if (changed || Deleted(key)) {
       NoteRemoved(key, value);

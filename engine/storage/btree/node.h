@@ -142,7 +142,7 @@ class Node {
   bool CheckCells(std::size_t used) const;
   bool CheckChildren() const;
 
-  // Kept small, because it shares a cache line with the fields of a Frame.
+  // These fields are small, to fit into the first CPU cache line of a Frame.
   const char* image_ = nullptr;
   std::uint32_t size_ = 0;
   std::uint32_t prefix_bytes_ = 0;

@@ -33,7 +33,7 @@ struct alignas(64) Frame {
   Frame* next = nullptr;  // next frame in the hash bucket
   std::uint32_t pins = 0;
   bool used = false;      // used since the CLOCK hand passed
-  bool cached = true;     // false: lives until it is unpinned
+  bool cached = true;     // false: freed when it is unpinned
   std::size_t place = 0;  // index in `clock_`
   std::string image;
   NodeCache* home = nullptr;
@@ -98,7 +98,7 @@ class NodeCache {
   static constexpr std::size_t kUsualNode = 4 << 10;
   static constexpr std::size_t kMostSpares = 8;
   static constexpr std::size_t kMostSpareBytes = 64 << 10;
-  // Pages in use are close together, so the low bits of their numbers differ.
+  // The low bits are a good hash, because most page numbers are consecutive.
   Frame** BucketOf(std::uint32_t page) {
     return &buckets_[page & (buckets_.size() - 1)];
   }

@@ -10,7 +10,7 @@
 // from the tree, but still used by older versions); or taken for another use (a
 // tree that is being built, or the map itself).
 //
-// On disk the map only says which pages are in the tree, with one bit a page,
+// On disk the map only says which pages are in the tree, with one bit per page,
 // in chunks of one page each. All other pages are free after a boot, so a crash
 // leaks no page.
 #ifndef WR_ENGINE_STORAGE_BTREE_PAGE_MAP_H_
@@ -101,7 +101,7 @@ class PageMap {
   };
   struct Pinned {
     std::uint32_t pins = 0;
-    // Pages for which this is the oldest pinned version that has them.
+    // Removed pages that this version uses, and no older pinned version does.
     std::vector<Left> left;
   };
   void FreeUnlessPinned(const Left& left);

@@ -93,7 +93,7 @@ absl::Status PageStore::Create() {
 absl::Status PageStore::ReadHead(Head* head) {
   std::string slots[kSlots];
   Head heads[kSlots];
-  // Keeps the newest head that a read of each slot has returned.
+  // Reads both slots. For each slot, keeps the newest head seen so far.
   const auto read_slots = [&]() -> absl::Status {
     for (std::size_t i = 0; i < kSlots; ++i) {
       std::string slot;
@@ -343,7 +343,8 @@ absl::Status PageStore::WriteHead(const Head& head) {
   WR_RETURN_IF_ERROR(Write(head.transaction % kSlots * kSlotBytes, slot));
   WR_RETURN_IF_ERROR(Sync());
   // The copy must be durable too, before the journal or the log drops records.
-  // Otherwise one bad sector would leave only the older head, which needs them.
+  // Otherwise one bad sector could leave only the older head, and recovery from
+  // that head needs the dropped records.
   WR_RETURN_IF_ERROR(Write((head.transaction + 1) % kSlots * kSlotBytes, slot));
   return Sync();
 }

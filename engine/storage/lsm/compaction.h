@@ -77,7 +77,7 @@ class MergeJob {
   // Call after the last step. May yield.
   absl::StatusOr<std::vector<TableMeta>> Finish() { return writer_.Finish(); }
   std::uint64_t bytes() const { return writer_.bytes(); }
-  // True if so much was left out that it pays to rewrite the tables.
+  // True if the merge drops enough bytes to justify rewriting the tables.
   bool DropsEnough() const { return dropped_ > kept_ / 64; }
 
  private:

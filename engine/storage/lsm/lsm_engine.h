@@ -95,7 +95,6 @@ class LsmEngine : public StorageEngine {
   absl::Status MakeRoom();
 
   // ---- background work. REQUIRES: work_mutex_ is held ----
-  absl::Status Step();
   void RemoveDead();
   absl::Status Flush(std::uint64_t budget);
   absl::Status FinishFlush();

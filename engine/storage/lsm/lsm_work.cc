@@ -130,8 +130,8 @@ bool LsmEngine::HasWork() const {
 }
 
 // Queues every table for PlanReclaim. Regular compactions might never free the
-// space of deleted data: a replica stores a user's deletion as a short value
-// (engine/replica/state/stored_value.h), so the levels hardly grow.
+// space of deleted data. A replica stores a user's deletion as a short value
+// (engine/replica/state/stored_value.h), so no level reaches its size limit.
 void LsmEngine::Reclaim() {
   if (!to_reclaim_.empty()) return;
   for (const PlacedTable& table : state_->tables->All()) {
@@ -141,10 +141,6 @@ void LsmEngine::Reclaim() {
 
 absl::Status LsmEngine::Work() {
   env::MutexLock lock(&work_mutex_);
-  return Step();
-}
-
-absl::Status LsmEngine::Step() {
   RemoveDead();
   WR_RETURN_IF_ERROR(journal_.latched());
   if (!frozen_.empty()) return Flush(kStepBytes);

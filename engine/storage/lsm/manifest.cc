@@ -22,7 +22,6 @@ constexpr std::size_t kRecordHeadBytes = 4 + 4;
 // The file is replaced when the edits after its first record exceed this size
 // and twice the size of that record.
 constexpr std::uint64_t kMaxEditBytes = 64 << 10;
-constexpr std::size_t kManifestReadBytes = 1 << 20;
 constexpr Slice kManifestName = "/manifest";
 
 std::string EncodeManifestHeader(std::uint64_t id) {
@@ -73,16 +72,6 @@ bool SealBehind(Slice bytes, std::uint64_t id, std::uint64_t offset) {
     if (RecordAt(bytes, id, at).has_value()) return true;
   }
   return false;
-}
-
-template <typename File>
-absl::Status ReadWhole(File* file, std::string* bytes) {
-  std::string piece;
-  do {
-    WR_RETURN_IF_ERROR(file->ReadAt(bytes->size(), kManifestReadBytes, &piece));
-    *bytes += piece;
-  } while (piece.size() == kManifestReadBytes);
-  return absl::OkStatus();
 }
 
 constexpr unsigned kHasRanges = 1;

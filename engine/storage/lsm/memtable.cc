@@ -21,16 +21,13 @@ constexpr std::size_t kMostUnlinked = 64 << 10;
 constexpr std::uint32_t kDeletedSize =
     std::numeric_limits<std::uint32_t>::max();
 
-// Prefetches `address` into the CPU cache. Null is allowed.
-void Prefetch(const void* address) { __builtin_prefetch(address); }
-
 // Prefetches both cache lines that a search reads: the tower (next pointers)
 // before the node, and the key after it.
 void PrefetchNode(const void* node) {
   if (node == nullptr) return;
   const char* const at = static_cast<const char*>(node);
-  Prefetch(at - 8);
-  Prefetch(at + 32);
+  __builtin_prefetch(at - 8);
+  __builtin_prefetch(at + 32);
 }
 
 }  // namespace
@@ -244,7 +241,7 @@ const MemTable::Node* MemTable::Find(Slice key, Ordinal at) const {
     const Node* next = node->next(level);
     // Prefetch the next node of the level below, in case the search descends
     // here.
-    if (level > 0) Prefetch(node->next(level - 1));
+    if (level > 0) __builtin_prefetch(node->next(level - 1));
     while (next != nullptr && next != known && next->Before(key, at.value())) {
       node = next;
       next = node->next(level);

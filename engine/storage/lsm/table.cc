@@ -4,14 +4,13 @@
 
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/device_file.h"
 #include "engine/storage/lsm/filter.h"
 #include "engine/storage/read_twice.h"
 
 namespace wringer::storage::lsm {
 namespace {
 
-// Direct reads begin and end at multiples of this.
-constexpr std::uint64_t kReadAlignment = 4 << 10;
 // Size of the first read-ahead, which starts at the second consecutive block.
 // Each later read is twice as large, up to Options::read_ahead_bytes.
 constexpr std::uint64_t kFirstWindow = 16 << 10;
@@ -63,16 +62,9 @@ void Table::Close() {
 
 absl::Status Table::ReadBytes(env::File* file, std::uint64_t offset,
                               std::uint64_t bytes, std::string* out) const {
-  if (!space_->options.direct_io) {
-    WR_RETURN_IF_ERROR(file->ReadAt(offset, bytes, out));
-  } else {
-    const std::uint64_t begin = offset / kReadAlignment * kReadAlignment;
-    const std::uint64_t end =
-        (offset + bytes + kReadAlignment - 1) / kReadAlignment * kReadAlignment;
-    WR_RETURN_IF_ERROR(file->ReadAt(begin, end - begin, out));
-    out->erase(0, offset - begin);
-    if (out->size() > bytes) out->resize(bytes);
-  }
+  WR_RETURN_IF_ERROR(space_->options.direct_io
+                         ? ReadDirect(file, offset, bytes, out)
+                         : file->ReadAt(offset, bytes, out));
   if (out->size() < bytes) {
     return TableDamage(meta_.number, offset, "the file is too short");
   }

@@ -47,13 +47,6 @@ absl::Status TableDamage(std::uint64_t number, std::uint64_t offset,
       absl::StrCat(TableFileName(number), " at byte ", offset, ": ", what));
 }
 
-std::uint32_t PlacedCrc(std::uint64_t number, std::uint64_t offset,
-                        Slice bytes) {
-  const std::uint64_t place[] = {number, offset};
-  return Crc32c(bytes,
-                Crc32c({reinterpret_cast<const char*>(place), sizeof place}));
-}
-
 // ---- sections ----
 
 void Zstd::Free::operator()(ZSTD_CCtx* context) const {

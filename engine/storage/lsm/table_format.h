@@ -46,11 +46,6 @@ std::optional<std::uint64_t> ParseTableFileName(Slice name);
 absl::Status TableDamage(std::uint64_t number, std::uint64_t offset,
                          Slice what);
 
-// CRC-32C of (u64 number, u64 offset, bytes). Including the number and offset
-// detects data from the wrong file or the wrong position.
-std::uint32_t PlacedCrc(std::uint64_t number, std::uint64_t offset,
-                        Slice bytes);
-
 // Caches the zstd contexts, because creating one takes longer than
 // decompressing a block. They are created on first use.
 class Zstd {

@@ -21,17 +21,6 @@ constexpr std::uint32_t kVersion = 1;
 constexpr std::size_t kBlockBytes = 64 << 10;
 constexpr std::size_t kHeaderBytes = 8 + 4 + 4 * 8 + 4;
 constexpr std::size_t kFooterBytes = 4 + 8 + 8 + 4 + 8;
-constexpr std::uint64_t kReadBytes = 1 << 20;
-
-std::uint32_t PlacedCrc(std::uint64_t number, std::uint64_t offset,
-                        Slice payload) {
-  std::string place;
-  Writer w(&place);
-  w.U64(number);
-  w.U64(offset);
-  w.Flush();
-  return Crc32c(payload, Crc32c(place));
-}
 
 absl::Status Damaged(std::uint64_t number, std::uint64_t offset, Slice what) {
   WR_MARK(kStorageCheckpointDamaged);
@@ -243,11 +232,7 @@ absl::StatusOr<CheckpointHeader> ReadCheckpoint(
   file->Advise(env::Advice::kSequential);
   return ReadTwice(file.get(), [&]() -> absl::StatusOr<CheckpointHeader> {
     std::string bytes;
-    std::string piece;
-    do {
-      WR_RETURN_IF_ERROR(file->ReadAt(bytes.size(), kReadBytes, &piece));
-      bytes += piece;
-    } while (piece.size() == kReadBytes);
+    WR_RETURN_IF_ERROR(ReadWhole(file.get(), &bytes));
     return ParseCheckpoint(bytes, number, put);
   });
 }

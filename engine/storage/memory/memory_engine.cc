@@ -227,7 +227,7 @@ absl::Status MemoryEngine::Work() {
 
 absl::Status MemoryEngine::Begin() {
   WR_CHECK(progress_ == nullptr);
-  // A checkpoint that does not fit would take the space that the log needs.
+  // A checkpoint that does not fit would fill the disk and stop the log too.
   if (env_->files->FreeBytes() < table_->live_bytes()) {
     return absl::ResourceExhaustedError("a checkpoint waits for disk space");
   }
@@ -342,8 +342,7 @@ absl::Status MemoryEngine::ReplaceBy(std::shared_ptr<Table> table,
   }
   const absl::Status published = Publish(header, temporary, journal_.end());
   if (!published.ok()) {
-    // After a crash either checkpoint may be the newest, so no write may
-    // follow.
+    // Recovery may find the old or the new checkpoint, so refuse all writes.
     journal_.Latch(published);
     return absl::UnavailableError(published.message());
   }

@@ -90,7 +90,6 @@ class MemoryEngine : public StorageEngine {
                        const std::string& temporary, Lsn covers);
   void Abandon();
 
-  // False if tracing is off. Callers check it before they build a message.
   bool Traced() const { return env_->trace->on(env::Component::kStorage); }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);

@@ -371,7 +371,7 @@ absl::Status Connection::LimitLog(std::uint64_t bytes) {
 // cache evicts is not written, but it is read again later, and then has no
 // valid checksum. With secure_delete, SQLite writes such pages too.
 //
-// The next boot removes the copy, so it needs no syncs.
+// The copy needs no syncs, because the next boot removes it.
 absl::Status Connection::CopyTo(const std::string& path) {
   synced_.reset();
   WR_RETURN_IF_ERROR(

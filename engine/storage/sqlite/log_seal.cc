@@ -125,10 +125,8 @@ absl::Status LogSeal::Check() {
 
 absl::Status LogSeal::Write(std::uint64_t length) {
   if (file_ == nullptr) {
-    env::OpenOptions options;
-    options.create = true;
-    WR_ASSIGN_OR_RETURN(
-        file_, files_->Open(absl::StrCat(log_path_, "-seal"), options));
+    WR_ASSIGN_OR_RETURN(file_, files_->Open(absl::StrCat(log_path_, "-seal"),
+                                            {.create = true}));
   }
   std::string bytes = salt_;
   bytes.resize(kLogSaltBytes);

@@ -108,8 +108,8 @@ class SqliteEngine final : public StorageEngine {
   absl::Status Failed(const absl::Status& status);
 
   // ---- transactions. REQUIRES: writer_mutex_ is held ----
-  // Executes all pending batches up to `seq`, and pins each older view when its
-  // sequence number is reached.
+  // Executes all pending batches up to `seq`. On the way, gives each older read
+  // view its own connection (Pin) when its sequence number is reached.
   absl::Status ExecuteUpTo(SequenceNumber seq, bool synced);
   absl::Status ExecutePending(SequenceNumber seq, bool synced);
   // Begins a write transaction, unless one is open. Call inside Vfs::Run.

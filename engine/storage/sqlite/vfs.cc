@@ -44,7 +44,7 @@ class VfsFile {
         directory_(DirectoryOf(path)),
         seed_(SeedOf(path)),
         file_(std::move(file)),
-        // A journal is useless if a power loss removes its directory entry.
+        // The name of a journal must be durable too; SyncAll ensures that.
         name_matters_((flags & (SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_WAL |
                                 SQLITE_OPEN_SUPER_JOURNAL)) != 0) {
     if ((flags & SQLITE_OPEN_MAIN_DB) != 0) {

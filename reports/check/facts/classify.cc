@@ -63,9 +63,9 @@ bool SplitBrain(const History& history, const Operation& reader,
     *leaders = TwoLeaders(history, ns);
     if (!leaders->empty()) return true;
   }
-  // The newer leader may have been down at those moments, so the check above
-  // finds only one leader. The terms still show that the older leader was
-  // replaced.
+  // The loop above finds only one leader if the newer leader was down at the
+  // three moments. So also compare the terms: a reader's lower term shows that
+  // its leader was replaced.
   const bool deposed = reader.witness.present() && victim.witness.present() &&
                        reader.witness.term < victim.witness.term;
   if (!deposed) return false;
@@ -75,7 +75,6 @@ bool SplitBrain(const History& history, const Operation& reader,
   return true;
 }
 
-// True if the node was a follower or learner when it answered.
 bool AnsweredByFollower(const History& history, const Operation& op) {
   const NodeEvent* role = RoleAt(history, op.node, op.return_ns);
   return role != nullptr && (role->kind == NodeEventKind::kFollower ||
@@ -84,10 +83,13 @@ bool AnsweredByFollower(const History& history, const Operation& op) {
 
 }  // namespace
 
+bool WeakLevel(ReadLevel level) {
+  return level == ReadLevel::kLocal || level == ReadLevel::kSession ||
+         level == ReadLevel::kBounded;
+}
+
 bool WeakRead(const Operation& op) {
-  return op.kind == OpKind::kGet && (op.read_given == ReadLevel::kLocal ||
-                                     op.read_given == ReadLevel::kSession ||
-                                     op.read_given == ReadLevel::kBounded);
+  return op.kind == OpKind::kGet && WeakLevel(op.read_given);
 }
 
 Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {

@@ -27,7 +27,10 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 // levels `lease` and `leader` never count.
 bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim);
 
-// True if the read was answered at a level that may show an old state.
+// True if a read at this level may show an old state.
+bool WeakLevel(ReadLevel level);
+
+// True if `op` is a read that was answered at a WeakLevel.
 bool WeakRead(const Operation& op);
 
 }  // namespace wringer::reports

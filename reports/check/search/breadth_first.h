@@ -72,8 +72,8 @@ class BreadthFirst {
       if ((i & 255) == 0) stopped_ = space_.OverBudget(HeldBytes());
       if (stopped_ != nullptr) return SearchVerdict::kUndecided;
     }
-    // The configurations were distinct and all had this slot set, so they are
-    // still distinct after it was cleared.
+    // `next_` has no duplicates: the configurations were distinct, and the same
+    // bit was cleared in all of them.
     if (next_.empty()) return SearchVerdict::kIllegal;
     frontier_.swap(next_);
     return SearchVerdict::kLegal;

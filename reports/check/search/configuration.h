@@ -45,7 +45,7 @@ struct Configuration {
   }
 };
 
-// Model, timeline and cursor of one search, and its two budgets.
+// The model, timeline and cursor of one search, and its step and memory limits.
 template <std::size_t kWords>
 class SearchSpace {
  public:
@@ -96,7 +96,7 @@ class SearchSpace {
 
   // Like TakePending, for one more operation of the class `unknown` (see
   // timeline.h). Also returns false if the operation would not change the
-  // state, because it is better kept for a later step.
+  // state, because the search can still use the operation in a later step.
   bool TakeUnknown(const Config& config, std::uint32_t unknown, Config* next) {
     if (cursor.Dead(unknown) ||
         counts.Count(config.counts, unknown) >= cursor.Available(unknown)) {
@@ -111,8 +111,8 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Clears the counts of the unknown classes that became unobservable at an
-  // event in (from, cursor.event()].
+  // Clears the count of each class (timeline.h) whose effect no operation can
+  // observe any more, since an event in (from, cursor.event()].
   void ForgetDead(std::uint32_t from, Config* config) {
     if (config->counts == 0) return;
     const auto& deaths = timeline.deaths();

@@ -23,7 +23,7 @@ namespace wringer::reports {
 
 class Foresight {
  public:
-  // An answered operation that is possible only in one state.
+  // An answered operation that is possible only in one state, such as a read.
   struct Demand {
     StateId state = kNoState;
     std::uint32_t call = 0;  // `call` and `ret` are event indexes

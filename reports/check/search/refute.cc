@@ -18,8 +18,8 @@ struct Maker {
   StateId state = kNoState;
   Time call = 0;
   Time ret = 0;
-  // The write that returned last, among this write and the earlier writes of
-  // the same state.
+  // Among this write and the earlier-called writes that lead to `state`, the
+  // one that returned last.
   const SearchOp* last = nullptr;  // null: the initial state
   Time last_ret = 0;
 };
@@ -68,16 +68,14 @@ class Refuter {
     return earliest;
   }
 
-  // Finds the earliest operation (`*reader`) that saw a state which `*replacer`
-  // had permanently replaced. `*maker` wrote the state; null: the initial one.
+  // Finds the earliest operation that saw a state which was already permanently
+  // replaced. Sets `*reader` to this operation, `*replacer` to the write that
+  // replaced the state, and `*maker` to the write that produced the state (null
+  // for the initial state).
   bool Overtaken(const SearchOp** reader, const SearchOp** maker,
                  const SearchOp** replacer) {
-    absl::c_sort(readers_, [](const SearchOp* a, const SearchOp* b) {
-      return std::tie(a->call, a->ret) < std::tie(b->call, b->ret);
-    });
-    absl::c_sort(replacers_, [](const SearchOp* a, const SearchOp* b) {
-      return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
-    });
+    SortBy(readers_, [](auto* op) { return std::pair(op->call, op->ret); });
+    SortBy(replacers_, [](auto* op) { return std::pair(op->ret, op->call); });
     *reader = nullptr;
     std::size_t over = 0;
     for (const SearchOp* op : readers_) {
@@ -162,9 +160,7 @@ class StringRefuter {
       if (!op.optional) changes_.push_back(&op);
       if (model.Makes(op.action) != kNoState) puts_.push_back(&op);
     }
-    absl::c_sort(reads_, [](const SearchOp* a, const SearchOp* b) {
-      return std::tie(a->ret, a->call) < std::tie(b->ret, b->call);
-    });
+    SortBy(reads_, [](auto* op) { return std::pair(op->ret, op->call); });
     absl::c_sort(changes_, [](const SearchOp* a, const SearchOp* b) {
       return std::tie(b->call, b->ret) < std::tie(a->call, a->ret);
     });
@@ -206,8 +202,8 @@ class StringRefuter {
       if (After(op->call) <= put) break;
       if (op->ret >= read.call) continue;
       ++steps_;
-      // A put that was called this late is not a candidate, so the read missed
-      // it.
+      // If `op` is a put, the read has missed it: `op` was called after all
+      // candidates had returned, so it is not a candidate itself.
       const bool is_put = model_.Makes(op->action) != kNoState;
       if (is_put || !model_.Appended(op->action, seen)) return op;
     }

@@ -98,7 +98,8 @@ void Localize(SequentialModel* model, const std::vector<SearchOp>& ops,
     result->steps += found.steps;
     return found.verdict == SearchVerdict::kIllegal;
   };
-  // That return is usually soon after the one where the search stopped.
+  // The wanted return usually comes soon after the place where the search
+  // stopped. So go forward in steps that double, and then search by bisection.
   std::size_t low = 0;  // the first candidate
   for (; low < returns.size(); ++low) {
     if (returns[low]->ret >= result->failed_time) break;

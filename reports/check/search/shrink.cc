@@ -33,19 +33,19 @@ class Shrinker {
     out_.ops = std::move(kept);
   }
 
-  // Replaces the operations before some moment by the states that they may have
-  // produced. Tries the call of the failing operation first, and then goes back
-  // in steps that double, until the rest is still illegal.
+  // Replaces the operations before a cut by the states that they may have
+  // produced. First tries to cut at the call of the failing operation. Then
+  // moves the cut back in steps that double, until the remainder is illegal.
   void CutPast() {
+    std::uint64_t failed_call = 0;
+    for (const SearchOp& op : out_.ops) {
+      if (Keep(op)) failed_call = op.call;
+    }
     std::vector<std::uint64_t> calls;
     for (const SearchOp& op : out_.ops) {
-      if (Keep(op)) failed_call_ = op.call;
+      if (op.call <= failed_call) calls.push_back(op.call);
     }
-    for (const SearchOp& op : out_.ops) {
-      if (op.call <= failed_call_) calls.push_back(op.call);
-    }
-    absl::c_sort(calls);
-    calls.erase(std::unique(calls.begin(), calls.end()), calls.end());
+    SortUnique(calls);
     for (std::size_t back = 1; back < calls.size(); back *= 2) {
       if (CutAt(calls[calls.size() - back])) return;
       if (left_ == 0) return;
@@ -70,8 +70,7 @@ class Shrinker {
       const StateId made = model_.Makes(op.action);
       if (made != kNoState) values.push_back(made);
     }
-    absl::c_sort(values);
-    values.erase(std::unique(values.begin(), values.end()), values.end());
+    SortUnique(values);
     for (const StateId value : values) {
       if (left_ == 0) return;
       DropValue(value);
@@ -151,8 +150,7 @@ class Shrinker {
     }
     if (newest == nullptr) *states = out_.initial;
     for (const SearchOp* op : last) states->push_back(model_.Makes(op->action));
-    absl::c_sort(*states);
-    states->erase(std::unique(states->begin(), states->end()), states->end());
+    SortUnique(*states);
     // CutAt removes the writes that had returned. Put the last two of them into
     // `makers`, so that the report can show where the states came from.
     std::erase_if(last, [moment](const SearchOp* op) {
@@ -200,11 +198,9 @@ class Shrinker {
   SequentialModel& model_;
   const SearchBudget budget_;
   std::uint64_t left_;
-  std::uint64_t failed_call_ = 0;
   Shrunk& out_;
 };
 
-// Keeps only the operations that prove the failure.
 void KeepProof(const SearchResult& failure, Shrunk* shrunk) {
   const absl::flat_hash_set<std::uint32_t> proof(failure.proof.begin(),
                                                  failure.proof.end());

@@ -25,10 +25,10 @@ class Timeline {
     std::uint32_t slot = kNone;
     std::uint32_t previous = kNone;  // operation that had the slot before
     std::uint32_t unknown_class = kNone;
-    // Among the writes with the same action, the one that returns directly
-    // before this one; kNone for reads. While both are pending, the search lets
-    // the twin take effect first. This is safe, because the two can be swapped
-    // in any legal order.
+    // The "twin" of a write is the write with the same action that returns
+    // directly before it; kNone for reads. While both are pending, the search
+    // lets the twin take effect first. This is safe, because the two writes can
+    // be swapped in any legal order.
     std::uint32_t twin = kNone;
     std::uint32_t source = 0;
     std::uint64_t ret = 0;

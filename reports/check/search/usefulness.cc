@@ -27,8 +27,8 @@ Usefulness::Usefulness(const SequentialModel& model,
       last = std::max(last, until);
     }
   }
-  // Begin with the last operation: then few passes are enough for chains of
-  // unknown compare-and-sets.
+  // Process the last operation first, so that a chain of compare-and-sets of
+  // unknown outcome needs only a few passes.
   absl::c_reverse(unknown);
   for (bool changed = true; changed;) {
     changed = false;

@@ -1,10 +1,10 @@
 // Computes until when an operation of unknown outcome can matter.
 //
 // A write of unknown outcome matters only while an operation can still observe
-// its value. An observer is an operation that needs the value and has not
-// returned yet, or an operation of unknown outcome that needs the value and
-// itself matters. The times are computed backwards from the operations that did
-// return, repeating until nothing changes (a least fixed point).
+// its value. There are two kinds of observers, and both need the value: an
+// operation that has not returned yet, and an operation of unknown outcome that
+// matters itself. The computation starts from the operations that returned, and
+// repeats until no time changes (a least fixed point).
 #ifndef WR_REPORTS_CHECK_SEARCH_USEFULNESS_H_
 #define WR_REPORTS_CHECK_SEARCH_USEFULNESS_H_
 
@@ -25,9 +25,9 @@ class Usefulness {
   // observed; 0 if it never can, SearchOp::kNever if it always can.
   std::uint64_t Until(ActionId action) const;
 
-  // True if the operation of unknown outcome can matter at all. This includes a
-  // call exactly when its observer returns, because the two are then
-  // concurrent.
+  // True if the operation of unknown outcome can matter at all. It matters even
+  // if it is called exactly when its observer returns, because the two
+  // operations are concurrent.
   bool Matters(const SearchOp& op) const {
     return !model_.Pure(op.action) && op.call < Until(op.action);
   }

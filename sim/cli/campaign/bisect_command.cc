@@ -3,10 +3,10 @@
 // scenario.
 //
 // A revision is bad if it shows the violation that the capsule names. Without a
-// capsule, the violation of the given bad revision is used. If the file expects
-// a violation and no other one is named, a revision is bad exactly when that
-// violation appears. Revisions that do not build, cannot read the scenario or
-// fail in another way are skipped (exit code 125).
+// capsule, the violation of the given bad revision is used. If the file sets
+// expect.violation and nothing else names a violation, a revision is bad if it
+// shows the expected violation. Revisions that do not build, cannot read the
+// scenario or fail in another way are skipped (exit code 125).
 #include <signal.h>
 
 #include <cstdlib>
@@ -41,16 +41,14 @@ std::string BuildOf(const BisectOptions& options) {
   return options.build.empty() ? kBuild : options.build;
 }
 
-Ended Git(const std::string& folder, std::vector<std::string> words,
-          bool capture) {
+Ended Git(const std::string& folder, std::vector<std::string> words) {
   words.insert(words.begin(), {"git", "-C", folder});
-  return RunProgram(
-      {.words = std::move(words), .folder = "", .capture = capture});
+  return RunProgram({.words = std::move(words), .folder = "", .capture = true});
 }
 
 // The revision checked out in a folder, as "1a2b3c4 subject".
 std::string CommitLine(const std::string& folder) {
-  const Ended log = Git(folder, {"log", "-1", "--format=%h %s"}, true);
+  const Ended log = Git(folder, {"log", "-1", "--format=%h %s"});
   return log.ok() ? log.out.substr(0, log.out.find('\n')) : "?";
 }
 
@@ -153,7 +151,7 @@ class Workshop {
   Workshop() = default;
   ~Workshop() {
     if (folder_.empty()) return;
-    Git(".", {"worktree", "remove", "--force", tree()}, true);
+    Git(".", {"worktree", "remove", "--force", tree()});
     std::error_code error;
     fs::remove_all(folder_, error);
   }
@@ -165,8 +163,7 @@ class Workshop {
         (fs::temp_directory_path() / "wringer-bisect-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr) return false;
     folder_ = name;
-    return Git(".", {"worktree", "add", "--detach", tree(), revision}, true)
-        .ok();
+    return Git(".", {"worktree", "add", "--detach", tree(), revision}).ok();
   }
   std::string tree() const { return folder_ + "/tree"; }
   std::string scenario() const { return folder_ + "/scenario.toml"; }
@@ -177,7 +174,7 @@ class Workshop {
 
 // "abc1234 Subject" of the first bad commit, or "" if git gave none.
 std::string FirstBad(const std::string& tree) {
-  const Ended log = Git(tree, {"bisect", "log"}, true);
+  const Ended log = Git(tree, {"bisect", "log"});
   for (const Slice line : absl::StrSplit(log.out, '\n')) {
     constexpr Slice kFirst = "# first bad commit: [";
     if (line.substr(0, kFirst.size()) != kFirst) continue;
@@ -190,8 +187,8 @@ std::string FirstBad(const std::string& tree) {
 
 // The commit that a revision names, or "".
 std::string CommitOf(const std::string& revision) {
-  const Ended ended = Git(
-      ".", {"rev-parse", "--verify", "--quiet", revision + "^{commit}"}, true);
+  const Ended ended =
+      Git(".", {"rev-parse", "--verify", "--quiet", revision + "^{commit}"});
   return ended.ok() ? ended.out.substr(0, ended.out.find('\n')) : "";
 }
 
@@ -206,8 +203,8 @@ class Search {
     // Test the good and the bad revision first, to report a wrong choice early.
     if (const int code = TryEnd(true); code != kHeld) return code;
     if (const int code = TryEnd(false); code != kHeld) return code;
-    Ended told = Git(workshop_.tree(),
-                     {"bisect", "start", options_.bad, options_.good}, true);
+    Ended told =
+        Git(workshop_.tree(), {"bisect", "start", options_.bad, options_.good});
     if (!told.ok()) {
       return Complain("git cannot bisect between these revisions",
                       "is the good one an ancestor of the bad one?");
@@ -222,7 +219,7 @@ class Search {
                          : code == kCannotJudge ? "skip"
                                                 : nullptr;
       if (word == nullptr) return FailTool(code);
-      told = Git(workshop_.tree(), {"bisect", word}, true);
+      told = Git(workshop_.tree(), {"bisect", word});
     }
     return Conclude(told.out);
   }
@@ -271,8 +268,8 @@ class Search {
     const std::string& revision = bad ? options_.bad : options_.good;
     Err(absl::StrCat("wringer: trying the ", bad ? "bad" : "good",
                      " end, which should ", bad ? "fail\n" : "hold\n"));
-    const Ended out = Git(workshop_.tree(),
-                          {"checkout", "--quiet", "--detach", revision}, true);
+    const Ended out =
+        Git(workshop_.tree(), {"checkout", "--quiet", "--detach", revision});
     if (!out.ok()) return FailTool(out.code);
     std::string shown;
     const int code = Try(&shown);
@@ -333,7 +330,7 @@ class Search {
       json.Field("subject", space == std::string::npos
                                 ? Slice()
                                 : Slice(first).substr(space + 1));
-      json.Field("violation", Slice(options_.violation));
+      json.Field("violation", options_.violation);
       json.Field("left", left).End();
       Out(out + "\n");
     } else if (!first.empty()) {

@@ -35,17 +35,17 @@ std::string ListJson(const Corpus& corpus) {
   for (const sim::PlannedScenario& planned : corpus.regressions) {
     const sim::RegressionSpec about =
         planned.scenario.regression.value_or(sim::RegressionSpec());
-    json.Object().Field("path", Slice(planned.path));
-    json.Field("name", Slice(planned.scenario.name));
-    json.Field("violation", Slice(about.violation));
-    json.Field("found", Slice(about.found));
-    json.Field("fixed_in", Slice(about.fixed_in)).End();
+    json.Object().Field("path", planned.path);
+    json.Field("name", planned.scenario.name);
+    json.Field("violation", about.violation);
+    json.Field("found", about.found);
+    json.Field("fixed_in", about.fixed_in).End();
   }
   json.End().Key("seeds").Array();
   for (const CorpusSeed& seed : corpus.seeds) {
-    json.Object().Field("scenario", Slice(SourceOf(seed)));
-    json.Field("seed", Slice(SeedText(seed.seed)));
-    json.Field("violation", Slice(seed.why)).End();
+    json.Object().Field("scenario", SourceOf(seed));
+    json.Field("seed", SeedText(seed.seed));
+    json.Field("violation", seed.why).End();
   }
   json.End().End();
   return out + "\n";
@@ -84,8 +84,8 @@ void SayAdded(const CommonOptions& common, const std::string& place,
   if (!common.json) return Out(text);
   std::string out;
   JsonWriter json(&out);
-  Open(json).Field("added", Slice(place));
-  json.Field("violation", Slice(violation)).End();
+  Open(json).Field("added", place);
+  json.Field("violation", violation).End();
   Out(out + "\n");
 }
 
@@ -128,8 +128,8 @@ std::string ViolationOf(const sim::Scenario& scenario,
 }
 
 // True if the scenario expects the violation and shows it without planted bugs.
-// This needs a separate check: the regression file expects no violation, so it
-// would pass if the design allows this violation.
+// Running the regression file would not reveal this, because a violation that
+// the design allows does not fail the run.
 bool ShowsAsExpected(sim::Scenario scenario, std::uint64_t seed,
                      const std::string& violation) {
   if (scenario.expect.violation != violation) return false;
@@ -154,9 +154,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
              "regression");
     return kFinding;
   }
-  // A file that is a regression already is copied unchanged, unless it has
-  // passwords. With passwords it differs from `scenario`, from which they were
-  // removed.
+  // Copy the file unchanged if it already is a regression and has no passwords.
+  // `scenario` has no passwords, so a file that has some differs from it.
   const auto own = ReadFile(file);
   if (!own.ok()) return Complain(own.status().message());
   std::string text = *own;
@@ -254,7 +253,7 @@ std::string VerifiedJson(const std::vector<Verified>& all, std::size_t showing,
   JsonWriter json(&out);
   Open(json).Field("passed", code == kHeld).Key("regressions").Array();
   for (const Verified& one : all) {
-    json.Object().Field("path", Slice(one.path)).Field("passed", one.held());
+    json.Object().Field("path", one.path).Field("passed", one.held());
     json.Field("inconclusive", !one.held() && !one.failed());
     json.Field("violation", one.run == nullptr ? Slice() : one.run->violation);
     json.Field("summary", one.run == nullptr ? Slice() : one.run->summary);

@@ -48,9 +48,9 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   for (const sim::ScenarioEntry& entry : *entries) {
     auto scenario = LoadOrComplain(common, entry.path, {});
     if (!scenario) return false;
-    // A scenario that expects its own bug passes while the bug exists, so
-    // refuse it. The tag "regression" makes an exception: it says that the
-    // expected violation is allowed by the design and is not the bug.
+    // Refuse a scenario that expects a violation, because it would pass while
+    // the bug exists. Accept it if it has the tag "regression": the tag says
+    // that the expected violation is not the bug.
     if (scenario->expect.violation &&
         !absl::c_linear_search(scenario->tags, "regression")) {
       Complain(

@@ -87,9 +87,9 @@ class Examination {
     json.Object().Field("format", "wringer-doctor-1");
     json.Field("passed", code_ == kHeld).Key("checks").Array();
     for (const Diagnosis& one : all_) {
-      json.Object().Field("name", Slice(one.name));
+      json.Object().Field("name", one.name);
       json.Field("health", HealthName(one.health));
-      json.Field("text", Slice(one.text)).End();
+      json.Field("text", one.text).End();
     }
     json.End().End();
     return out;

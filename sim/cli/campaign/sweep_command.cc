@@ -40,8 +40,8 @@ constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 // swarm changed a value given with --set.
 constexpr std::size_t kSampledRuns = 500;
 
-// Prints the error and returns its exit code: wrong usage, a mismatch with the
-// resumed sweep that --force overrides, or a failure of the tool.
+// Prints the error and returns its exit code. kFailedPrecondition means that
+// the resumed sweep was made with another build or scenario.
 int ExitCodeOf(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kNotFound:
@@ -67,7 +67,7 @@ class Sweep {
       : common_(common), options_(std::move(options)) {}
 
   int Run() {
-    // Here --runs 0 is not a budget: shards will make the runs later.
+    // --runs 0 only creates the results folder. Shards make the runs later.
     const bool only_prepare = options_.runs == 0u && options_.resume.empty();
     if (only_prepare) options_.runs.reset();
     if (const int code = Prepare(); code != kHeld) return code;
@@ -122,7 +122,7 @@ class Sweep {
     reports::JsonWriter(&json)
         .Object()
         .Field("format", "wringer-sweep-prepared-1")
-        .Field("results", Slice(results_->path()))
+        .Field("results", results_->path())
         .End();
     Out((common_.json ? json : results_->path()) + "\n");
     return kHeld;
@@ -230,7 +230,7 @@ class Sweep {
                         "findings.json");
       }
       baseline_ = *std::move(baseline);
-      // --resume needs a path that does not lead through "latest".
+      // Resolve links such as "latest", which may have changed before --resume.
       std::error_code error;
       const auto real = std::filesystem::canonical(options_.baseline, error);
       if (!error) options_.baseline = real.string();

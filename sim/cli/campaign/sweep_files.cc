@@ -89,7 +89,7 @@ const sim::PlannedScenario* Find(const SweepOutcome& outcome,
 absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
                                         const sim::FailureKind& kind,
                                         const std::string& folder) {
-  // If the run killed its worker, it would kill this process as well.
+  // Digest 0: the run killed its worker, and would kill this process too.
   if (kind.digest == 0) return std::string();
   sim::RunOptions options;
   options.seed = kind.seed;
@@ -142,8 +142,7 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
     seeds = std::max(seeds, scenario.runs);
   }
   if (options.guided) {
-    // --guided cannot be combined with --seeds, but it chooses the same seeds
-    // again.
+    // --guided takes no --seeds. The first seed determines all its choices.
     absl::StrAppend(&line, " --guided --runs ", o.tally->runs + o.lost.size(),
                     options.first_seed == SweepOptions().first_seed
                         ? ""

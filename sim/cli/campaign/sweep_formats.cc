@@ -29,19 +29,19 @@ void WriteKinds(const SweepOutcome& o, JsonWriter* json) {
   json->Key("kinds").Array();
   for (const ComparedKind& listed : o.kinds) {
     const sim::FailureKind& kind = listed.kind;
-    json->Object().Field("name", Slice(kind.Name()));
+    json->Object().Field("name", kind.Name());
     json->Field("status", sim::KindStatusName(listed.status));
-    json->Field("violation", Slice(kind.violation));
-    json->Field("fingerprint", Slice(kind.fingerprint));
-    json->Field("rule", Slice(kind.rule)).Field("role", Slice(kind.role));
-    json->Field("phase", Slice(kind.phase)).Field("count", kind.count);
-    json->Field("scenario", Slice(kind.scenario));
-    json->Field("seed", Slice(SeedText(kind.seed)));
+    json->Field("violation", kind.violation);
+    json->Field("fingerprint", kind.fingerprint);
+    json->Field("rule", kind.rule).Field("role", kind.role);
+    json->Field("phase", kind.phase).Field("count", kind.count);
+    json->Field("scenario", kind.scenario);
+    json->Field("seed", SeedText(kind.seed));
     json->Key("digest").Hex(kind.digest);
-    json->Field("summary", Slice(kind.summary));
+    json->Field("summary", kind.summary);
     const auto replay = o.replays.find(listed.Id());
     if (replay != o.replays.end()) {
-      json->Field("repro", Slice(replay->second));
+      json->Field("repro", replay->second);
     }
     json->End();
   }
@@ -175,7 +175,7 @@ std::string SweepJson(const SweepOutcome& o) {
   std::string out;
   JsonWriter json(&out);
   json.Object().Field("format", "wringer-sweep-1");
-  json.Field("build", Slice(BuildId()));
+  json.Field("build", BuildId());
   json.Field("passed", o.exit_code() == kHeld);
   json.Field("exit_code", std::int64_t{o.exit_code()});
   json.Field("runs", t.runs).Field("resumed", o.resumed);
@@ -196,8 +196,8 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Key("environment").Object().Field("real_ns", o.real_ns);
   json.Field("runs_real_ns", t.real_ns).Field("runs_cpu_ns", t.cpu_ns);
   json.Field("workers", std::int64_t{o.workers});
-  json.Field("results", Slice(o.folder));
-  json.Field("baseline", Slice(o.baseline)).End().End();
+  json.Field("results", o.folder);
+  json.Field("baseline", o.baseline).End().End();
   return out;
 }
 

@@ -25,7 +25,7 @@ struct SweepOutcome {
   std::vector<sim::PlannedRun> lost;
   // Shards that did not end.
   std::vector<sim::Shard> missing;
-  std::int64_t real_ns = 0;  // duration of this process
+  std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
 
@@ -86,8 +86,8 @@ inline constexpr std::uint64_t kFiredOften = 20;
 std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
                                      const sim::Tally& tally);
 // Returns the marks that no run reached. Ignores the marks of replication
-// models that the plan does not use. Sets `*possible` to the number of all
-// other marks.
+// models that the plan does not use. Sets `*possible` to the number of marks
+// that are not ignored.
 std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
                                          const sim::Tally& tally,
                                          std::size_t* possible);

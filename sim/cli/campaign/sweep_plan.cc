@@ -147,9 +147,9 @@ bool Seed(const Json* text, std::uint64_t* seed) {
   return parsed.has_value();
 }
 
-// Warns and returns false if the file of an input, or the folder of an output,
-// is missing. The results may have been copied to another machine since the
-// sweep began.
+// Warns and returns false if `path` is missing. For an `output`, only its
+// folder must exist. The results may have been copied to another machine since
+// the sweep began.
 bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
   std::error_code error;
   if (path.empty() ||
@@ -188,12 +188,12 @@ std::string InvocationJson(const SweepOptions& options,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", kPlanFormat);
-  json.Field("build", Slice(BuildId()))
+  json.Field("build", BuildId())
       .Field("places", options.scenarios)
       .Field("settings", options.settings);
-  json.Field("first_seed", Slice(SeedText(options.first_seed)));
+  json.Field("first_seed", SeedText(options.first_seed));
   const auto last = LastSeed(options);
-  if (last) json.Field("last_seed", Slice(SeedText(*last)));
+  if (last) json.Field("last_seed", SeedText(*last));
   if (options.runs) json.Field("runs", *options.runs);
   if (options.real_ns) json.Field("for_ns", *options.real_ns);
   if (options.run_ns) json.Field("run_limit_ns", *options.run_ns);
@@ -201,16 +201,16 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("swarm", options.swarm.on);
   json.Field("beyond", options.swarm.beyond);
   json.Field("guided", options.guided);
-  json.Field("model", Slice(options.swarm.model));
-  json.Field("baseline", Slice(options.baseline));
+  json.Field("model", options.swarm.model);
+  json.Field("baseline", options.baseline);
   const auto absolute = [](const std::string& path) {
     return path.empty() ? path : std::filesystem::absolute(path).string();
   };
-  json.Field("junit", Slice(absolute(options.junit)));
-  json.Field("html", Slice(absolute(options.html)));
-  json.Field("corpus", Slice(options.corpus)).Key("scenarios").Object();
+  json.Field("junit", absolute(options.junit));
+  json.Field("html", absolute(options.html));
+  json.Field("corpus", options.corpus).Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
-    json.Field(s.path, Slice(s.identity));
+    json.Field(s.path, s.identity);
   }
   json.End().End();
   return out + "\n";

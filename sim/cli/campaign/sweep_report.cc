@@ -105,8 +105,8 @@ std::string ChecksLine(const SweepOutcome& o) {
   return line + "\n";
 }
 
-// Shows the share of answers that were really checked. For these, a wrong
-// answer would have failed the run, because no fault excuses it.
+// Shows the share of answers that would have failed the run if they were wrong.
+// For the other answers, a fault would have excused the mistake.
 std::string JudgedLine(const SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {

@@ -25,8 +25,8 @@ std::string SweepJUnit(const SweepOutcome& outcome);
 // one for a failed self-test.
 std::string SweepAnnotations(const SweepOutcome& outcome);
 
-// "2,901 runs/s, ... on 8 workers". Divides all runs by the real time they
-// took, so the speed is right for a resumed campaign as well.
+// "2,901 runs/s, ... on 8 workers". Uses the real time in the run records, so
+// the speed is right for a resumed campaign too.
 std::string SweepSpeed(const SweepOutcome& outcome);
 
 // "1 passed, 0 failed, 0 inconclusive, 2 untested".

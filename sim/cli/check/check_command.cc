@@ -89,8 +89,7 @@ int PrintJson(CheckStatus overall, Write write) {
 }
 
 // Prints an error and returns true if an option was given that is not in
-// `used`. A pass would otherwise seem to answer a question that was not
-// checked.
+// `used`. The user would otherwise believe that the option had an effect.
 bool HasUnusedOption(const CheckOptionsCli& options, Slice subject,
                      const std::vector<Slice>& used) {
   const std::pair<Slice, bool> all[] = {
@@ -258,8 +257,8 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   reports::SearchBudget budget;
   if (options.budget > 0) budget.steps = options.budget;
   CheckResult result = reports::JudgeForeign(*history, budget);
-  // A multi-register history has its reads inside of transactions, where
-  // `left_out` does not count the reads of nil. So assume that it has some.
+  // All reads of a multi-register history are inside transactions. `left_out`
+  // does not count nil reads there, so assume that there are some.
   const bool nil_reads =
       history->left_out.nil_reads > 0 || model == ForeignModel::kMultiRegister;
   if (nil_reads && options.nil_reads.empty() && result.findings.empty()) {

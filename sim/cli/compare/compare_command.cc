@@ -51,8 +51,8 @@ constexpr Measure kUsualBest[] = {
 // Returns the default conditions, which are added to those of the user
 // (`given`). The best design must keep all acknowledged writes, transfers
 // between accounts must keep the sum of the accounts, and a lock must have one
-// user at a time. A condition is left out if `given` has one on the same
-// subject. All are left out if `given` allows lost writes.
+// user at a time. A default is left out if `given` has a condition on the same
+// subject. No default is returned if `given` allows lost writes.
 std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   ComparedRun one_lost;
   one_lost.values[std::size_t(Measure::kLostAcks)] = 1;

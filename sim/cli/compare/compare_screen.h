@@ -10,9 +10,8 @@
 
 namespace wringer::cli {
 
-// The estimate adds up the remaining runs of each design, at the average speed
-// of that design, because designs differ in speed. A design without a finished
-// run uses the mean of all finished runs.
+// Designs differ in speed, so the estimate uses the mean run time of each
+// design. For a design without a finished run, it uses the mean of all runs.
 class CompareScreen {
  public:
   CompareScreen(const CommonOptions& common, std::size_t cells,

@@ -160,16 +160,16 @@ std::string DefectOf(const sim::Scenario& scenario,
   return "";
 }
 
-// Returns the promise of its design that a run broke, or "". It uses the
-// verdict of `wringer run`, so it covers every check, also those not in
-// Guarantees().
+// Describes a guarantee of the design that the run broke, or returns "". Uses
+// all checks of `wringer run`, not only the checks in reports::Guarantees().
 std::string BrokenPromise(const sim::Scenario& scenario,
                           const sim::RunResult& result, bool dead) {
   sim::Scenario judged = scenario;
   judged.expect = {};
   const sim::Verdict verdict = Judge(judged, result);
   for (const reports::Violation& broken : verdict.violations) {
-    // These are no bugs. UnmetOf, the need "fencing" and DeadOf report them.
+    // These violations are not bugs. UnmetGuarantee, the condition "fencing"
+    // and DeadOf report them.
     const bool no_bug =
         broken.id == "safety/late-convergence" ||
         (broken.id == "safety/stale-holder" && !scenario.workload.fencing) ||
@@ -184,7 +184,8 @@ std::string BrokenPromise(const sim::Scenario& scenario,
 Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
   // A shorter outage may be only a failover.
   constexpr Nanos kFailover = 2 * kSecond;
-  // Applies instead if the design cannot spare the nodes that failed for good.
+  // Replaces kFailover if the design cannot survive the permanent node
+  // failures.
   constexpr Nanos kNoSpare = 200 * kMillisecond;
   const Nanos end = result.load_ended;
   Nanos last_change = 0;
@@ -203,10 +204,10 @@ Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
   }
   const Nanos repair =
       sim::DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
-  // The outage cannot be longer than the time since the fault that caused it.
-  // And the first calls after a fault may still succeed.
+  // The outage cannot be longer than the time since its fault. Take only 3/4 of
+  // this time, because the first calls after a fault may still succeed.
   const Nanos since_fault = (end - last_change) * 3 / 4;
-  // With several groups, the nodes may belong to different ones.
+  // With several groups, the lost nodes may belong to different groups.
   const bool no_spare = scenario.cluster.groups <= 1 &&
                         lost.size() > sim::NodesItCanLose(scenario);
   const Nanos patience = sim::DesignOf(scenario).PatienceOf(scenario).wait;
@@ -216,9 +217,9 @@ Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
 }
 
 // A stream is the reads or the writes of one group. Describes a stream that got
-// no answer in the last part of the load, or returns "". The end of the run
-// does not show such an outage, because the simulator ends the faults after the
-// load, also those that the scenario makes permanent.
+// no answer in the last part of the load, or returns "". The state at the end
+// of the run would hide this outage, because the simulator ends even permanent
+// faults after the load.
 std::string UnservedAtTheEnd(const sim::Scenario& scenario,
                              const sim::RunResult& result,
                              const sim::Streams& streams) {
@@ -253,9 +254,9 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   return "";
 }
 
-// Describes a stream whose last outage is due to disks that the data has
-// filled, or returns "". A short outage counts too, because it does not end by
-// itself as a failover does.
+// Describes a stream that is not served at the end of the load because the data
+// has filled the disks, or returns "". Even a short outage counts, because full
+// disks stay full.
 std::string FullAtTheEnd(const sim::Scenario& scenario,
                          const sim::RunResult& result,
                          const sim::Streams& streams) {

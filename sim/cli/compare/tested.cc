@@ -110,7 +110,7 @@ bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
 }  // namespace
 
 bool IsLoad(Slice key) {
-  // workload.through is a load, because RESP clients pipeline their requests.
+  // workload.through is load: Redis clients send several requests at once.
   for (const char* design :
        {"workload.levels.", "workload.route", "workload.timeout",
         "workload.retries", "workload.backoff", "workload.fencing"}) {

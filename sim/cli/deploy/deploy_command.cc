@@ -187,7 +187,7 @@ int CarryOutTask(const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
   words.insert(words.begin(), options.scenario);
   std::string input;
-  // Tasks that get stdin as `input`. `import` is not listed, because it reads
+  // These tasks get stdin as `input`. `import` is not listed, because it reads
   // /dev/stdin itself.
   constexpr Slice kWithInput[] = {"format", "certify", "write", "start"};
   if (absl::c_linear_search(kWithInput, words[0])) {

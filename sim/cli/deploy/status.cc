@@ -51,12 +51,12 @@ void WriteJson(const Order& order, const std::vector<NodeState>& states,
   json.Key("nodes").Array();
   for (const std::size_t i : order.chosen) {
     const NodeState& state = states[i];
-    json.Object().Field("node", Slice(order.deployment.nodes[i].name));
+    json.Object().Field("node", order.deployment.nodes[i].name);
     json.Field("state", WordOf(state)).Field("leads", state.leads());
     json.Field("role", RoleOf(order.deployment.nodes[i], state, leader));
     json.Field("pid", std::uint64_t(state.pid));
     json.Field("clients", ClientsOf(order.deployment.nodes[i], state));
-    json.Field("folder", Slice(order.deployment.nodes[i].folder));
+    json.Field("folder", order.deployment.nodes[i].folder);
     json.Field("applied", state.applied()).End();
   }
   json.End().Field("well", well).End();

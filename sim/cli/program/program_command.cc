@@ -109,11 +109,11 @@ bool Exists(const std::string& from, const std::string& name) {
 
 // Makes the script path absolute in the arguments of an interpreter, which
 // start at word `i`. The script is the first argument that is not an option.
-// Later arguments name data files and stay relative, because otherwise the
-// program would change the user's files.
+// Later arguments may name data files. They stay relative, so that the program
+// does not change the user's files.
 //
 // `java Notes` and `python3 -m notes` look for their code in the working
-// directory. For such commands, returns an assignment of the environment
+// directory. For these two forms, returns an assignment of the environment
 // variable that points to the code. Otherwise returns "".
 std::string AnchorScript(const std::string& from,
                          const Interpreter& interpreter, std::size_t i,

@@ -256,7 +256,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-program-check-1");
-  json.Field("run", Slice(options.run)).Field("verify", Slice(options.verify));
+  json.Field("run", options.run).Field("verify", options.verify);
   json.Field("file_systems", options.profiles);
   json.Field("passed", ExitCodeOf(result) == kHeld);
   json.Field("operations", result.operations).Field("syncs", result.syncs);
@@ -268,28 +268,28 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("unstable", result.flaky);
   json.Field("search_us", result.search_us);
   json.Field("not_followed", result.unfollowed);
-  json.Field("written_outside", Slice(result.outside));
+  json.Field("written_outside", result.outside);
   json.Field("asynchronous_refused", result.asynchronous);
   json.Key("findings").Array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const sim::ProgramFinding& finding = result.findings[i];
-    json.Object().Field("message", Slice(finding.message));
-    if (i < folders.size()) json.Field("folder", Slice(folders[i]));
+    json.Object().Field("message", finding.message);
+    if (i < folders.size()) json.Field("folder", folders[i]);
     json.Field("states", finding.states);
-    json.Field("during", Slice(finding.during));
+    json.Field("during", finding.during);
     json.Field("needs_power_loss", finding.needs_power_loss);
-    json.Field("after", Slice(finding.when));
+    json.Field("after", finding.when);
     json.Field("lost", finding.lost);
     json.Field("kept", finding.kept);
     json.Key("steps").Array();
     for (const sim::ProgramStep& step : finding.steps) {
-      json.Object().Field("text", Slice(step.text));
+      json.Object().Field("text", step.text);
       json.Field("lost", step.lost).End();
     }
     json.End();
     json.Field("seen_on_real", finding.seen_on);
-    json.Field("missing_sync", Slice(finding.cure.what));
-    json.Field("advice", Slice(finding.advice));
+    json.Field("missing_sync", finding.cure.what);
+    json.Field("advice", finding.advice);
     json.Field("checked_with_sync", finding.cure.checked);
     json.Field("failed_with_sync", finding.cure.still_fail);
     json.Field("failed_otherwise_with_sync", finding.cure.other_fail);

@@ -154,19 +154,19 @@ std::string AnswerJson(const std::string& scenario, std::uint64_t seed,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-query-1");
-  json.Field("scenario", Slice(scenario)).Field("seed", Slice(SeedText(seed)));
-  json.Field("query", Slice(query::ToText(query)));
+  json.Field("scenario", scenario).Field("seed", SeedText(seed));
+  json.Field("query", query::ToText(query));
   json.Field("plan", answer.plan).Key("rows").Array();
   for (const query::Row& row : answer.rows) {
-    json.Object().Field("key", Slice(row.key));
+    json.Object().Field("key", row.key);
     if (row.is_record) {
       json.Key("fields").Object();
       for (const auto& [name, value] : txn::DecodeRecord(row.value)) {
-        json.Field(name, Slice(value));
+        json.Field(name, value);
       }
       json.End();
     } else {
-      json.Field("value", Slice(row.value));
+      json.Field("value", row.value);
     }
     json.End();
   }
@@ -175,7 +175,7 @@ std::string AnswerJson(const std::string& scenario, std::uint64_t seed,
   json.Key("totals").Array();
   for (const Total& total : answer.totals) {
     json.Object();
-    if (total.by) json.Field("by", Slice(*total.by));
+    if (total.by) json.Field("by", *total.by);
     json.Key("result");
     if (answer.verb == Verb::kCount) {
       json.Uint(total.count);
@@ -189,7 +189,7 @@ std::string AnswerJson(const std::string& scenario, std::uint64_t seed,
   json.End().Key("groups").Array();
   for (const query::GroupAnswer& group : answer.groups) {
     json.Object().Field("group", std::uint64_t{group.group.value()});
-    json.Field("node", Slice(NodeName(group.node)));
+    json.Field("node", NodeName(group.node));
     json.Field("entry", group.at.index.value()).End();
   }
   json.End().Field("examined", answer.examined).Field("pages", answer.pages);

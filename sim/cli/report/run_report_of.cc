@@ -283,9 +283,9 @@ Nanos LastAnswer(const reports::History& history) {
 }
 
 // If a run has no story, the page animates the time after a fault. Returns the
-// fault with the id `wanted`, or else the first fault. For a run that failed,
-// it prefers the first fault after the last successful answer, and then the
-// last fault. Returns null if no fault fired.
+// fault with the id `wanted` if it fired. Otherwise returns the first fault;
+// for a failed run, the first fault after the last successful answer, or else
+// the last fault. Returns null if no fault fired.
 const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
                                Slice wanted) {
   const Nanos after =
@@ -375,8 +375,9 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
 }
 
 // Sets `report_.why` to the cause of the failure: what an oracle saw a node do,
-// and where copies of the write were. If neither is known, uses the check's
-// evidence: the sentence before the rule in its explanation.
+// and where copies of the write were. If neither is known, uses the
+// second-to-last sentence of the finding's explanation, which states the
+// evidence.
 void Reporter::Explain() {
   if (report_.stories.empty()) return;
   const std::string seen = CauseSeen(run_.result);

@@ -130,8 +130,9 @@ void SecondLook::Append(GroupId group,
   }
 }
 
-// A snapshot has replaced the log up to `installed.position`. It contains the
-// write if the leader of the term of that position had the write in its log.
+// A snapshot has replaced the log up to `installed.position`. The snapshot
+// contains the write if entries of the snapshot's term followed the write in
+// some log.
 void SecondLook::Install(GroupId group,
                          const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");

@@ -58,7 +58,7 @@ class SecondLook final : public sim::RunWitness {
   };
   struct Tracked : Entry {
     std::map<NodeId, Copy> copies{};
-    // The terms whose entries came after this entry in some log.
+    // This entry's term, and the terms of entries that followed it in some log.
     std::set<Term> followed_by{};
   };
   class GroupLook;
@@ -77,7 +77,7 @@ class SecondLook final : public sim::RunWitness {
   Nanos last_ = 0;                     // time of the last event
   LookAt look_;
   std::vector<std::unique_ptr<sim::Oracle>> groups_;
-  // `look_` shows only the replica of a node's first group.
+  // The first group of each node. `look_` shows only the replica of this group.
   std::map<NodeId, GroupId> first_group_;
   std::map<NodeId, Nanos> died_at_;
   std::map<std::pair<NodeId, reports::ReportWork::Kind>, Nanos> begun_;

@@ -198,8 +198,7 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
   return "";
 }
 
-// The headline prefers a failure that a client can notice to a rule that a node
-// broke.
+// Names a failure that a client can notice if there is one, else a broken rule.
 std::string FailHead(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
   const CheckResult* lost = FindCheck(v, "lost-acks");

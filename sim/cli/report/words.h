@@ -13,9 +13,9 @@
 namespace wringer::cli {
 
 // Returns the finding that the report explains first, or null if there is none.
-// Uses only checkers, not oracles. Findings of a guarantee that was not
-// promised count only if the scenario expects a violation, or if they are lost
-// writes in a run that passed and recovered.
+// Uses only checkers, not oracles. Ignores guarantees that the design does not
+// promise, except in two cases: the scenario expects a violation; or the run
+// passed and recovered, but lost writes.
 const reports::Finding* MainFinding(const PrintedRun& run);
 
 // Capitalizes the first letter, unless `text` starts with a node name: "n1".

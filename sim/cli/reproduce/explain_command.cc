@@ -57,10 +57,9 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
     if (question.has_log && op.witness.present() && op.Writes()) {
       entries.insert(op.witness.entry());
     }
-    const reports::Slice name = result.history.name(op.node);
     question.calls.push_back(
         {.client = op.client,
-         .node = sim::ParseNodeName(Slice(name.data(), name.size())),
+         .node = sim::ParseNodeName(result.history.name(op.node)),
          .from = op.call_ns,
          .to = op.return_ns == reports::kNeverNs ? op.call_ns + kSecond
                                                  : op.return_ns});
@@ -69,8 +68,7 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   return question;
 }
 
-// Returns only the first violations of each rule, because a broken rule usually
-// keeps being reported.
+// Returns only the first violations of each rule, because they usually repeat.
 std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
   std::vector<ExplainedStep> rules;
   std::map<std::string, std::set<std::string>> told;  // texts, by rule
@@ -221,8 +219,8 @@ void AddSteps(const sim::CausalPath& path, const sim::PathQuestion& question,
 struct Question {
   sim::PathQuestion path;
   Nanos until = 0;
-  // True if the failure is not a finding in the history, for example because an
-  // oracle found it. Then there are no client operations to show.
+  // True if there are no client operations to show, for example because an
+  // oracle found the failure.
   bool of_nodes = false;
   // True for a liveness failure: an expected event had not happened when the
   // run ended.

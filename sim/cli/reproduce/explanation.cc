@@ -152,8 +152,8 @@ void WriteSteps(Slice key, const std::vector<ExplainedStep>& steps, Slice what,
   json->Key(key).Array();
   for (const ExplainedStep& step : steps) {
     json->Object().Field("at_ns", std::int64_t{step.at});
-    json->Field("node", Slice(step.node)).Field(what, Slice(step.what));
-    json->Field(more, Slice(step.more)).End();
+    json->Field("node", step.node).Field(what, step.what);
+    json->Field(more, step.more).End();
   }
   json->End();
 }
@@ -162,9 +162,9 @@ void WriteFaults(const std::vector<ExplainedFault>& faults, JsonWriter* json) {
   json->Key("faults").Array();
   for (const ExplainedFault& fault : faults) {
     json->Object().Field("at_ns", std::int64_t{fault.at});
-    json->Field("id", Slice(fault.id)).Field("kind", Slice(fault.kind));
-    json->Field("target", Slice(fault.target));
-    json->Field("effect", Slice(fault.effect)).End();
+    json->Field("id", fault.id).Field("kind", fault.kind);
+    json->Field("target", fault.target);
+    json->Field("effect", fault.effect).End();
   }
   json->End();
 }
@@ -173,7 +173,7 @@ void WriteElections(const std::vector<LostElections>& elections,
                     JsonWriter* json) {
   json->Key("lost_elections").Array();
   for (const LostElections& lost : elections) {
-    json->Object().Field("node", Slice(lost.node)).Field("count", lost.count);
+    json->Object().Field("node", lost.node).Field("count", lost.count);
     json->Field("first_ns", std::int64_t{lost.first});
     json->Field("last_ns", std::int64_t{lost.last}).End();
   }
@@ -220,11 +220,11 @@ std::string ExplanationJson(const Explanation& e) {
   std::string out;
   JsonWriter json(&out);
   json.Object().Field("format", "wringer-explain-1");
-  json.Field("scenario", Slice(e.path)).Field("seed", Slice(e.seed));
-  json.Field("violation", Slice(e.violation));
-  json.Field("fingerprint", Slice(e.fingerprint));
-  json.Field("summary", Slice(e.summary));
-  json.Field("inconclusive", Slice(e.undecided));
+  json.Field("scenario", e.path).Field("seed", e.seed);
+  json.Field("violation", e.violation);
+  json.Field("fingerprint", e.fingerprint);
+  json.Field("summary", e.summary);
+  json.Field("inconclusive", e.undecided);
   json.Field("excused", e.excused);
   WriteSteps("slow", e.slow, "what", "why", &json);
   json.Field("slow_left_out", std::uint64_t{e.slow_left_out});

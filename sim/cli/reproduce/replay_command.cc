@@ -132,9 +132,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   return kHeld;
 }
 
-// An incomplete capsule would give a different run. So this prints an error and
-// returns false if rows are missing, or if there is neither --seed nor the last
-// table, [capsule]. --force skips the check.
+// Prints an error and returns false if the file seems to be a truncated
+// capsule: faults or operations are missing, or the last table, [capsule], is
+// missing and --seed was not given. --force skips the check.
 bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   if (options.force) return true;
   if (scenario.capsule) {

@@ -196,8 +196,8 @@ class ShrinkSession {
   // Runs the shrunk scenario, adapts its expectations to that run, and returns
   // the story of the failure.
   std::string Examine(sim::ShrinkResult* shrunk);
-  // Stores the other violations of the shrunk run that are not excused. Returns
-  // the verdict that the saved file will get.
+  // Stores in `besides_` the run's unexcused violations other than `failure_`.
+  // Returns the verdict that the saved file will get.
   sim::Verdict FindBesides(const sim::ShrinkResult& shrunk,
                            const sim::RunResult& result);
   // Loads and runs the saved file. It must show the failure and, unless the
@@ -242,7 +242,6 @@ int ShrinkSession::FindFailure() {
   if (answer.fate == sim::JobFate::kAnswered && !answer.output.empty()) {
     return Complain(answer.output, "change the scenario's design");
   }
-  sim::RunOptions options = OptionsOf(scenario_);
   sim::Scenario survived = scenario_;
   if (answer.fate != sim::JobFate::kAnswered) {
     failure_ = FailureOf(answer);
@@ -253,7 +252,7 @@ int ShrinkSession::FindFailure() {
     }
     survived.run.limits.events = EventsSurvived();
   }
-  const auto result = sim::Run(survived, options);
+  const auto result = sim::Run(survived, OptionsOf(survived));
   if (!result.ok()) return Complain(result.status().message());
   if (!failure_.happened()) {
     const sim::Verdict verdict = Judge(scenario_, *result);
@@ -460,14 +459,14 @@ void ShrinkSession::PrintJson(const sim::ShrinkResult& shrunk,
     json.Field("settings", std::uint64_t{s.settings}).End();
   };
   json.Object().Field("format", "wringer-shrink-1");
-  json.Field("violation", Slice(failure_.id));
-  json.Field("fingerprint", Slice(failure_.fingerprint));
+  json.Field("violation", failure_.id);
+  json.Field("fingerprint", failure_.fingerprint);
   size("before", shrunk.before);
   size("after", shrunk.after);
   json.Field("operations_listed", !shrunk.scenario.workload.script.empty());
   json.Field("complete", shrunk.complete).Field("verified", verified);
   json.Field("runs", prober_->runs());
-  json.Field("file", Slice(path));
+  json.Field("file", path);
   json.Key("environment").Object();
   json.Field("real_ns", status_.elapsed_ns()).End();
   json.End();

@@ -165,9 +165,9 @@ void ExpectFailure(const ShrinkStory& story, sim::ExpectSpec* expect) {
   }
 }
 
-// The original scenario may expect violations other than the failure. Keeps
-// only those that the shrunk run still shows, because the file would not pass
-// after the fix if an expected violation were missing.
+// The original scenario may expect violations other than the failure. Removes
+// each one that the shrunk run does not show, because a missing expected
+// violation fails a run.
 void KeepAllowedViolations(const ShrinkStory& story, sim::ExpectSpec* expect) {
   const auto violation = std::exchange(expect->violation, std::nullopt);
   const auto also = std::exchange(expect->also, {});

@@ -189,10 +189,10 @@ std::string CheckJson(const CrashcheckOptions& options,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-crashcheck-1");
-  json.Field("engine", Slice(options.engine));
+  json.Field("engine", options.engine);
   json.Field("journal", check.engine.journal);
-  json.Field("file_system", Slice(check.file_system));
-  json.Field("seed", Slice(SeedText(check.seed)));
+  json.Field("file_system", check.file_system);
+  json.Field("seed", SeedText(check.seed));
   json.Field("passed", !result.violation && result.unreached.empty());
   json.Field("crash_points", result.count.points);
   json.Field("recovery_crash_points", result.count.recovery_points);
@@ -204,18 +204,18 @@ std::string CheckJson(const CrashcheckOptions& options,
   json.Key("violations").Array();
   if (result.violation) {
     const sim::StorageViolation& violation = *result.violation;
-    json.Object().Field("what", Slice(violation.what));
-    json.Field("case", Slice(sim::ToText(violation.path)));
+    json.Object().Field("what", violation.what);
+    json.Field("case", sim::ToText(violation.path));
     json.Field("operations", violation.operations);
     json.Key("power_losses").Array();
     for (const sim::CrashDescription& crash : violation.crashes) {
-      json.Object().Field("when", Slice(crash.when));
+      json.Object().Field("when", crash.when);
       json.Field("lost", crash.lost);
       json.Field("survived", crash.survived);
       json.End();
     }
     json.End();
-    json.Field("repeat", Slice(RepeatLine(options, check, violation.path)));
+    json.Field("repeat", RepeatLine(options, check, violation.path));
     json.End();
   }
   json.End().End();

@@ -189,9 +189,8 @@ class CrashSweep {
     return run;
   }
 
-  // Counts the changes of each disk in a run without a power loss. To count
-  // them, it adds one fault per disk. The trigger of this fault counts the
-  // changes but never fires.
+  // Counts the changes of each disk in a run without a power loss. Adds one
+  // fault per disk, whose trigger counts the changes but never fires.
   absl::Status CountChanges() {
     std::vector<sim::FaultSpec> probes;
     for (std::uint32_t i = 1; i <= scenario_.cluster.nodes; ++i) {
@@ -344,8 +343,8 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-crashcheck-1");
-  json.Field("scenario", Slice(options.scenario));
-  json.Field("seed", Slice(SeedText(seed)));
+  json.Field("scenario", options.scenario);
+  json.Field("seed", SeedText(seed));
   json.Field("passed", !failed && counts.conclusive());
   json.Field("disk_changes", counts.changes);
   json.Field("crash_points", counts.points);
@@ -359,9 +358,9 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
   json.Key("violations").Array();
   if (failed) {
     const reports::Violation& violation = *failed->verdict.failing();
-    json.Object().Field("id", Slice(violation.id));
-    json.Field("what", Slice(violation.summary));
-    json.Field("repeat", Slice(replay)).End();
+    json.Object().Field("id", violation.id);
+    json.Field("what", violation.summary);
+    json.Field("repeat", replay).End();
   }
   json.End().End();
   return out + "\n";

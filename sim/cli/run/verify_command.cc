@@ -56,7 +56,7 @@ std::string VerifyJson(const std::string& path, std::uint64_t seed,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-verify-1");
-  json.Field("scenario", Slice(path)).Field("seed", Slice(SeedText(seed)));
+  json.Field("scenario", path).Field("seed", SeedText(seed));
   json.Field("passed", both.code() == kHeld);
   json.Field("inconclusive", both.code() == kInconclusive);
   json.Key("digests").Array();

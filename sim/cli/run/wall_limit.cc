@@ -22,9 +22,8 @@ namespace {
 // The timer ends the process if the limit passed this long ago, and the run has
 // used this much CPU time since it last checked the limit.
 constexpr std::int64_t kGrace = 2'000'000'000;
-// If the run uses less CPU time than kGrace, the machine is busy and the
-// database is not the cause. Then the timer ends the process only this long
-// after the limit.
+// If the run got less CPU time than kGrace, the machine is probably busy. In
+// this case the timer ends the process only this long after the limit.
 constexpr std::int64_t kPatience = 60'000'000'000;
 
 // The end of the allowed time, by the host's clock.

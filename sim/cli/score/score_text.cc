@@ -105,14 +105,14 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
     const MutantInfo& info = Info(score.mutant);
     json.Object().Field("mutant", info.name);
     json.Field("source", info.source);
-    json.Field("model", Slice(Shown(ModelOf(score.mutant))));
+    json.Field("model", Shown(ModelOf(score.mutant)));
     json.Field("stage", StageName(score));
     json.Field("runs", score.runs);
     json.Field("reached", score.reached);
     json.Field("infected", score.infected);
     if (score.seed) {
-      json.Field("check", Slice(score.check));
-      json.Field("seed", Slice(SeedText(*score.seed)));
+      json.Field("check", score.check);
+      json.Field("seed", SeedText(*score.seed));
     }
     json.Field("simulated_ns", score.simulated_ns).End();
   }
@@ -127,9 +127,9 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   json.Field("false_alarms", std::uint64_t{board.FalseAlarms().size()});
   json.Key("false_alarm_runs").Array();
   for (const sim::RunRecord& alarm : board.FalseAlarms()) {
-    json.Object().Field("model", Slice(Shown(alarm.scenario)));
-    json.Field("seed", Slice(SeedText(alarm.seed)));
-    json.Field("check", Slice(alarm.violation)).End();
+    json.Object().Field("model", Shown(alarm.scenario));
+    json.Field("seed", SeedText(alarm.seed));
+    json.Field("check", alarm.violation).End();
   }
   json.End().End();
   return out;

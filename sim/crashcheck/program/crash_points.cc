@@ -135,11 +135,11 @@ class Finder {
             ranks_.size()};
   }
 
-  // On btrfs, the sync of another file can make a new name durable. This does
-  // not happen if the periodic commit (every 30 s, at any moment) came just
-  // before the name was created. This function replays the program with such a
-  // commit. It does so only if the first promise after the new name comes after
-  // that sync.
+  // On btrfs, a file's new name can become durable when another file is synced.
+  // But it stays unsynced if the periodic commit (every 30 s, at any moment)
+  // came just before the name was created. This function replays the program
+  // with a commit at this moment. It does nothing if the first promise after
+  // the new name comes before the sync of the other file.
   absl::Status LookAfterCommit(std::size_t file_system,
                                const Replay::LoggedName& name) {
     const auto& all = recording_.operations;
@@ -244,7 +244,7 @@ class Finder {
   const Recording& recording_;
   const CrashPointOptions& options_;
   CrashPoints& out_;
-  std::uint64_t work_ = 0;  // spent on states, in pages
+  std::uint64_t work_ = 0;  // see CrashPointOptions::work_max
   std::uint64_t held_ = 0;  // pages of the states that were noted
   absl::flat_hash_set<std::size_t> sampled_;   // moments
   absl::flat_hash_set<std::size_t> left_out_;  // moments

@@ -13,7 +13,8 @@ namespace wringer::sim {
 
 struct LossStory {
   std::vector<std::string> lost;
-  // The last change of a name that was kept after the first loss, if any.
+  // The last change of a name, such as a rename, that survived although an
+  // earlier change was lost. Empty if there is none.
   std::vector<std::string> kept;
 };
 

@@ -57,7 +57,8 @@ constexpr std::size_t kStepsShown = 12;
 // A check may take this many times as long as the check of the undamaged
 // folder.
 constexpr int kSlower = 10;
-// A larger folder is written only once: see VerifierOptions::base_folder.
+// A folder with more pages than this is written only once: see
+// VerifierOptions::base_folder.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
 // The target number of states per file system if time is limited.
 constexpr std::size_t kStatesWanted = 6000;
@@ -151,8 +152,8 @@ std::vector<ProgramStep> StepsBefore(const Recording& recording,
 }
 
 // Returns the numbers below `count` in the order in which an extra test tries
-// them: the first one of each kind, and then the others. These are shuffled,
-// because a fixed step could always hit the same part of a loop in the program.
+// them: the first one of each kind, then the rest. The rest is shuffled,
+// because a fixed step could always hit the same part of the program's loop.
 std::vector<std::size_t> EachKindFirst(
     std::size_t count, const std::function<std::string(std::size_t)>& kind_of) {
   std::set<std::uint64_t> kinds;
@@ -227,8 +228,8 @@ class ProgramCheck {
     search.profiles = options_.profiles;
     search.tear_bytes = options_.tear_bytes;
     search.states_per_point = options_.states_per_point;
-    // With limited time, a long run gets fewer states for each moment instead
-    // of no states for the last moments.
+    // If time is limited, try fewer states at each crash point of a long run.
+    // Otherwise the last crash points would get no states at all.
     const std::size_t operations =
         run_.recording.operations.size() - run_.recording.setup;
     if (options_.seconds > 0 && operations > 0) {
@@ -405,7 +406,7 @@ class ProgramCheck {
               WithTimes(run_.recording, run_.recording.operations.size(),
                         run_.points.last),
               run_.promises[run_.promises.count()]));
-      // A busy machine must not make a slow check look like one that hangs.
+      // Raise the timeout, so that a slow check is not mistaken for a hang.
       const auto took = std::chrono::duration_cast<std::chrono::seconds>(
           Clock::now() - start);
       verifier_->AllowSeconds(kSlower * int(took.count()));
@@ -643,7 +644,7 @@ class ProgramCheck {
     recovery.during = "while it recovers from an earlier power loss";
     std::string said;
     WR_RETURN_IF_ERROR(Trace(options_.verify, {}, &recovery.recording, &said));
-    // A recovery that changes nothing cannot be damaged.
+    // If the recovery changes no file, a second power loss has no effect.
     if (recovery.recording.operations.size() == recovery.recording.setup) {
       return absl::OkStatus();
     }

@@ -83,7 +83,7 @@ struct ProgramFinding {
   std::vector<std::string> lost;
   // See LossStory::kept.
   std::vector<std::string> kept;
-  std::vector<ProgramStep> steps;  // the last ones, and all that were lost
+  std::vector<ProgramStep> steps;  // the last steps, and all lost steps
   // False: nothing was lost, so a process kill at this moment is enough.
   bool needs_power_loss = true;
   TestedSync cure;
@@ -92,7 +92,7 @@ struct ProgramFinding {
   SavedCase saved;                   // the smallest state
 };
 
-// Power losses on a real file system; nothing is simulated there.
+// The result of power losses on a real, not simulated, file system.
 struct RealResult {
   std::string file_system;
   std::size_t crashes = 0;

@@ -25,8 +25,8 @@ bool Changes(const FileOperation& op, FileNumber file,
          (op.kind == Kind::kExchange && op.path == path);
 }
 
-// Returns what `path` was before `op`, which may have renamed a folder above
-// it.
+// Returns the name that `path` had before `op`. It differs if `op` renamed a
+// folder that contains `path`.
 std::string PathBefore(const FileOperation& op, const std::string& path) {
   if (op.to.empty()) return path;
   if (absl::StartsWith(path, op.to + "/")) {
@@ -193,9 +193,10 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   return absl::OkStatus();
 }
 
-// Whether the file or folder of `sync` has a change that is not durable yet. If
-// it has none, a real fsync may not commit the journal, so the names of other
-// files may still be lost. The virtual disk would commit it.
+// Whether the file or folder of `sync` has a change that is not durable yet.
+// Without such a change, a real fsync may skip the journal commit, so the names
+// of other files can still be lost. The virtual disk always commits, so the
+// caller must handle this case.
 bool Replay::HasUnsyncedChange(const FileOperation& sync) {
   const auto& all = recording_.operations;
   // Try the operations since the last sync first, because PendingUnits is slow.
@@ -251,7 +252,8 @@ void Replay::FailSync(const FileOperation& op, UnitSeq upto) {
     if (op.file == 0 || op.file == number) (void)file->SyncUpTo(upto, true);
   }
   disk().RemoveFault(id);
-  // The journal lies elsewhere on the disk, so its write still succeeds.
+  // Only the data is lost. The file system's journal is in other sectors, so
+  // changes of names still become durable.
   if (op.file == 0) disk().SyncAll(upto);
 }
 

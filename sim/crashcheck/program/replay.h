@@ -37,16 +37,15 @@ class Replay {
   absl::Status RunUntil(std::size_t done);
 
   // On btrfs, a file's new name that became durable because another file was
-  // synced.
-  // `synced`, `named` and `written` are indexes of operations.
+  // synced. `synced`, `named` and `written` are indexes of operations.
   struct LoggedName {
     FileNumber file = 0;
     std::size_t synced = 0;   // the earlier sync of the file itself
     std::size_t named = 0;    // the new name
     std::size_t written = 0;  // the sync of the other file
   };
-  // Returns the names in the order in which they became durable. A commit
-  // between `synced` and `named` would have prevented that.
+  // Returns these names in the order in which they became durable. With a btrfs
+  // commit between `synced` and `named`, the name would have stayed unsynced.
   const std::vector<LoggedName>& written_names() const {
     return written_names_;
   }

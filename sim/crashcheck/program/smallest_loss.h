@@ -26,9 +26,9 @@ struct SmallestLoss {
   std::size_t promises = 0;   // made until then
   std::string message;
   LossStory story;
-  // The operations whose changes were lost, in order. Omits those that were
-  // lost only because they depend on an earlier lost one. Empty: nothing was
-  // lost, so a process kill at this moment is enough.
+  // The operations whose changes were lost, in order. Omits an operation that
+  // was lost only because it depends on an earlier lost operation. Empty:
+  // nothing was lost, so a process kill at this moment is enough.
   std::vector<std::size_t> lost;
   DurableImage state;
 };

@@ -57,8 +57,8 @@ absl::Status WriteContents(const PageTable& bytes, const std::string& path) {
   return result;
 }
 
-// Ignores errors. Only root can change the owner, but any other user already
-// owns the files.
+// Ignores errors. lchown fails if we are not root, but in that case all files
+// already have the right owner.
 void ApplyAttributes(const FileAttributes& attributes,
                      const std::string& path) {
   (void)!::lchown(path.c_str(), attributes.user, attributes.group);

@@ -18,7 +18,6 @@ namespace {
 
 using OpenFile = LostWrites::OpenFile;
 
-// Whether both threads use the same table of descriptors.
 bool ShareDescriptors(pid_t a, pid_t b) {
   return a == b || ::syscall(SYS_kcmp, a, b, KCMP_FILES, 0, 0) == 0;
 }
@@ -35,7 +34,6 @@ bool AreSame(const OpenFile& a, const OpenFile& b) {
                    b.descriptor) == 0;
 }
 
-// Files with writes that no sync has covered.
 std::set<FileNumber> UnsyncedFiles(const Recording& recording) {
   using Kind = FileOperation::Kind;
   std::set<FileNumber> files;
@@ -92,7 +90,7 @@ void LostWrites::NoteClose(const OpenFile& closed) {
 std::optional<long> CallFailures::ResultOf(const TracedCall& call,
                                            const std::set<pid_t>& processes) {
   // Calls on the file of promises do not fail, because it is outside the tested
-  // folder. But syncfs on it covers the folder too.
+  // folder. The exception is syncfs, which syncs the tested folder too.
   if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);

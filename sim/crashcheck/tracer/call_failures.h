@@ -26,8 +26,8 @@ struct FailingCalls {
 
 // Tracks which descriptors must still get an error for lost writes. On Linux,
 // each descriptor that was open at the time of the loss gets the error once, at
-// its next sync. A descriptor opened later gets it only if no other has got it
-// yet (errseq in the kernel, since 4.13; 5.8 for syncfs).
+// its next sync. A descriptor that is opened later gets the error only if no
+// descriptor has got it yet (errseq in the kernel, since 4.13; 5.8 for syncfs).
 class LostWrites {
  public:
   struct OpenFile {

@@ -88,7 +88,6 @@ bool WritesBytes(long call) {
   }
 }
 
-// Calls that give another name to a file that exists.
 bool AddsNameOnly(long call) {
   switch (call) {
 #ifdef SYS_open

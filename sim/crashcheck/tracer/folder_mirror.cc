@@ -64,6 +64,11 @@ std::int64_t ModifiedAt(const struct stat& stat) {
          stat.st_mtim.tv_nsec;
 }
 
+std::string PathIn(const MirrorFile& folder, const std::string& name) {
+  const std::string above = FolderMirror::PathOf(folder);
+  return absl::StrCat(above == "/" ? "" : above, "/", name);
+}
+
 FileAttributes ReadAttributes(int descriptor, const struct stat& stat) {
   FileAttributes out;
   out.type = TypeOfMode(stat.st_mode);
@@ -117,8 +122,7 @@ MirrorFile* FolderMirror::Child(const MirrorFile& folder,
 
 std::string FolderMirror::PathOf(const MirrorFile& file) {
   if (file.folder == nullptr) return file.number == 1 ? "/" : "";
-  const std::string above = PathOf(*file.folder);
-  return absl::StrCat(above == "/" ? "" : above, "/", file.name);
+  return PathIn(*file.folder, file.name);
 }
 
 FileOperation& FolderMirror::Record(Kind kind, const MirrorFile* file) {
@@ -244,9 +248,9 @@ void FolderMirror::DropName(MirrorFile& folder, const std::string& name) {
   if (--file->names == 0) ForgetRemoved(*file);
 }
 
-// If there are more than kRemovedMax removed files, closes the oldest one
-// (unless it is mapped or has a name again), because a program may create and
-// remove more files than this process can keep open.
+// A program may create and remove more files than this process can keep open.
+// So if there are more than kRemovedMax removed files, this closes the oldest
+// one, unless it is mapped or has a name again.
 void FolderMirror::ForgetRemoved(MirrorFile& file) {
   removed_.push_back(&file);
   if (removed_.size() <= kRemovedMax) return;
@@ -271,8 +275,8 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   // The mirror ignores devices, but a device may have replaced a known file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
-  // A folder has only one name, so this one was renamed. That was not recorded,
-  // because the thread was killed in the call.
+  // A folder has only one name, so a known folder with a new name was renamed.
+  // The rename was not recorded, because the thread was killed during the call.
   if (file->type == Type::kFolder && file->names > 0) {
     return NoteRename(*file->folder, file->name, &folder, name, false);
   }
@@ -315,8 +319,7 @@ void FolderMirror::NoteRename(MirrorFile& from_folder, const std::string& from,
   if (file == nullptr) return NoteName(*to_folder, to);
   if (file == replaced) return;
   FileOperation& op = Record(exchange ? Kind::kExchange : Kind::kRename, file);
-  const std::string above = PathOf(from_folder);
-  op.path = absl::StrCat(above == "/" ? "" : above, "/", from);
+  op.path = PathIn(from_folder, from);
   DropName(from_folder, from);
   DropName(*to_folder, to);
   SetName(*to_folder, to, *file);
@@ -344,9 +347,7 @@ void FolderMirror::RecordLeaving(MirrorFile& folder, const std::string& name) {
   while (!file->entries.empty()) {
     RecordLeaving(*file, std::string(file->entries.begin()->first));
   }
-  FileOperation& op = Record(Kind::kRemove, file);
-  const std::string above = PathOf(folder);
-  op.path = absl::StrCat(above == "/" ? "" : above, "/", name);
+  Record(Kind::kRemove, file).path = PathIn(folder, name);
   DropName(folder, name);
 }
 

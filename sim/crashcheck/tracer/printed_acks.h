@@ -39,7 +39,7 @@ class PrintedAcks {
            ::regexec(&pattern_, line_.c_str(), 0, nullptr, 0) == 0;
   }
   // True if one write had several promises, or a promise in what looks like a
-  // full buffer. Then the program made a promise earlier than it was seen.
+  // full buffer. In both cases the tracer saw a promise too late.
   bool buffered() const { return buffered_; }
 
  private:

@@ -111,7 +111,8 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
 volatile pid_t running_command = 0;
 
 // Without namespaces, the kernel does not end the command and its children
-// together with the first process. So that process gets SIGTERM and does it.
+// together with the first process. So the first process is sent SIGTERM, and
+// its handler kills them.
 void EndCommandOnSigterm() {
   ::signal(SIGTERM, [](int) {
     if (running_command > 0) ::kill(-running_command, SIGKILL);
@@ -139,7 +140,8 @@ void EndCommandOnSigterm() {
   const pid_t command = ::fork();
   if (command == 0) {
     ::setsid();
-    // The parent may be killed before it knows this process group.
+    // Die with the parent: it may be killed before it has set running_command,
+    // and so cannot kill this process group.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     RunCommand(options);
   }

@@ -37,7 +37,7 @@ struct SandboxOptions : ShellCommand {
 };
 
 // If the command could not be started, the process exits with kPrepareFailed,
-// and its output begins with kNotStarted. The code alone proves nothing,
+// and its output begins with kNotStarted. The exit code alone proves nothing,
 // because programs such as `timeout` and `docker run` use it too.
 inline constexpr int kPrepareFailed = 125;
 inline constexpr char kNotStarted[] = "cannot start the command: ";

@@ -2,8 +2,8 @@
 // its stack.
 //
 // Most programs have no frame pointers, so the stack is searched for addresses
-// that follow a call instruction. Some may be left over from earlier calls, so
-// a report must warn about this, or show only the first address.
+// that follow a call instruction. Some addresses may be left over from earlier
+// calls, so a report must warn about this, or show only the first address.
 #ifndef WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 #define WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 

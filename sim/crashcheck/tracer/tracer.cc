@@ -106,9 +106,9 @@ bool SkipCall(pid_t thread, long result) {
 
 volatile std::sig_atomic_t alarm_rang = 0;
 
-// Interrupts waitpid with SIGALRM after `seconds`; 0: never. The signal then
-// repeats, because a signal that arrives just before waitpid does not interrupt
-// it.
+// Interrupts waitpid with SIGALRM after `seconds`; 0: never. The signal repeats
+// every 100 ms, because a signal that arrives just before waitpid begins would
+// be missed.
 class Alarm {
  public:
   explicit Alarm(int seconds) {

@@ -20,9 +20,9 @@ Subset Without(const Subset& whole, std::size_t from, std::size_t count) {
 // proposal is as long as the list.
 constexpr std::size_t kBatch = 32;
 
-// Returns the next proposals, each without one chunk, from the chunk that ends
-// at `end` backwards. Late chunks come first, because events after the failure
-// are the easiest to remove.
+// Returns the next proposals. The first lacks the chunk that ends at `end`, the
+// second lacks the chunk before it, and so on. Late chunks come first, because
+// events after the failure are the easiest to remove.
 std::vector<Subset> Proposals(const Subset& whole, std::size_t chunk,
                               std::size_t end) {
   std::vector<Subset> proposals;

@@ -16,7 +16,7 @@ namespace wringer::sim {
 // ---- faults ----
 
 // Keeps only the faults in `kept`, and removes references to the other faults
-// from heal faults. A heal fault that then names none ends all faults.
+// from heal faults. If a heal fault has no reference left, it ends all faults.
 Scenario WithFaults(const Scenario& scenario, const Subset& kept);
 // Weaker or simpler forms of one fault, the greatest simplification first.
 std::vector<Scenario> WeakerFaults(const Scenario& scenario, std::size_t fault);
@@ -37,7 +37,7 @@ std::vector<Scenario> SimplerOperations(const Scenario& scenario,
 // Moves the operations of client `from` to client `to`.
 Scenario WithClientMerged(const Scenario& scenario, std::uint32_t from,
                           std::uint32_t to);
-// Renumbers clients, keys and ids from the start, without gaps.
+// Renumbers clients and ids from 1, and keys from 0, without gaps.
 Scenario Renumbered(const Scenario& scenario);
 
 // ---- nodes ----

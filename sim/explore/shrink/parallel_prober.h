@@ -46,8 +46,7 @@ class ParallelProber final : public Prober {
   bool stopped() const override { return stopped_; }
   std::uint64_t runs() const override { return runs_; }
   std::uint64_t cached() const { return cached_; }
-  // Gives the search more time, for runs that are needed even after the budget
-  // was spent.
+  // Adds to the time budget, and lets a stopped prober continue.
   void Extend(std::int64_t real_ns) {
     deadline_ += real_ns;
     stopped_ = false;

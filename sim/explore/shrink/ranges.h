@@ -22,8 +22,7 @@ struct TimeRange {
 struct Tolerance {
   std::vector<TimeRange> faults;      // by index in the timeline
   std::vector<TimeRange> operations;  // by index in the script
-  // By index in the script: the write fails with every value size that was
-  // tried.
+  // By index in the script: true if the failure remained with every value size.
   std::vector<bool> any_value;
   std::uint64_t seeds_tried = 0;
   std::uint64_t seeds_failing = 0;

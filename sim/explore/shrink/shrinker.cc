@@ -114,9 +114,9 @@ void Shrinker::Pass(const char* name, const Measure& measure,
   if (listener_) listener_(report);
 }
 
-// Tries to keep, in this order: only the operations that prove the failure;
-// those on their key, until the failure is seen or until the end; all
-// operations until the failure is seen.
+// Tries to keep only one of these sets of operations, in this order: the
+// operations that prove the failure; all on the same key up to the failure; all
+// on the same key; all up to the failure.
 void Shrinker::KeepProofOnly() {
   const auto sight = prober_->Look(best_);
   if (!sight || !sight->same) return;
@@ -294,8 +294,7 @@ void Shrinker::CloseGaps() {
   }
 }
 
-// Rounds times to tenths of a second, hundredths and so on, so that people can
-// read them.
+// Rounds times to 100 ms, 10 ms, 1 ms or 0.1 ms, so that they are easy to read.
 void Shrinker::RoundTimes() {
   constexpr Nanos kGrains[] = {100 * kMillisecond, 10 * kMillisecond,
                                kMillisecond, 100 * kMicrosecond};

@@ -4,12 +4,12 @@
 //   Shrinker shrinker(&prober, options, listener);
 //   ShrinkResult result = shrinker.Run(Materialise(scenario, run));
 //
-// The order of the passes makes runs cheap early: faults, operations and their
-// clients, the length of the run, nodes, settings (reset to defaults), then
-// details (kinds, values, times, the seed). A round runs all passes. Rounds
-// repeat until one changes nothing, at most kRoundsMost times. Every step must
-// keep the violation and the fingerprint, so the search cannot switch to
-// another bug.
+// Each pass shrinks one part. Parts that make a run slow come first. The order
+// is: faults, operations and their clients, run length, nodes, settings (reset
+// to defaults), and details (kinds, values, times, seed). A round runs all
+// passes. Rounds repeat until one changes nothing, at most kRoundsMost times.
+// Every step must keep the violation and the fingerprint, so the search cannot
+// switch to another bug.
 //
 // If the scenario lists no operations (workload.script), they are drawn at
 // random and cannot be removed one by one. The shrinker then tries fewer
@@ -40,8 +40,8 @@ struct ShrinkOptions {
   // shrinker does not shorten this time.
   bool liveness = false;
   // True if the failure is a missed expectation, such as a minimum throughput.
-  // A smaller load or design would miss it for another reason, so the shrinker
-  // changes only the faults.
+  // The shrinker then changes only the faults, because a smaller load or
+  // cluster could miss the expectation for another reason.
   bool faults_only = false;
 };
 

@@ -19,9 +19,7 @@ std::uint64_t StreamOf(ReplicationModel model) {
   return number < kDetectorStream ? number : number + 1;
 }
 
-// Draws times so short that hints and tombstones expire within the run. Uses a
-// separate stream: these options were added later, and must not change the
-// other draws.
+// Draws times so short that hints and tombstones expire within the run.
 void DrawExpiry(std::uint64_t seed, QuorumOptions* quorum) {
   Draw draw(seed, SwarmGroup::kReplication, kExpiryStream);
   const bool on = draw.Percent(60);

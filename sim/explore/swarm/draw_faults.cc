@@ -3,8 +3,8 @@
 //
 // For most families this file sets only weights and ranges; the nemesis draws
 // the faults themselves from the seed of the run. Disk damage and membership
-// changes are written into the timeline here, because their related faults must
-// hit the same node.
+// changes consist of several faults on one node, so this file writes them into
+// the timeline.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -50,8 +50,8 @@ void DrawPace(std::uint64_t seed, const SwarmOptions& options,
   random->gap = {low, low * draw.Between(2, 6)};
   random->at_most.partitions = options.beyond ? 2 : 1;
   random->at_most.wiped = options.beyond ? 2 : 1;
-  // Random faults shall overlap the drawn timeline. ReconcileFaults removes the
-  // combinations that a design need not survive.
+  // Let random faults overlap the faults of the timeline. ReconcileFaults
+  // removes the combinations that a design need not survive.
   random->at_most.with_timeline = false;
   random->config = draw.Count(0, 40) * 10'000;
 }
@@ -65,8 +65,6 @@ void DrawProcess(std::uint64_t seed, RandomFaultsSpec* random) {
   random->power_loss.keep = family.draw().Of(kKept);
 }
 
-// Uses a separate stream, so that adding OS crashes did not change the other
-// draws of the family.
 void DrawOsCrashes(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kProcessFaults, 1);
   const bool on = draw.Percent(25);
@@ -102,8 +100,6 @@ void DrawClockFaults(std::uint64_t seed, bool beyond,
   if (beyond) random->clock_drift.rate = {-100 * rate, 100 * rate};
 }
 
-// Uses a separate stream, so that adding hangs did not change the other draws
-// of the family.
 void DrawHangs(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kDiskFaults, 1);
   const bool on = draw.Percent(15);
@@ -206,8 +202,7 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
     fault.files = bits.Of(kFiles);
     const std::uint32_t count = bits.Count(1, 8);
     fault.bits = {count, count};
-    // Sometimes make the sector unreadable instead. A separate stream leaves
-    // the other draws unchanged.
+    // Sometimes make the sector unreadable instead of flipping bits.
     Draw kind(seed, SwarmGroup::kDamage, 110 + i);
     if (kind.Percent(25)) {
       fault.kind = FaultKind::kBadSector;
@@ -227,9 +222,8 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
   }
 }
 
-// The disk of one node loses writes. Later the node loses power, because until
-// then the page cache hides the loss. Uses a separate stream, so that adding
-// lost writes did not change the other draws of the group.
+// The disk of one node loses writes. The page cache hides the loss, so a later
+// power loss empties the cache.
 void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 100;
   Draw draw(seed, SwarmGroup::kDamage, kStream);
@@ -385,8 +379,8 @@ void ClearFaults(Scenario* s) {
 }
 
 // In some runs, removes all faults except disk damage. Some designs survive a
-// lost or damaged disk only if nothing else fails, and almost every run draws
-// other faults, so this case needs its own draw.
+// lost or damaged disk only if nothing else fails. Almost every run draws other
+// faults too, so these designs would otherwise never be tested with damage.
 void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 105);
   const Design& design = DesignOf(*s);

@@ -1,11 +1,10 @@
 // Draws "moments": faults of a swarm run that are triggered by an event, such
 // as an election, a sync, an acknowledged write, a mark or another fault.
 //
-// Protocols are weakest right after such an event: a vote was just given, a
-// new leader has not committed yet, the end of a log is on one replica only.
-// Faults at random times seldom hit these moments. So these faults fire at
-// once or a little later, most often at the leader, and sometimes several
-// follow each other.
+// Protocols are weakest right after these events. For example, a new leader has
+// not committed yet, or only one replica has the end of the log. Faults at
+// random times seldom hit these moments. A triggered fault fires at the event
+// or a little later, and most often hits the leader.
 #include <string>
 #include <utility>
 

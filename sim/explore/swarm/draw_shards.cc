@@ -37,8 +37,8 @@ FaultSpec OrderOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   return order;
 }
 
-// Changes the voters of one group to all nodes except a few. The group has
-// `copies` nodes, so leaving out at most `copies` - 2 keeps two voters.
+// Changes the voters of one group to all nodes except a few. Leaves out at most
+// `copies` - 2 nodes, so that two of the group's `copies` nodes still vote.
 FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec change;
   change.id = absl::StrCat("swarm-group-voters-", round);
@@ -54,8 +54,8 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
     if (place < without) continue;
     change.nodes.push_back(Target::Node(NodeId(i + 1)));
   }
-  // If the balancer replaces members, any node can join, so limit the voters to
-  // the size of the group.
+  // If the balancer replaces members, nodes outside the group can become voters
+  // too. Limit their number to the size of the group.
   if (shard::Replaces(s.cluster.balancer)) {
     change.nodes.resize(
         std::min<std::size_t>(change.nodes.size(), s.cluster.copies));

@@ -356,7 +356,8 @@ void DrawLateParts(Draw draw, Scenario* s) {
   const bool on = draw.Percent(25);
   // Groups end an unfinished transaction after about a second, so delay longer.
   const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
-  // A transaction reads first. The fault must outlast that delayed read.
+  // A transaction reads before it sends its parts. The reads are delayed too,
+  // so the fault must last longer than `delay`.
   FaultSpec parts = Fault("parts", FaultKind::kLink,
                           delay + draw.Between(400, 2000) * kMillisecond);
   parts.trigger.at = draw.Moment(s->run.length / 3);
@@ -467,7 +468,7 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
 
 struct Situation {
   void (*draw)(Draw, Scenario*);
-  // The number of its random stream; higher than those of draw_moments.cc.
+  // The number of its random stream. draw_moments.cc uses the lower numbers.
   std::uint64_t stream;
 };
 

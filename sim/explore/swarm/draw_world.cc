@@ -45,7 +45,6 @@ void DrawIndex(std::uint64_t seed, WorkloadSpec* workload) {
 
 }  // namespace
 
-// Uses a separate stream, so that it does not change the other workload draws.
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload) {
   Draw draw(seed, SwarmGroup::kWorkload, 2);

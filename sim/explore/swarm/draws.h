@@ -30,6 +30,7 @@ inline bool HasLargeState(const WorkloadSpec& workload) {
 }
 
 // Draws the values of one SwarmGroup. `part` selects one of its random streams.
+// A new option should get its own part, so that the other draws do not change.
 class Draw : public Chooser {
  public:
   Draw(std::uint64_t seed, SwarmGroup group, std::uint64_t part = 0)
@@ -53,8 +54,8 @@ void DrawReplication(std::uint64_t seed, ReplicationSpec* replication);
 void DrawStorage(std::uint64_t seed, StorageSpec* storage);
 void DrawWal(std::uint64_t seed, WalOptions* wal);
 void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload);
-// Enables transactions in `percent` of the runs. A seed that has them at one
-// percentage also has them at every higher one.
+// Enables transactions in `percent` of the runs. If a seed gets transactions,
+// it also gets them with any higher `percent`.
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload);
 // In some runs, sets many keys with large values.

@@ -8,8 +8,7 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// True if the model, with its present options, has the write level that was
-// drawn.
+// True if the model supports the drawn write level with its current options.
 bool HasWriteLevel(const Scenario& s) {
   const WriteLevelSpec& level = s.workload.levels.write;
   if (level.kind == WriteLevelSpec::Kind::kDefault) return true;
@@ -63,9 +62,7 @@ void FitSessions(Scenario* s) {
   if (s->workload.pace.kind == PaceSpec::Kind::kOpen) {
     s->cluster.sessions = std::max(s->cluster.sessions, s->workload.clients);
   }
-  const MixSpec& mix = s->workload.mix;
-  const bool transactions = mix.transfer + mix.multi + mix.pair + mix.lock > 0;
-  if (!transactions || s->cluster.groups < 2) return;
+  if (!s->workload.mix.has_transactions() || s->cluster.groups < 2) return;
   s->cluster.sessions =
       std::max(s->cluster.sessions, s->workload.clients + 2 * s->cluster.nodes);
 }

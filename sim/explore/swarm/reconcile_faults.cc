@@ -1,5 +1,5 @@
-// Removes faults that cannot happen in the drawn design and, unless `beyond`,
-// those that the design does not promise to survive.
+// Removes faults that cannot happen in the drawn design. Without --beyond, also
+// removes faults that the design does not promise to survive.
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -39,9 +39,7 @@ void DropDependents(std::vector<FaultSpec>* timeline) {
   std::set<std::string> ids;
   for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
   const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
-    const bool waits = fault.trigger.kind == FaultTrigger::Kind::kFault ||
-                       fault.trigger.kind == FaultTrigger::Kind::kEnd;
-    return waits && !ids.contains(fault.trigger.fault);
+    return WaitsForFault(fault.trigger) && !ids.contains(fault.trigger.fault);
   });
   if (dropped > 0) DropDependents(timeline);
 }
@@ -67,8 +65,8 @@ void FitOneNode(std::vector<FaultSpec>* timeline) {
   DropDependents(timeline);
 }
 
-// True if the design supports this operator command, or if the fault targets
-// the config group and the scenario has one.
+// For an operator command: true if the design supports it. Any other `change`
+// targets the config service: true if this service is a Raft group.
 bool CanChange(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
     return s.cluster.groups > 1 && change.group <= s.cluster.groups + 1;
@@ -123,8 +121,9 @@ void FitTimeline(bool beyond, Scenario* s) {
   }
 }
 
-// Leases assume a maximum clock drift. Raises it to the drift that this run can
-// have. Two clocks may drift in opposite directions, so the bound is doubled.
+// Leases assume a maximum clock drift. Raises this maximum to the drift that
+// the run can have. Two clocks may drift in opposite directions, so the bound
+// is doubled.
 void WidenDriftBound(Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
   const std::int64_t faulty =
@@ -136,8 +135,8 @@ void WidenDriftBound(Scenario* s) {
   }
 }
 
-// Removes the rolling failures if a node loses its disk. Both happen at fixed
-// times, which may overlap, but only one node at a time may be down.
+// Removes the situation "rolling" (draw_situations.cc) if a node loses its
+// disk. The two could overlap, but only one node at a time may be down.
 void OneNodeDown(std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, LosesDisk)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -146,7 +145,8 @@ void OneNodeDown(std::vector<FaultSpec>* timeline) {
 }
 
 // Partitions at fixed times may overlap, but the limits allow only one at a
-// time. If there are several, removes the situations "return" and "left-out".
+// time. If there are several, removes the situations "return" and "left-out"
+// (draw_situations.cc).
 void OnePartition(std::vector<FaultSpec>* timeline) {
   const auto cuts = absl::c_count_if(*timeline, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kPartition &&
@@ -159,9 +159,8 @@ void OnePartition(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// Removes disk damage if the design and the other faults can leave an
-// acknowledged write on only one disk, because damage to that disk would lose
-// the write.
+// Removes disk damage if an acknowledged write may exist on only one disk.
+// Damage to this disk would lose the write.
 void OneDamageOnly(Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
   const bool others_fail =
@@ -209,10 +208,10 @@ void FailAlone(std::vector<FaultSpec>* timeline) {
   });
 }
 
-// Damage to the last entries of a log is detected only after the WAL has
-// written a marker after them, which it does on a timeout. With a frozen clock
-// or a failing disk no marker is written, and the node may silently lose its
-// copy of a write. So remove these faults if a log gets damaged.
+// If a log gets damaged, removes frozen clocks and failing disks. Recovery
+// detects damage to the last entries of a log only if a marker follows them.
+// The WAL writes this marker on a timer. With a frozen clock or a failing disk
+// it cannot, and the node may silently lose its copy of a write.
 void LetMarkersBeWritten(Scenario* s) {
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   // Without a replicated log, the log is the journal of the storage engine.
@@ -253,8 +252,8 @@ void LeaveOutRefusals(Scenario* s) {
 }
 
 void KeepWithinContract(Scenario* s) {
-  // A design survives a kind of fault if it still guarantees that the replicas
-  // converge after the fault. Without convergence, it guarantees nothing.
+  // A design survives a kind of fault if it guarantees that the replicas
+  // converge after the fault.
   const auto survives = [s](FaultKind kind) {
     return (MayViolate(*s, {kind}) & kConv) == 0;
   };

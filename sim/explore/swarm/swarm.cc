@@ -33,8 +33,8 @@ void KeepWorkload(const WorkloadSpec& base, WorkloadSpec* drawn) {
   Keep(base.levels, &drawn->levels);
 }
 
-// An engine chosen by the base is used with drawn thresholds, unless the
-// base sets them, too.
+// If the base chooses an engine but sets no options, the drawn options are
+// used.
 void KeepStorage(const StorageSpec& base, StorageSpec* drawn) {
   Keep(base.memory, &drawn->memory);
   Keep(base.lsm, &drawn->lsm);

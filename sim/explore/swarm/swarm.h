@@ -1,16 +1,15 @@
 // The swarm: draws the whole design, load and faults of a run from its seed.
 //
-// A test with all features always on rarely sees a few of them interact for
-// long; leaving options out at random finds more bugs (Groce, Zhang, Eide,
-// Chen, Regehr: Swarm Testing, ISSTA 2012). So each seed draws nodes, model
-// and options, consistency levels, load, network, disks and clocks, and turns
-// each family of faults on or off.
+// Tests that leave out features at random find more bugs than tests that always
+// use all features (Groce, Zhang, Eide, Chen, Regehr: Swarm Testing, ISSTA
+// 2012). So each seed draws nodes, model and options, consistency levels, load,
+// network, disks and clocks, and turns each family of faults on or off.
 //
 //   Scenario s = DrawSwarm(base, seed, options);   // plain data, seed set
 //
-// Every group of options has its own random stream, keyed by (seed, group),
-// and always draws all its values. So a group that the base sets does not
-// change the random values of another. Reconcile then makes the groups fit
+// Every group of options has its own random stream, keyed by (seed, group), and
+// always draws all its values. So the random values of a group stay the same if
+// the base scenario sets another group. Reconcile then makes the groups fit
 // together (for example, no more owners than nodes); it draws nothing.
 //
 // Pure functions: equal arguments give an equal scenario.

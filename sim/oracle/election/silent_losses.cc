@@ -26,14 +26,15 @@ void SilentLosses::OnDiskDamaged(NodeId node) {
 void SilentLosses::OnServing(const replica::ReplicaView& view) {
   Disk& disk = disks_[view.id];
   const LogPosition found = std::max(view.log_last, view.log_base);
-  // The loss is silent even if the node has reported damage to earlier entries,
-  // because it does not know that it had promised later ones.
+  // The loss is silent even if the node has reported damage to earlier entries:
+  // the node does not know that it had also promised later entries.
   const bool silent =
       disk.damaged && found < disk.durable && found >= disk.proven;
   if (silent) disk.lost = std::max(disk.lost, disk.durable);
   if (silent) on_loss_(view.id);
-  // If the disk went back to an older state, the node may also have forgotten
-  // an earlier loss that it had noticed. So compare with its longest log.
+  // If the disk went back to an older state, the node may also have forgotten a
+  // loss that it had noticed earlier. So compare `found` with the longest log
+  // that the node ever had.
   const bool hidden = std::exchange(disk.went_back, false) &&
                       found < disk.longest && !view.replication->forgot;
   if (hidden) disk.lost = disk.longest;

@@ -36,7 +36,7 @@ void VoteOracle::Note(NodeId node, const replication::Status& status) {
   if (status.voted_for == kNoNode) return;
   for (const Vote& vote : voter.votes) {
     if (vote.term != status.term || !vote.binding) continue;
-    // The same vote, read from disk at a boot.
+    // This is not a new vote: the node has read it from disk at a boot.
     if (vote.candidate == status.voted_for) return;
     log_->Add(node, "election",
               absl::StrCat("voted for ", NodeName(status.voted_for),

@@ -11,10 +11,10 @@
 // this at each change, because a later write of the same node would hide the
 // loss from a check at the end.
 //
-// The opposite is also an error. A write replaces the values that its
-// coordinator held at the call. If they have dots, they must not come back.
-// Exception: after a tombstone has expired and was removed, a node that was
-// down may bring the deleted value back.
+// The opposite error is that a replaced value comes back. A write replaces the
+// values that its coordinator held when the write was called. If these values
+// have dots, they must not come back. Exception: after a tombstone has expired
+// and was removed, a node that was down may bring the deleted value back.
 //
 // Counters and sets ("counter/0") are not judged by versions. CompareMerges in
 // sim/workload compares their values at the end with what clients did.

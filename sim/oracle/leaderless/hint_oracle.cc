@@ -1,7 +1,7 @@
 #include "sim/oracle/leaderless/hint_oracle.h"
 
 #include <algorithm>
-#include <iterator>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -93,18 +93,16 @@ void HintOracle::OnDeath(const DeathNotice& death) {
   // A wiped disk loses its hints. After other damage the boot reports again
   // which hints are left.
   if (!life.damaged) return;
-  for (auto it = hints_.begin(); it != hints_.end();) {
-    it = it->first.first == death.node ? hints_.erase(it) : std::next(it);
-  }
+  std::erase_if(
+      hints_, [&](const auto& hint) { return hint.first.first == death.node; });
 }
 
 void HintOracle::OnServing(const replica::ReplicaView& view) {
-  Life& life = lives_[view.id];
+  const Life life = std::exchange(lives_[view.id], Life());
   const bool forgot = life.may_forget && view.replication != nullptr &&
                       view.replication->forgot;
-  const bool held = life.died && !life.damaged && !forgot;
+  if (!life.died || life.damaged || forgot) return;
   for (const auto& [key, before] : life.before) {
-    if (!held) break;
     const StoreMirror::Held* now = mirror_->Find(view.id, key);
     // The tombstone may have been removed by garbage collection.
     if (now == nullptr && before.tombstone) continue;
@@ -114,7 +112,6 @@ void HintOracle::OnServing(const replica::ReplicaView& view) {
                            "\" that was durable before"));
     break;
   }
-  life = Life();
 }
 
 }  // namespace wringer::sim

@@ -13,9 +13,10 @@
 //          unless the disk was damaged or restored from a backup and the node
 //          reports the loss
 //
-// An owner that held a version counts even if it has lost its disk since: a
-// fault did that, not the design. Clocks that run fast let hints expire early,
-// so a hint is accepted as too old after half its time to live.
+// An owner that once held a version counts as a copy even if it has lost its
+// disk since, because the design did not cause that loss. Clocks that run fast
+// let hints expire early, so the oracle accepts a hint as too old after half of
+// its time to live.
 #ifndef WR_SIM_ORACLE_LEADERLESS_HINT_ORACLE_H_
 #define WR_SIM_ORACLE_LEADERLESS_HINT_ORACLE_H_
 

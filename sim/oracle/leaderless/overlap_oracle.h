@@ -8,9 +8,10 @@
 //   store    a store never replaces a version by an older one, and removes only
 //            tombstones that have expired
 //
-// So a stale answer is accepted only if the copies were really missing, and an
-// acknowledged write can only be lost together with the disks of its owners:
-// HintOracle checks that there were copies at the acknowledgement.
+// So a stale answer is accepted only if the copies were really missing.
+// HintOracle checks that enough copies existed when a write was acknowledged.
+// Together, the two oracles ensure that an acknowledged write is lost only if
+// its owners lose their disks.
 //
 // The copies of a node that is down still count. They are dropped if the disk
 // loses data: at a wipe and, without syncs, at a power loss or by damage. With

@@ -5,11 +5,10 @@
 //          n replicas have held the log durably up to that write
 //
 // A replica counts if it ever held the entry (held_logs.h). A level that names
-// a number of copies is checked against that number. `quorum` follows from the
-// commit rule of Raft (majority_oracle.h). With Raft, `all` means all voters,
-// and the oracle checks it only until the members of the group change, as they
-// do, for example, after a replica has lost its disk. With primary-backup,
-// `all` means the in-sync set.
+// a number of copies is checked against that number. The level `quorum` is left
+// to majority_oracle.h. With primary-backup, `all` means the in-sync set. With
+// Raft, `all` means all voters, and is checked only until the members of the
+// group change (for example, after a replica has lost its disk).
 #ifndef WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_ORACLE_LOG_CLAIM_ORACLE_H_
 

@@ -41,9 +41,9 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       step.kind == txn::Step::Kind::kDecide &&
       !pins_.contains(step.txn().value()) && applied.result != nullptr &&
       txn::DecodeStepResult(applied.result->value, &result).ok();
-  // kYes marks the first decision, the only one with an effect. After a loss of
-  // data (`final_` is false), a group may have forgotten its vote and abort
-  // what the others commit. That is not checked.
+  // Only a decision with the result kYes has an effect: it is the first one.
+  // Skip the check after a loss of data (`final_` is false). A group may then
+  // have forgotten its vote, and abort what the other groups commit.
   if (!final_ || !decides || result.vote != txn::StepResult::Vote::kYes) return;
   const auto [known, is_new] =
       decisions_.try_emplace(step.txn().value(), step.commit);

@@ -45,8 +45,7 @@ class DecisionOracle final : public Oracle {
   // checks end.
   bool final_ = true;
   FindingLog* const log_;
-  // For each transaction, whether it was committed. Never iterated, because the
-  // order of a hash table is undefined.
+  // For each transaction, whether it was committed. Never iterated.
   absl::flat_hash_map<std::uint64_t, bool> decisions_;
   absl::flat_hash_set<std::uint64_t> pins_;
   // Keyed by operation id, because a request has a different number in each

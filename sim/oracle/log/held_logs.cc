@@ -29,8 +29,7 @@ void HeldLogs::Held(NodeId node, LogPosition upto) {
   } else {
     const auto [it, first] = copy->durable.emplace(upto.term, upto.index);
     it->second = std::max(it->second, upto.index);
-    // The earlier terms were recorded at the first call for this term, and they
-    // never change.
+    // The first call for this term has already recorded the earlier terms.
     if (!first) return;
   }
   copy->log.ForEachBefore(upto, [&](LogPosition last) {

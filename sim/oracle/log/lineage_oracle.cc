@@ -144,7 +144,7 @@ absl::flat_hash_map<OpId, bool> LineageOracle::Kept(
   return result;
 }
 
-// In entries_, an entry comes after its parent.
+// One pass is enough, because an entry comes after its parent in entries_.
 std::vector<LineageOracle::Place> LineageOracle::ForksOf(
     const Line& line) const {
   std::vector<Place> forks(entries_.size());

@@ -112,7 +112,6 @@ class LineageOracle final : public Oracle {
   // For each entry, its nearest kept ancestor, or the entry itself if it is
   // kept.
   std::vector<Place> ForksOf(const Line& line) const;
-  // The terms of the kept entries.
   std::vector<Term> TermsOf(const Line& line) const;
   // Returns the ancestor of `place` (or `place` itself) that has the log index
   // `index`; kUnknown if it is not known.

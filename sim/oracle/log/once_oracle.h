@@ -41,8 +41,7 @@ class OnceOracle final : public Oracle {
   // Indexed by LineageOracle::Place: whether the entry is in effects_. All
   // replicas execute the same entries, so most calls of OnApplied return early.
   std::vector<bool> known_;
-  // Entries that changed the data, by request. Never iterated, because the
-  // order of a hash table is undefined.
+  // Entries that changed the data, by request. Never iterated.
   absl::flat_hash_map<Request, Places> effects_;
 };
 

@@ -28,10 +28,9 @@ bool HasZone(const Scenario& s, const std::string& name) {
   return false;
 }
 
-std::string Numbered(char letter, std::uint32_t count) {
-  return count == 1 ? absl::StrCat(std::string(1, letter), 1)
-                    : absl::StrCat(std::string(1, letter), "1..",
-                                   std::string(1, letter), count);
+std::string Numbered(Slice letter, std::uint32_t count) {
+  return count == 1 ? absl::StrCat(letter, 1)
+                    : absl::StrCat(letter, "1..", letter, count);
 }
 
 }  // namespace
@@ -50,7 +49,7 @@ bool CheckTarget(const Scenario& s, const Target& target, Slice path,
     if (IsReplica(target.node) && id > s.cluster.nodes) {
       diagnostics->Error(
           path, message,
-          absl::StrCat("this cluster has ", Numbered('n', s.cluster.nodes)));
+          absl::StrCat("this cluster has ", Numbered("n", s.cluster.nodes)));
       return false;
     }
     if (IsConfigNode(target.node) &&
@@ -60,14 +59,14 @@ bool CheckTarget(const Scenario& s, const Target& target, Slice path,
           path, message,
           s.cluster.config_service == ConfigServiceKind::kRaft
               ? absl::StrCat("the config service has ",
-                             Numbered('m', s.cluster.config_nodes))
+                             Numbered("m", s.cluster.config_nodes))
               : "set cluster.config_service = \"raft\" to have m1, m2, ...");
       return false;
     }
     if (IsClient(target.node) && id - kClientNodeBase > s.workload.clients) {
       diagnostics->Error(path, message,
                          absl::StrCat("there are clients ",
-                                      Numbered('c', s.workload.clients)));
+                                      Numbered("c", s.workload.clients)));
       return false;
     }
   }

@@ -54,7 +54,7 @@ void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // Reports public addresses without a password or certificates. Real nodes would
-// refuse to start with them.
+// refuse to start.
 void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const DeploymentSpec& d = *s.deployment;
   const auto is_public = [&s, &d](Slice address) {

@@ -102,8 +102,7 @@ void CheckUnchosen(const Scenario& s, Slice key, Slice chosen,
     if (part != chosen && !exchanged) idle.push_back(path);
   }
   if (idle.size() + 1 >= parts.size() || Varies(s, key)) return;
-  // The only option of storage.memory also tells other engines when to
-  // checkpoint.
+  // All engines use checkpoint_every, the only key of storage.memory.
   std::erase(idle, "storage.memory");
   // A replicated config service is a Raft group, so it uses replication.raft
   // with every model.
@@ -138,7 +137,6 @@ void CheckParts(const Scenario& s, DiagnosticsByPath* diagnostics) {
                 diagnostics);
 }
 
-// Checks the settings of groups and shards.
 void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ClusterSpec& cluster = s.cluster;
   if (cluster.groups == 1) {

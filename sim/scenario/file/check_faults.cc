@@ -16,7 +16,7 @@
 namespace wringer::sim {
 namespace {
 
-// The path of a fault's targets: "node" or "node.2", as the file writes it.
+// The path of item `i`: "node.2" if the file has a list at `path`, else "node".
 std::string ItemPath(const std::string& path, std::size_t i,
                      const DiagnosticsByPath& diagnostics) {
   const std::string item = absl::StrCat(path, ".", i);

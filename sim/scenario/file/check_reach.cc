@@ -17,11 +17,6 @@
 namespace wringer::sim {
 namespace {
 
-bool WaitsForFault(const FaultTrigger& trigger) {
-  return trigger.kind == FaultTrigger::Kind::kFault ||
-         trigger.kind == FaultTrigger::Kind::kEnd;
-}
-
 // Reports faults that wait for each other in a cycle. Each fault waits for at
 // most one other, so it is enough to follow the chain from every fault once.
 void CheckCircles(const std::vector<FaultSpec>& timeline,
@@ -85,9 +80,8 @@ bool HitsOutsideLink(const Scenario& s, const FaultSpec& fault) {
          NamesOutsider(link.to);
 }
 
-// Reports a fault whose parameters make it have no effect. Capsules are
-// skipped: the shrinker may leave such a fault in them, and they must still
-// run.
+// Reports a fault that cannot have an effect with its parameters. Skips
+// capsules: they must run even if the shrinker left a useless fault in them.
 void CheckChange(const Scenario& s, const FaultSpec& fault,
                  const std::string& path, DiagnosticsByPath* diagnostics) {
   if (diagnostics->IsWritten("capsule")) return;
@@ -172,7 +166,7 @@ bool Allows(const Scenario& s, const RandomFaultsSpec& random, FaultKind kind) {
 }
 
 // True if at least one of the kinds that have a weight is allowed. Also true if
-// no kind has a weight, which CheckRandom reports.
+// no kind has a weight, because check_faults.cc reports this mistake.
 bool AllowsAny(const Scenario& s, const RandomFaultsSpec& random) {
   bool weighted = false;
   for (const auto& [kind, fault] : RandomKindsOf(&random)) {

@@ -1,6 +1,5 @@
 // Checks faults against each other. Only faults with a fixed time and named
-// nodes can be checked before the run; for the others the fault ledger shows
-// what they did.
+// nodes can be checked before the run.
 #include <algorithm>
 #include <limits>
 #include <map>
@@ -132,9 +131,8 @@ void WarnOfOutage(const Scenario& s, std::size_t i, NodeId node,
                   const Outage& outage, DiagnosticsByPath* diagnostics) {
   const std::vector<FaultSpec>& timeline = s.faults.timeline;
   const std::string& cause = timeline[outage.fault].id;
-  // Only a warning, because random faults may overlap like this too, and a dump
-  // of the random faults of a run must be a valid file. The ledger marks such a
-  // fault as masked.
+  // This is only a warning. Random faults may also hit a node that is down, and
+  // a file that lists the random faults of a run must be valid.
   diagnostics->Warning(
       absl::StrCat("faults.timeline.", i, ".node"),
       absl::StrCat("fault \"", timeline[i].id, "\" hits ", NodeName(node),

@@ -57,7 +57,7 @@ void Follow(Slice line, State* state) {
   }
 }
 
-// The `=` of a "key = value" line; npos if it has none outside quotes.
+// The position of `=` in a "key = value" line; npos if none is outside quotes.
 std::size_t EqualsOf(Slice line) {
   char quote = 0;
   for (std::size_t i = 0; i < line.size(); ++i) {

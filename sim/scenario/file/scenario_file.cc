@@ -48,8 +48,8 @@ std::vector<Slice> BrokenTables(const DocValue& document,
 
 // Turns off further diagnostics for the parts of [faults] that already have an
 // error, because their values cannot be used. A part is one row of a list, such
-// as one fault of the timeline, or a key that has no rows. The other parts are
-// still checked, so the user sees their mistakes too.
+// as one fault of the timeline, or a key that has no rows. Parts without an
+// error are still checked.
 void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
                       DiagnosticsByPath* diagnostics) {
   const DocEntry* faults = document.Find("faults");

@@ -12,7 +12,6 @@
 namespace wringer::sim {
 namespace {
 
-// Larger files are refused.
 constexpr std::size_t kLongestFile = 4 << 20;
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {

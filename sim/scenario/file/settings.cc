@@ -13,7 +13,8 @@
 namespace wringer::sim {
 namespace {
 
-// The field that a path names, and whether the path ends at an element of it.
+// The field that a path names. `element` is true if the field is an array of
+// tables and the path names one of these tables.
 struct Goal {
   const Field* field = nullptr;
   bool element = false;
@@ -40,8 +41,8 @@ Goal FindGoal(const std::vector<Slice>& path) {
   return goal;
 }
 
-// The element of an array of tables that has `name` as id, or else as position;
-// null if none.
+// Returns the element of `array` with the id `name`, or else the element at the
+// position `name`. Returns null if there is none.
 DocValue* ElementOf(DocValue* array, Slice name) {
   for (DocValue& item : array->items) {
     const DocEntry* id = item.Find("id");

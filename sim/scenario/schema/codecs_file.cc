@@ -159,8 +159,7 @@ std::optional<std::string> TextListCodec::Write(
 }
 std::string TextListCodec::Json(const Field&) { return JsonStrings({}); }
 
-// Stores the conditions as text. `compare` parses them, because only that
-// command knows the names of the metrics.
+// Stores the conditions as text. `wringer compare` parses them later.
 void ConditionListCodec::Read(const DocValue& value, const Field& field,
                               std::vector<std::string>* out,
                               DiagnosticLog* log) {
@@ -169,17 +168,10 @@ void ConditionListCodec::Read(const DocValue& value, const Field& field,
   out->clear();
   for (const DocValue* text : *strings) out->push_back(text->text);
 }
-std::optional<std::string> ConditionListCodec::Write(
-    const std::vector<std::string>& value) {
-  return QuotedList(value);
-}
-std::string ConditionListCodec::Json(const Field&) { return JsonStrings({}); }
 
 void MarkListCodec::Read(const DocValue& value, const Field& field,
                          std::vector<Mark>* out, DiagnosticLog* log) {
-  ReadNames(
-      value, field, "mark", MarkNames(),
-      [](Slice name) { return FindMark(name); }, out, log);
+  ReadNames(value, field, "mark", MarkNames(), FindMark, out, log);
 }
 std::optional<std::string> MarkListCodec::Write(
     const std::vector<Mark>& value) {
@@ -191,9 +183,7 @@ std::string MarkListCodec::Json(const Field&) {
 
 void MutantListCodec::Read(const DocValue& value, const Field& field,
                            std::vector<Mutant>* out, DiagnosticLog* log) {
-  ReadNames(
-      value, field, "mutant", MutantNames(),
-      [](Slice name) { return FindMutant(name); }, out, log);
+  ReadNames(value, field, "mutant", MutantNames(), FindMutant, out, log);
 }
 std::optional<std::string> MutantListCodec::Write(
     const std::vector<Mutant>& value) {

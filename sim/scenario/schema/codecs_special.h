@@ -33,8 +33,10 @@ struct BlockTextCodec : TextCodec {
   }
 };
 WR_CODEC(TextListCodec, std::vector<std::string>, "list of strings", false);
-WR_CODEC(ConditionListCodec, std::vector<std::string>, "list of conditions",
-         false);
+struct ConditionListCodec : TextListCodec {
+  static constexpr Slice kType = "list of conditions";
+  static void Read(const DocValue&, const Field&, Type*, DiagnosticLog*);
+};
 WR_CODEC(MarkListCodec, std::vector<Mark>, "list of marks", false);
 WR_CODEC(MutantListCodec, std::vector<Mutant>, "list of mutants", false);
 WR_CODEC(ViolationCodec, std::string, "\"class/name\"", true);

@@ -1,6 +1,6 @@
 // The schema of scenario files: a Table describes the keys of one TOML table.
-// [storage], [wal] and [replication] are those of engine/settings, which real
-// nodes read as well.
+// The tables of [storage], [wal] and [replication] are in engine/settings,
+// because real nodes read them too.
 #ifndef WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 #define WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 
@@ -16,7 +16,7 @@ namespace wringer::sim {
 // The top-level table, which contains all others.
 const Table& ScenarioTable();
 
-// Tables of the parts, one function each (schema_*.cc).
+// Defined in schema_*.cc.
 const Table& RunTable();
 const Table& ClusterTable();
 const Table& NetworkTable();

@@ -98,9 +98,8 @@ TEST_P(FibersContract, ACancelledTimerDoesNotFire) {
   EXPECT_TRUE(fired_.empty());
 }
 
-TEST_P(FibersContract, MutexesFuturesAndMailboxesWork) {
+TEST_P(FibersContract, MutexesAndMailboxesWork) {
   env::Mutex mutex(&fibers());
-  env::Future<int> future(&fibers());
   env::Mailbox<int> mailbox(&fibers());
   fibers().Spawn("holder", [&] {
     const env::MutexLock lock(&mutex);
@@ -110,10 +109,10 @@ TEST_P(FibersContract, MutexesFuturesAndMailboxesWork) {
   fibers().Spawn("next", [&] {
     const env::MutexLock lock(&mutex);
     said_.push_back(2);
-    future.Set(7);
+    mailbox.Push(7);
   });
   world_->OnFiber([&] {
-    EXPECT_EQ(future.Await(), 7);
+    EXPECT_EQ(mailbox.Pop(), 7);
     fibers().Spawn("sender", [&] { mailbox.Push(8); });
     EXPECT_EQ(mailbox.Pop(), 8);
   });

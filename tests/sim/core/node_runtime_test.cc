@@ -141,9 +141,8 @@ TEST_F(NodeRuntimeTest, BlockUntilIgnoresTheNodesClock) {
   EXPECT_EQ(world_.flight_record().back().kind, EventKind::kDisk);
 }
 
-TEST_F(NodeRuntimeTest, MutexFutureAndMailboxWork) {
+TEST_F(NodeRuntimeTest, MutexAndMailboxWork) {
   env::Mutex mutex(&node_);
-  env::Future<int> answer(&node_);
   env::Mailbox<int> box(&node_);
   node_.Spawn("first", [&] {
     env::MutexLock lock(&mutex);
@@ -153,10 +152,10 @@ TEST_F(NodeRuntimeTest, MutexFutureAndMailboxWork) {
   node_.Spawn("second", [&] {
     env::MutexLock lock(&mutex);
     Say("second");
-    answer.Set(42);
+    box.Push(42);
   });
   node_.Spawn("reader", [&] {
-    Say(std::to_string(answer.Await()));
+    Say(std::to_string(box.Pop()));
     Say(std::to_string(box.Pop()));
   });
   node_.Spawn("writer", [&] {
