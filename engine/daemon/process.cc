@@ -279,13 +279,14 @@ absl::Status Process::Reload() {
   WR_ASSIGN_OR_RETURN(const NodeFile file, read_again_());
   WR_ASSIGN_OR_RETURN(Members members, MembersOf(file, self_));
   WR_ASSIGN_OR_RETURN(std::vector<gateway::User> users, ReadUsers(file.users));
-  WR_ASSIGN_OR_RETURN(announced_, ReadMembers("announce", file.announce));
+  WR_ASSIGN_OR_RETURN(auto announced, ReadMembers("announce", file.announce));
   if (members.at(self_) != members_.at(self_)) {
     return absl::InvalidArgumentError(
         "members gives this node another address: restart it to apply that");
   }
   WR_RETURN_IF_ERROR(world_->log().SetLevel(file.log));
   options_.log = file.log;
+  announced_ = std::move(announced);
   if (members != members_) TakeMembers(std::move(members));
   options_.members = file.members;
   options_.announce = file.announce;

@@ -80,12 +80,13 @@ Manifest Measure(const std::string& file) {
 
 absl::Status CheckData(const std::string& file, const Manifest& manifest) {
   const Manifest found = Measure(file);
-  if (found.bytes == manifest.bytes && found.crc32c == manifest.crc32c) {
-    return absl::OkStatus();
+  if (found.bytes != manifest.bytes) {
+    return absl::DataLossError(absl::StrCat(file, " is damaged: it has ",
+                                            found.bytes, " bytes, and ",
+                                            manifest.bytes, " were written"));
   }
-  return absl::DataLossError(absl::StrCat(file, " is damaged: it has ",
-                                          found.bytes, " bytes, and ",
-                                          manifest.bytes, " were written"));
+  if (found.crc32c == manifest.crc32c) return absl::OkStatus();
+  return absl::DataLossError(file + " is damaged: its checksum is wrong");
 }
 
 absl::Status SyncBackup(const std::string& folder) {

@@ -241,8 +241,9 @@ void SessionTable::EvictOldest(storage::WriteBatch* batch) {
   session.evicted = true;
   if (!session.large.empty())
     DropLarge(session, session.results.back().seq, batch);
-  session.results = {};
-  session.bytes = {};
+  // Assigning `{}` would not free the memory.
+  std::vector<Kept>().swap(session.results);
+  std::string().swap(session.bytes);
   Write(session, batch);
   WR_MARK(kSessionEvicted);
   if (evicted_.size() <= options_.max_evicted) return;

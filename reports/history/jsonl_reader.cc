@@ -292,9 +292,11 @@ class Reader {
       txn.expected_sum = sum;
     }
     txn.ttl_ns = fields->Ns("ttl", false, 0);
+    absl::flat_hash_set<KeyId> keys;
     Each(fields, "keys", [&](Fields* key) {
       TxnAccess& access = txn.accesses.emplace_back();
       access.key = Key(key);
+      if (!keys.insert(access.key).second) key->Fail("a key is listed twice");
       access.reads = key->Take("saw") != nullptr;
       if (access.reads) access.seen = key->Uint("saw", kAny64);
       access.expired = key->Bool("expired", false, false);

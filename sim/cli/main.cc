@@ -250,7 +250,9 @@ void AddCompare(CommandLine* line) {
   AddRepeated(app, "--baseline", &options->baseline,
               "KEY=VALUE: the design that others are compared with");
   AddSettings(app, &options->settings);
-  AddCount(app, "--seeds", &options->seeds, "Runs of each design");
+  app->add_option("--seeds", options->seeds, "Runs of each design")
+      ->check(CheckCount)
+      ->check(CLI::Range(0, 1'000'000).description(""));
   app->add_option("--first-seed", options->first_seed, "First seed (1)");
   AddRepeated(app, "--where", &options->needs,
               "What a design must keep in every run: lost_acks==0, "

@@ -122,9 +122,8 @@ class WatchedFiles final : public env::FileSystem {
     return Watched(watch_, kChanges, call, "disk.link", from, " as ", to);
   }
   absl::Status MakeDirectory(Slice path) override {
-    const absl::Status made = files_->MakeDirectory(path);
-    if (made.ok()) CallHook(watch_, kChanges);
-    return made;
+    const auto call = [&] { return files_->MakeDirectory(path); };
+    return Watched(watch_, kChanges, call, "disk.mkdir", path);
   }
   absl::StatusOr<std::vector<std::string>> List(Slice path) override {
     return files_->List(path);

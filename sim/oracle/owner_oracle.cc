@@ -70,10 +70,14 @@ void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
 }
 
 void OwnerOracle::OnServed(const KeysServed& served) {
-  const auto group = groups_.find(served.group);
-  if (!holds_ || group == groups_.end()) return;
-  const auto after = group->second.history.upper_bound(served.at);
-  if (std::prev(after)->second.Owns(served.keys, served.routed)) return;
+  if (!holds_ || served.group < kFirstDataGroup) return;
+  // A group that starts without a shard has no entry before its first grant.
+  const auto& history = groups_[served.group].history;
+  const auto after = history.upper_bound(served.at);
+  if (after != history.begin() &&
+      std::prev(after)->second.Owns(served.keys, served.routed)) {
+    return;
+  }
   log_->Add(
       served.node, "served",
       absl::StrCat("group ", served.group.value(), " answered for ",

@@ -52,9 +52,10 @@ void Table::Close() {
   for (CachedBlock* const block : cached_) {
     if (block != nullptr) space_->cache.Drop(block);
   }
-  cached_ = {};
+  // Assigning `{}` to a vector or string would not free its memory.
+  std::vector<CachedBlock*>().swap(cached_);
+  std::string().swap(filter_);
   file_.reset();
-  filter_ = {};
   ranges_ = {};
   index_ = {};
   open_ = false;

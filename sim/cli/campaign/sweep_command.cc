@@ -357,6 +357,11 @@ class Sweep {
           return next++;
         },
         [&](const sim::JobResult& result) {
+          // A busy machine or a `kill` says nothing about determinism.
+          if (result.fate == sim::JobFate::kHung ||
+              sim::KilledFromOutside(result)) {
+            return;
+          }
           const auto record = sim::DecodeRecord(result.output);
           const sim::FailureKind& kind = *kinds[result.job];
           const bool same = record.ok() && record->digest == kind.digest &&

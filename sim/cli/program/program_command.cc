@@ -141,7 +141,7 @@ std::string AnchorScript(const std::string& from,
     const std::size_t at = word.find_first_of(letters);
     if (absl::StartsWith(word, "--") || at == std::string::npos) continue;
     std::string value = word.substr(at + 1);
-    if (value.empty() && !is_last) value = (*words)[++i];
+    if (value.empty() && i + 1 < words->size()) value = (*words)[++i];
     if (absl::StrContains(interpreter.values, word[at])) continue;
     const bool is_module =
         word[at] == 'm' && (Exists(from, value + ".py") || Exists(from, value));

@@ -84,11 +84,20 @@ bool WaitsForShard(const FaultSpec& fault) {
           fault.trigger.event == FaultEvent::kShardGranted);
 }
 
+// The node itself if it exists, and otherwise the last one of its kind. Nodes
+// of the config service stay as they are.
+NodeId Fitted(NodeId node, const Scenario& s) {
+  if (IsReplica(node)) return std::min(node, NodeId(s.cluster.nodes));
+  if (!IsClient(node)) return node;
+  return std::min(node, NodeId(kClientNodeBase + s.workload.clients));
+}
+
 // True if a side of the partition names a node that does not exist.
 bool NamesMissingNode(const FaultSpec& fault, const Scenario& s) {
-  const auto& sides = fault.partition.sides;
-  return absl::c_any_of(sides, [&](const auto& side) {
-    return side.back().node.value() > s.cluster.nodes;
+  return absl::c_any_of(fault.partition.sides, [&](const auto& side) {
+    return absl::c_any_of(side, [&](const Target& target) {
+      return Fitted(target.node, s) != target.node;
+    });
   });
 }
 
@@ -103,11 +112,7 @@ void FitTimeline(bool beyond, Scenario* s) {
   DropDependents(&s->faults.timeline);
   DesignOf(*s).FitOrders(beyond, s);
   const auto fit = [s](Target* target) {
-    const std::uint32_t id = target->node.value();
-    const std::uint32_t most = IsClient(target->node)
-                                   ? kClientNodeBase + s->workload.clients
-                                   : s->cluster.nodes;
-    target->node = NodeId(std::min(id, most));
+    target->node = Fitted(target->node, *s);
   };
   for (FaultSpec& fault : s->faults.timeline) {
     for (Target& target : fault.nodes) fit(&target);

@@ -162,6 +162,7 @@ bool Allows(const Scenario& s, const RandomFaultsSpec& random, FaultKind kind) {
            (kind != FaultKind::kPartition || limits.partitions > 0);
   }
   if (kind == FaultKind::kWipe) return down > 0 && limits.wiped > 0;
+  if (kind == FaultKind::kOldDisk && limits.wiped == 0) return false;
   return info.causes == NodeState::kRunning || down > 0 || random.config > 0;
 }
 

@@ -191,6 +191,16 @@ TEST(Totals, AFewLargeValuesAreTooMany) {
   EXPECT_TRUE(totals.too_many());
 }
 
+TEST(Totals, TheSpellingOfAnExtremeDoesNotDependOnTheOrder) {
+  const Query query = *Parse("max n *");
+  for (const bool swapped : {false, true}) {
+    Totals totals(query.select);
+    totals.Add(Total{.count = 1, .extreme = swapped ? "1" : "1.0"});
+    totals.Add(Total{.count = 1, .extreme = swapped ? "1.0" : "1"});
+    EXPECT_EQ(totals.Take()[0].extreme, "1");
+  }
+}
+
 TEST_P(RunTest, TotalsOfGroupsAddUp) {
   RandomStream random(7);
   Groups groups(&random, GetParam());

@@ -256,6 +256,24 @@ TEST(Swarm, WhatTheBaseStatesStays) {
   }
 }
 
+TEST(Swarm, AFaultOfTheBaseKeepsItsClientsAndConfigNodes) {
+  Target replica, config, client;
+  replica.node = NodeId(1);
+  config.node = NodeId(kConfigNodeBase + 1);
+  client.node = NodeId(kClientNodeBase + 1);
+  Scenario base;
+  base.faults.timeline.resize(2);
+  base.faults.timeline[0].id = "crash";
+  base.faults.timeline[0].nodes = {config};
+  base.faults.timeline[1].id = "cut";
+  base.faults.timeline[1].kind = FaultKind::kPartition;
+  base.faults.timeline[1].partition.sides = {{replica}, {client}};
+  const Scenario drawn = DrawSwarm(base, 1, {});
+  ASSERT_GE(drawn.faults.timeline.size(), 2u);
+  EXPECT_EQ(drawn.faults.timeline[0].nodes, std::vector{config});
+  EXPECT_EQ(drawn.faults.timeline[1].id, "cut");
+}
+
 TEST(Swarm, AShortRunHasItsFaultsWithinIt) {
   Scenario base;
   base.expect.converges = kMillisecond;  // must not apply to the drawn design

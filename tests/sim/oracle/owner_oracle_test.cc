@@ -96,8 +96,9 @@ TEST_F(OwnerOracleTest, AGroupServesOnlyKeysThatItOwnsAtThatPlaceInItsLog) {
   EXPECT_EQ(log_.total(), 0u);
   serve(kA, 0, 6);
   serve(kB, 1, 8);
-  serve(kB, 0, 12);  // by a table from before the move
-  EXPECT_EQ(log_.total(), 3u);
+  serve(kB, 0, 12);         // by a table from before the move
+  serve(GroupId(9), 0, 1);  // has never owned a shard
+  EXPECT_EQ(log_.total(), 4u);
   EXPECT_EQ(log_.findings()[0].rule, "served");
 }
 
