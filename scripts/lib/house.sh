@@ -173,3 +173,11 @@ npm_packages() {
   (cd "$1" && npm ci --silent >&2)
   touch "$1/node_modules/.package-lock.json"
 }
+
+# The page of the playground needs the same packages as the page of reports.
+link_page_packages() {
+  npm_packages "$root/reports/viewer"
+  rm -rf "$root/sim/playground/page/node_modules"
+  ln -s ../../../reports/viewer/node_modules \
+    "$root/sim/playground/page/node_modules"
+}

@@ -1,5 +1,8 @@
 """Every visible preset can be configured. Uses a temporary folder.
 
+CI does not build the preset `wasm`. So this also compiles the sources that no
+other preset has, and checks that no source of the program is left out.
+
 Needs all packages of scripts/lib/packages.txt, so .ci/run calls it, not ctest.
 CMake must not find python3: scripts/wringer does not install it, but
 configures the tests, too.
@@ -7,6 +10,7 @@ configures the tests, too.
 import json
 import subprocess
 import tempfile
+from pathlib import Path
 
 import house
 
@@ -17,6 +21,28 @@ def visible_presets(root):
             if not p.get("hidden")]
 
 
+def commands(build):
+    """The compiler's command for each source of a configured build."""
+    entries = json.loads(house.read(build / "compile_commands.json"))
+    return {Path(entry["file"]): entry for entry in entries}
+
+
+def check_wasm(root, folder, findings):
+    native, wasm = commands(folder / "dev"), commands(folder / "wasm")
+    for part in ("engine", "sim", "reports"):
+        for source in sorted((root / part).rglob("*.[cs]*")):
+            if source.suffix not in (".cc", ".s") or source in native:
+                continue
+            if source not in wasm:
+                findings.add(source, 0, "no preset compiles this file")
+                continue
+            done = subprocess.run(
+                wasm[source]["command"], shell=True, cwd=folder / "wasm",
+                capture_output=True, text=True, check=False)
+            if done.returncode != 0:
+                findings.add(source, 0, done.stderr[-2000:])
+
+
 def main():
     root = house.parse_root(__doc__).root
     findings = house.Findings(root)
@@ -25,12 +51,15 @@ def main():
         for name in names:
             done = subprocess.run(
                 ["cmake", "--preset", name, "-B", f"{folder}/{name}",
-                 "-DCMAKE_DISABLE_FIND_PACKAGE_Python3=ON"],
+                 "-DCMAKE_DISABLE_FIND_PACKAGE_Python3=ON",
+                 "-DCMAKE_UNITY_BUILD=OFF", "-DWR_PCH=OFF"],
                 cwd=root, capture_output=True, text=True, check=False)
             if done.returncode != 0:
                 findings.add(root / "CMakePresets.json", 0,
                              f"preset {name} does not configure:\n"
                              + done.stderr[-2000:])
+                return findings.finish("presets")
+        check_wasm(root, Path(folder), findings)
     return findings.finish(f"presets {', '.join(names)}")
 
 

@@ -29,7 +29,7 @@ interface Verdict {
   checks: [string, string, string, number, number][];
 }
 
-function judgedOf({ violations, checks }: Verdict): Judged {
+export function judgedOf({ violations, checks }: Verdict): Judged {
   const writes = checks.find(([id]) => id === 'lost-acks');
   return {
     lost: writes?.[3] ?? 0, confirmed: writes?.[4] ?? 0,
@@ -86,7 +86,7 @@ function refusal(text: string, { name, settings }: FileRun): string {
   return `This scenario stores its data in SQLite, which is not part of this page. Run it yourself:\n\nscripts/wringer run ${path} --html page.html`;
 }
 
-function seedOf(text: string, { settings }: FileRun): string {
+export function seedOf(text: string, { settings }: FileRun): string {
   const lines = [...settings.toReversed(), text].join('\n');
   return lines.match(/^[ \t]*["']?seed["']?\s*=\s*["']?(\w+)/m)?.[1].replaceAll('_', '') ?? '1';
 }
