@@ -182,9 +182,11 @@ TEST(History, JsonlMistakesNameTheirLine) {
   EXPECT_EQ(error(header + "{\"holds\":\"n1\",\"key\":\"k\",\"tag\":1,"
                            "\"found\":false}"),
             "line 2: not below the line of its replica");
-  EXPECT_EQ(error(header + R"({"txn":1,"client":1,"call":[5,1],)"
-                           R"("return":[6,2],"outcome":"ok","groups":1,)"
-                           R"("attempts":1,"keys":[{"key":"k"},{"key":"k"}]})"),
+  EXPECT_EQ(error(R"({"format":"wringer-history-5"})"
+                  "\n"
+                  R"({"txn":1,"client":1,"call":[5,1],)"
+                  R"("return":[6,2],"outcome":"ok","groups":1,)"
+                  R"("attempts":1,"keys":[{"key":"k"},{"key":"k"}]})"),
             "line 2: in \"keys\": a key is listed twice");
 }
 
