@@ -206,7 +206,8 @@ Epoch ConfigJudge::TakenByHand(const View& view) const {
 
 bool ConfigJudge::Outdated(const View& view) const {
   // Epochs come in ranges of kEpochsPerRound. The service grants the first half
-  // of a range; a replica that an operator promotes uses the second half.
+  // of a range; a replica that an operator promotes uses the second half. So
+  // a newer epoch from a first half is one that the service has forgotten.
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Epoch kept = one.second.kept;
@@ -298,7 +299,8 @@ NodeId ConfigJudge::LastResort(Nanos now, const View& view, bool fenced) const {
     const Member& member = members_.at(node);
     if (Silent(now, member.heard_at, member.arrivals)) return kNoNode;
     if (member.says_forgot) continue;
-    // Wait, because this member's log may still grow until it stores the seal.
+    // Wait until this member has stored the new epoch, which has no primary.
+    // Until then, it may accept entries from the old primary.
     if (fenced && member.kept < view.epoch) return kNoNode;
     if (best == kNoNode || member.durable > members_.at(best).durable) {
       best = node;

@@ -119,8 +119,8 @@ bool Recoverability::GroupAgrees(const Group& group) const {
 }
 
 // For models without a log: true if, for each key, its owners in the core
-// agree. Returns false if no node has failed permanently. In that case all
-// owners must agree, including a node that has halted with a damaged disk.
+// agree. Returns false if no node has failed permanently, because a stricter
+// test then applies: Cluster::Converged() needs all owners to agree.
 bool Recoverability::StoresAgree(
     const std::vector<const SimNode*>& core) const {
   if (lost_.empty() || core.empty()) return false;

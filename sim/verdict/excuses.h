@@ -4,15 +4,17 @@
 // next leader does not have. The logs of the replicas show which writes these
 // were. So only these answers are excused:
 //
-//   writes   whose entry the next leader did not have; also compare-and-sets
-//            and deletions that changed nothing at first, but that the next
-//            leader executed again with success
-//   reads    that saw such a write; or were answered by a leader whose term
-//            left no entry in the log, or after another node had become leader
+//  - a write whose log entry the next leader did not have;
+//  - a compare-and-set or deletion that was answered with "nothing changed", if
+//    its entry was lost and the next leader executed a retry of it with
+//    success;
+//  - a read that saw a lost write;
+//  - a read from a leader whose term has no entry in the final log;
+//  - a read from an old leader, after another node had become leader.
 //
 // All other answers must be as correct as without faults. If the logs do not
-// show what was lost, every violation that the design allows under a fault is
-// excused from the time of the first such fault.
+// show what was lost, we find the first fault under which the design allows
+// violations. From that time on, these violations are excused.
 #ifndef WR_SIM_VERDICT_EXCUSES_H_
 #define WR_SIM_VERDICT_EXCUSES_H_
 
@@ -43,8 +45,9 @@ bool ForksExplain(const RunResult& result);
 // Returns the history without the excused answers: an excused write gets an
 // unknown outcome, and an excused read counts as failed. Sets `*coverage`; only
 // the remaining answers count as judged. `from_ns` is the time of the first
-// fault that can excuse an answer. If a term was used twice, the logs are
-// ambiguous, so the history ends at the first fault that destroyed data.
+// fault that can excuse an answer. After a loss of data, a group may use a term
+// again, so that different entries have the same position. In that case the
+// returned history is cut at the first fault that destroyed data.
 // REQUIRES: ForksExplain(result).
 reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
                                 Coverage* coverage);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kCrcBytes = 4;
 
-// Returns the cursor with the digest of an empty store.
+// Returns a copy of the encoded AppliedCursor whose digest is that of no data.
 std::string CursorWithoutData(Slice stored) {
   AppliedCursor cursor;
   std::string out(stored);

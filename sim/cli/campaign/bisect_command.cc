@@ -2,11 +2,11 @@
 // checks out every revision in a separate worktree, builds it and runs the
 // scenario.
 //
-// A revision is bad if it shows the violation that the capsule names. Without a
-// capsule, the violation of the given bad revision is used. If the file sets
-// expect.violation and nothing else names a violation, a revision is bad if it
-// shows the expected violation. Revisions that do not build, cannot read the
-// scenario or fail in another way are skipped (exit code 125).
+// A revision is bad if it shows the wanted violation. That is the first of
+// these that exists: --violation, the violation in the capsule,
+// expect.violation of the scenario, the violation of the given bad revision.
+// Revisions that do not build, cannot read the scenario or fail in another way
+// are skipped (exit code 125).
 #include <signal.h>
 
 #include <cstdlib>
