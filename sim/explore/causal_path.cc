@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/replication/replicator.h"
@@ -35,6 +36,11 @@ std::string EntryText(std::uint64_t index) {
 void CausalPath::Attach(const World* world, LookAt look) {
   world_ = world;
   look_ = std::move(look);
+}
+
+Oracle* CausalPath::AttachGroup(const FirstGroup& group) {
+  for (const NodeId node : group.nodes) first_group_.emplace(node, group.group);
+  return group.group == question_.group ? &reports_ : nullptr;
 }
 
 void CausalPath::Add(NodeId node, std::string what, std::string cause) {
@@ -134,7 +140,10 @@ void CausalPath::AfterEvent(const EventRecord& event) {
 }
 
 void CausalPath::LookAtNode(const EventRecord& event) {
-  if (question_.entries.empty()) return;
+  const auto first = first_group_.find(event.node);
+  const GroupId shown =
+      first == first_group_.end() ? kFirstDataGroup : first->second;
+  if (question_.entries.empty() || shown != question_.group) return;
   const auto view = look_(event.node);
   // A node that is down is inspected again after its restart.
   if (!view || view->state == replica::ReplicaState::kBooting) return;
@@ -174,35 +183,35 @@ std::vector<NodeId> CausalPath::Without(std::uint64_t index, Nanos by) const {
   return nodes;
 }
 
-void CausalPath::OnPromise(const replica::PromisingMessageSent& promise) {
+void CausalPath::Reports::OnPromise(
+    const replica::PromisingMessageSent& promise) {
   if (promise.promise == nullptr) return;
-  for (const std::uint64_t index : question_.entries) {
+  for (const std::uint64_t index : path->question_.entries) {
     if (promise.promise->log.index.value() < index) continue;
-    Copy& copy = copies_[{promise.node, index}];
+    Copy& copy = path->copies_[{promise.node, index}];
     if (copy.promised) continue;
     copy.promised = true;
-    Add(promise.node,
-        absl::StrCat("promises ", EntryText(index), " to ",
-                     NodeName(promise.to)),
-        promise.is_reply ? "an answer to a client" : "");
+    if (copy.first_held < 0) copy.first_held = path->world_->scenario_now();
+    path->Add(promise.node,
+              absl::StrCat("promises ", EntryText(index), " to ",
+                           NodeName(promise.to)),
+              promise.is_reply ? "an answer to a client" : "");
   }
 }
 
-void CausalPath::OnApplied(const replica::EntryApplied& applied) {
+void CausalPath::Reports::OnApplied(const replica::EntryApplied& applied) {
   const std::uint64_t index = applied.position.index.value();
-  if (std::find(question_.entries.begin(), question_.entries.end(), index) ==
-      question_.entries.end()) {
-    return;
-  }
-  Add(applied.node,
-      absl::StrCat("executes ", EntryText(index), " (term ",
-                   applied.position.term.value(), ")"),
-      "");
+  if (!absl::c_linear_search(path->question_.entries, index)) return;
+  path->Add(applied.node,
+            absl::StrCat("executes ", EntryText(index), " (term ",
+                         applied.position.term.value(), ")"),
+            "");
 }
 
-void CausalPath::OnRole(const replica::RoleChanged& role) {
+void CausalPath::Reports::OnRole(const replica::RoleChanged& role) {
   if (role.role != replication::Role::kLeader) return;
-  Add(role.node, absl::StrCat("becomes leader, term ", role.term.value()), "");
+  path->Add(role.node, absl::StrCat("becomes leader, term ", role.term.value()),
+            "");
 }
 
 }  // namespace wringer::sim

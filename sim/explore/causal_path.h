@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "sim/core/trace.h"
 #include "sim/oracle/witness.h"
@@ -33,7 +34,8 @@ struct PathCall {
 };
 
 struct PathQuestion {
-  std::vector<std::uint64_t> entries;  // log indexes, ascending
+  GroupId group = kFirstDataGroup;
+  std::vector<std::uint64_t> entries;  // indexes in its log, ascending
   std::vector<PathCall> calls;
   bool has_log = true;
 };
@@ -64,11 +66,17 @@ class CausalPath final : public RunWitness {
 
   void Attach(const World* world, LookAt look) override;
   void AfterEvent(const EventRecord& event) override;
-  void OnPromise(const replica::PromisingMessageSent& promise) override;
-  void OnApplied(const replica::EntryApplied& applied) override;
-  void OnRole(const replica::RoleChanged& role) override;
+  Oracle* AttachGroup(const FirstGroup& group) override;
 
  private:
+  // Receives the reports of the group that the question is about.
+  struct Reports final : Oracle {
+    explicit Reports(CausalPath* to) : path(to) {}
+    void OnPromise(const replica::PromisingMessageSent& promise) override;
+    void OnApplied(const replica::EntryApplied& applied) override;
+    void OnRole(const replica::RoleChanged& role) override;
+    CausalPath* const path;
+  };
   // The state of one entry on one replica.
   struct Copy {
     bool held = false;
@@ -94,7 +102,10 @@ class CausalPath final : public RunWitness {
 
   const PathQuestion question_;
   const World* world_ = nullptr;
+  Reports reports_{this};
   LookAt look_;
+  // The first group of each node. `look_` shows only the replica of this group.
+  std::map<NodeId, GroupId> first_group_;
   std::map<std::pair<NodeId, std::uint64_t>, Copy> copies_;
   std::map<std::string, Message> sent_;  // by "m#812"
   std::string received_;  // the message received in the current event

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
+#include "sim/scenario/file/scenario_file.h"
 #include "sim/workload/op_source.h"
 
 namespace wringer::sim {
@@ -143,7 +144,10 @@ Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
 
 Scenario Materialise(const Scenario& scenario, const RunResult& result) {
   Scenario listed = WithPlannedFaults(scenario, result.seed);
-  listed.faults.timeline = FaultsOf(scenario, result);
+  Scenario named = listed;
+  named.faults.timeline = FaultsOf(scenario, result);
+  // With names in place of roles, a node may be on both sides of a partition.
+  if (ParseScenario(DumpScenario(named), "named").ok()) listed = named;
   WorkloadSpec& workload = listed.workload;
   if (!workload.script.empty()) return listed;
   workload.script = OperationsOf(scenario, result);

@@ -186,8 +186,10 @@ absl::Status KeepFindings(const SweepOptions& options,
         results.File(absl::StrCat("findings/", listed.Id()));
     WR_RETURN_IF_ERROR(MakeFolder(folder));
     const std::string scenario = folder + "/scenario.toml";
-    const sim::Scenario drawn = ScenarioOfSeed(options.swarm, planned->scenario,
-                                               options.settings, kind.seed);
+    sim::Scenario drawn = ScenarioOfSeed(options.swarm, planned->scenario,
+                                         options.settings, kind.seed);
+    // The sweep checks the marks over all runs, so one run need not reach them.
+    if (!planned->pinned) drawn.expect.marks.clear();
     WR_RETURN_IF_ERROR(
         WriteFile(scenario, sim::DumpScenario(drawn, kind.seed)));
     std::string capsule;

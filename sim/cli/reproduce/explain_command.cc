@@ -30,6 +30,7 @@
 #include "sim/verdict/run_and_judge.h"
 #include "sim/verdict/service_level.h"
 #include "sim/verdict/slow_spells.h"
+#include "sim/verdict/streams.h"
 
 namespace wringer::cli {
 namespace {
@@ -49,13 +50,22 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   sim::PathQuestion question;
   question.has_log = HasLog(scenario);
   std::set<std::uint64_t> entries;
+  const sim::Streams streams(result);
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = result.history.op(i);
     // `op.witness` is the log position that the answer reported. For a write,
     // this is its own entry. For a read, it is only the last entry that the
     // node had applied.
     if (question.has_log && op.witness.present() && op.Writes()) {
-      entries.insert(op.witness.entry());
+      // Only the log of one group is followed. If the key moved during the
+      // write, the group of the entry is unknown.
+      const std::uint32_t owner = streams.GroupOf(op.key, op.return_ns);
+      const GroupId group = std::max(GroupId(owner), kFirstDataGroup);
+      if (entries.empty()) question.group = group;
+      if (group == question.group &&
+          owner == streams.GroupOf(op.key, op.call_ns)) {
+        entries.insert(op.witness.entry());
+      }
     }
     question.calls.push_back(
         {.client = op.client,

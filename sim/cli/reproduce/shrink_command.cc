@@ -352,6 +352,12 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
     expect.throughput = {};
     expect.lag = {};
   }
+  // The smaller load may no longer reach a mark.
+  std::erase_if(expect.marks, [&](Mark mark) {
+    return absl::c_none_of(result->marks, [mark](const auto& reached) {
+      return reached.first == mark;
+    });
+  });
   if (FindBesides(*shrunk, *result).undecided()) {
     // Too few operations are left to test these expectations.
     expect.consistency.reset();

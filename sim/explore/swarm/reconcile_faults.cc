@@ -34,13 +34,16 @@ bool IsDamage(const FaultSpec& fault) {
          fault.id.starts_with("swarm-reboot") || IsLostWrite(fault);
 }
 
-// Removes faults that wait for a removed fault, because they would never fire.
+// Removes faults that wait for a removed fault, or heal only removed faults.
 void DropDependents(std::vector<FaultSpec>* timeline) {
   std::set<std::string> ids;
   for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
+  const auto removed = [&](const std::string& id) { return !ids.contains(id); };
   const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
-    return WaitsForFault(fault.trigger) && !ids.contains(fault.trigger.fault);
+    return (WaitsForFault(fault.trigger) && removed(fault.trigger.fault)) ||
+           (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
   });
+  for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
   if (dropped > 0) DropDependents(timeline);
 }
 
@@ -84,25 +87,71 @@ bool WaitsForShard(const FaultSpec& fault) {
           fault.trigger.event == FaultEvent::kShardGranted);
 }
 
-// The node itself if it exists, and otherwise the last one of its kind. Nodes
-// of the config service stay as they are.
+// The node itself if it exists, and otherwise the last one of its kind. kNoNode
+// for a member of a config service that has no named members.
 NodeId Fitted(NodeId node, const Scenario& s) {
-  if (IsReplica(node)) return std::min(node, NodeId(s.cluster.nodes));
-  if (!IsClient(node)) return node;
-  return std::min(node, NodeId(kClientNodeBase + s.workload.clients));
+  const std::uint32_t id = node.value();
+  if (IsClient(node)) {
+    return NodeId(std::min(id, kClientNodeBase + s.workload.clients));
+  }
+  if (id < kConfigNodeBase) return NodeId(std::min(id, s.cluster.nodes));
+  const bool named = s.cluster.config_service == ConfigServiceKind::kRaft &&
+                     DesignOf(s).TakesEpochsOf(s);
+  return named ? NodeId(std::min(id, kConfigNodeBase + s.cluster.config_nodes))
+               : kNoNode;
 }
 
-// True if a side of the partition names a node that does not exist.
-bool NamesMissingNode(const FaultSpec& fault, const Scenario& s) {
-  return absl::c_any_of(fault.partition.sides, [&](const auto& side) {
-    return absl::c_any_of(side, [&](const Target& target) {
-      return Fitted(target.node, s) != target.node;
-    });
+bool IsMissing(const Target& target, const Scenario& s) {
+  return Fitted(target.node, s) != target.node;
+}
+
+// The targets for which another node of the same kind is as good.
+std::vector<Target*> ReplaceableTargets(FaultSpec* fault) {
+  std::vector<Target*> targets;
+  for (auto* list : {&fault->nodes, &fault->partition.isolate,
+                     &fault->link.from, &fault->link.to}) {
+    for (Target& target : *list) targets.push_back(&target);
+  }
+  for (auto* one : {&fault->partition.bridge, &fault->trigger.node}) {
+    if (*one) targets.push_back(&**one);
+  }
+  return targets;
+}
+
+// True if the fault names a missing node, and no other node can replace it.
+bool NamesMissingNode(FaultSpec fault, const Scenario& s) {
+  std::vector<std::vector<Target>> exact = fault.partition.sides;
+  exact.insert(exact.end(), {fault.partition.from, fault.partition.to,
+                             fault.partition.except, fault.link.between});
+  for (const std::vector<Target>& list : exact) {
+    for (const Target& target : list) {
+      if (IsMissing(target, s)) return true;
+    }
+  }
+  return absl::c_any_of(ReplaceableTargets(&fault), [&](const Target* target) {
+    return IsMissing(*target, s) && Fitted(target->node, s) == kNoNode;
   });
 }
 
-// Removes changes that the model does not support, and partitions that name a
-// missing node. Other faults for a missing node get the last node instead.
+// Removes missing nodes from zones and links, and what is then left empty.
+void FitLinks(Scenario* s) {
+  std::erase_if(s->cluster.zones, [s](Zone& zone) {
+    std::erase_if(zone.nodes, [s](NodeId id) { return Fitted(id, *s) != id; });
+    return zone.nodes.empty();
+  });
+  const auto missing = [s](const Target& one) { return IsMissing(one, *s); };
+  for (LinkSpec& link : s->network.links) {
+    for (auto* end : {&link.between, &link.from, &link.to}) {
+      std::erase_if(*end, missing);
+    }
+  }
+  std::erase_if(s->network.links, [](const LinkSpec& link) {
+    return link.between.size() < 2 && (link.from.empty() || link.to.empty());
+  });
+}
+
+// Removes changes that the model does not support. A fault for a missing node
+// gets the last node instead, or is removed if that would change its meaning.
 void FitTimeline(bool beyond, Scenario* s) {
   std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
     const bool change = GroupOf(fault) == SwarmGroup::kMembership;
@@ -111,16 +160,10 @@ void FitTimeline(bool beyond, Scenario* s) {
   });
   DropDependents(&s->faults.timeline);
   DesignOf(*s).FitOrders(beyond, s);
-  const auto fit = [s](Target* target) {
-    target->node = Fitted(target->node, *s);
-  };
   for (FaultSpec& fault : s->faults.timeline) {
-    for (Target& target : fault.nodes) fit(&target);
-    for (Target& target : fault.partition.isolate) fit(&target);
-    if (fault.partition.bridge) fit(&*fault.partition.bridge);
-    for (Target& target : fault.link.from) fit(&target);
-    for (Target& target : fault.link.to) fit(&target);
-    if (fault.trigger.node) fit(&*fault.trigger.node);
+    for (Target* target : ReplaceableTargets(&fault)) {
+      target->node = Fitted(target->node, *s);
+    }
     const auto same = std::unique(fault.nodes.begin(), fault.nodes.end());
     fault.nodes.erase(same, fault.nodes.end());
   }
@@ -307,6 +350,7 @@ void OneAbsence(std::vector<FaultSpec>* timeline) {
 }
 
 void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
+  FitLinks(s);
   FitTimeline(options.beyond, s);
   LoseNoUnnoticedPages(s);
   OneAbsence(&s->faults.timeline);

@@ -74,6 +74,9 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   const CoreRule core = swarm::DrawCore(seed);
   const Nanos settle = s.run.settle;
   Keep(base.run, &s.run);
+  for (const FaultSpec& fault : base.faults.timeline) {
+    if (fault.trigger.at >= s.run.length) s.run.length = base.run.length;
+  }
   // A drawn design may need more time to settle than the file allows for.
   s.run.settle = std::max(s.run.settle, settle);
   if (base.run.core == CoreRule::kAll) s.run.core = core;
@@ -88,6 +91,8 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   swarm::DrawNetwork(seed, &s.network);
   swarm::DrawLargeState(seed, &s.workload);
   KeepWorkload(base.workload, &s.workload);
+  // Links name clients, for example to place them in regions.
+  if (!base.network.links.empty()) s.workload.clients = base.workload.clients;
   swarm::DrawDisk(seed, &s.disk);
   swarm::FitLargeState(&s);
   KeepReplication(base.replication, options, &s.replication);

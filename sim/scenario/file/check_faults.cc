@@ -56,6 +56,21 @@ void CheckId(Slice id, const Ids& ids, Slice self, const std::string& path,
   }
 }
 
+// The repetitions of the fault "blip" get the ids "blip.2", "blip.3" and so on.
+void CheckIdIsNoRepetition(const Scenario& s, const std::string& id,
+                           const Ids& ids, const std::string& path,
+                           DiagnosticsByPath* diagnostics) {
+  const std::size_t dot = id.find_last_not_of("0123456789");
+  if (dot == std::string::npos || id[dot] != '.') return;
+  const auto other = ids.find(id.substr(0, dot));
+  if (other == ids.end() || !s.faults.timeline[other->second].every) return;
+  diagnostics->Error(
+      path + ".id",
+      absl::StrCat("the id \"", id, "\" is needed for a repetition of \"",
+                   other->first, "\""),
+      "give this fault another id");
+}
+
 bool NamesClients(const Target& target) {
   return (target.kind == Target::Kind::kNode && IsClient(target.node)) ||
          target == Target::Of(Role::kClients);
@@ -397,6 +412,7 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
   for (std::size_t i = 0; i < timeline.size(); ++i) {
     const FaultSpec& fault = timeline[i];
     const std::string path = absl::StrCat("faults.timeline.", i);
+    CheckIdIsNoRepetition(s, fault.id, ids, path, diagnostics);
     CheckTrigger(s, fault, ids, path, diagnostics);
     CheckStrikes(s, fault, path, diagnostics);
     CheckVictims(s, fault, path, diagnostics);

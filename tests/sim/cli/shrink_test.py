@@ -219,6 +219,14 @@ class Explain(Cli):
                             "--set", "expect.lag.max=100000")
         self.assertIn("Repeated snapshots", done.stdout)
 
+    def test_it_follows_the_log_of_the_group_that_owns_the_key(self):
+        done = self.wringer("explain", "tests/testdata/cases/"
+                            "a-write-of-the-third-group-is-lost.toml")
+        steps = done.stdout.partition("Messages and durability")[2]
+        self.assertRegex(steps, r"(?s)receives m#\d+ from c.*executes entry")
+        self.assertNotRegex(steps, r"(?s)executes entry.*receives m#\d+ from c")
+        self.assertNotIn("never received", steps)
+
     def test_where_nothing_broke_it_says_why_it_was_slow(self):
         done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
                             "--seed", "5")
@@ -269,6 +277,16 @@ class Shrink(Cli):
                      "--set", "expect.throughput.min=1", "--no-probe", "-o", small)
         done = self.wringer("corpus", "add", small, "--dir", self.path("corpus"))
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_a_mark_that_is_no_longer_reached_is_not_expected(self):
+        small = self.path("small.toml")
+        self.wringer("shrink", "scenarios/mutants/wal_ack_before_sync.toml",
+                     "--set", "storage.memory.checkpoint_every=4KiB",
+                     "--set", "workload.values=1KiB",
+                     "--set", 'expect.marks=["storage.checkpoint"]',
+                     "--no-probe", "-o", small)
+        with open(small, encoding="utf-8") as file:
+            self.assertNotIn("marks", file.read())
 
     def test_the_cause_of_a_missed_limit_is_kept(self):
         for case in ("zone-outage-after-a-crash", "the-last-operations-hang"):

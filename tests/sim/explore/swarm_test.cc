@@ -256,22 +256,30 @@ TEST(Swarm, WhatTheBaseStatesStays) {
   }
 }
 
-TEST(Swarm, AFaultOfTheBaseKeepsItsClientsAndConfigNodes) {
-  Target replica, config, client;
-  replica.node = NodeId(1);
-  config.node = NodeId(kConfigNodeBase + 1);
-  client.node = NodeId(kClientNodeBase + 1);
-  Scenario base;
-  base.faults.timeline.resize(2);
-  base.faults.timeline[0].id = "crash";
-  base.faults.timeline[0].nodes = {config};
-  base.faults.timeline[1].id = "cut";
-  base.faults.timeline[1].kind = FaultKind::kPartition;
-  base.faults.timeline[1].partition.sides = {{replica}, {client}};
-  const Scenario drawn = DrawSwarm(base, 1, {});
-  ASSERT_GE(drawn.faults.timeline.size(), 2u);
-  EXPECT_EQ(drawn.faults.timeline[0].nodes, std::vector{config});
-  EXPECT_EQ(drawn.faults.timeline[1].id, "cut");
+TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
+  for (const Slice tables : {
+           R"(cluster.config_service = "raft"
+           faults.timeline = [
+             { id = "config", at = "1s", do = "crash", node = "m1" },
+             { id = "h", at = "2s", do = "heal", faults = ["config"] }])",
+           R"(faults.timeline = [
+             { id = "a", at = "1s", do = "link", between = ["c8", "n3"], hold = true },
+             { id = "b", at = "8s", do = "partition", from = "n1", to = "n3" }])",
+           R"(network.regions = "three-continents")",
+           R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
+       }) {
+    const ParseResult base = ParseScenario(
+        absl::StrCat("format = 1\nname = \"base\"\n", tables), "base");
+    ASSERT_TRUE(base.ok()) << Render(base.diagnostics);
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      const Scenario drawn = DrawSwarm(*base.scenario, seed);
+      const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+      ASSERT_TRUE(parsed.ok()) << seed << Render(parsed.diagnostics);
+      for (const FaultSpec& fault : drawn.faults.timeline) {
+        EXPECT_TRUE(fault.id != "config" || !IsReplica(fault.nodes[0].node));
+      }
+    }
+  }
 }
 
 TEST(Swarm, AShortRunHasItsFaultsWithinIt) {

@@ -31,6 +31,15 @@ TEST(Checks, SingleHasOneNodeByDefault) {
   ExpectSilence("[replication]\nmodel = \"single\"\n");
 }
 
+TEST(Checks, TheIdOfARepetitionIsTaken) {
+  const std::string pause =
+      R"(at = "1s", do = "pause", node = "c1", for = "1ms")";
+  const std::string messages =
+      Messages(Parse(Timeline("{ id = \"p\", every = \"1s\", " + pause +
+                              " },\n" + "{ id = \"p.2\", " + pause + " },\n")));
+  EXPECT_NE(messages.find("needed for a repetition"), std::string::npos);
+}
+
 TEST(Checks, AHealBringsNodesBack) {
   ExpectSilence(Timeline(
       "{ id = \"a\", at = \"1s\", do = \"wipe\", node = \"n2\" },\n"
