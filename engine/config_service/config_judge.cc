@@ -109,21 +109,17 @@ std::optional<ConfigCommand> ConfigJudge::OnTick(Nanos now, const View& view) {
   if (now - started_at_ < options_.failover_after) return std::nullopt;
   const bool sealed = view.primary == kNoNode;
   if (!sealed && !PrimarySilent(now)) return std::nullopt;
+  if (Outdated(view) || view.in_sync.empty()) return AfterRestore(now, view);
   NodeId candidate = Candidate(now, view, sealed);
   if (candidate == kNoNode && options_.unsynced) {
     candidate = LastResort(now, view, sealed);
   }
-  if (Outdated(view)) candidate = AfterRestore(now);
   if (candidate == kNoNode) return std::nullopt;
   if (Counts() && !sealed && !Resigned(now, view)) {
     WR_MARK(kConfigSeals);
     ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode,
                        view.in_sync};
     seal.above = TakenByHand(view);
-    if (Outdated(view)) {
-      seal.in_sync = {candidate};
-      seal.floor = members_.at(candidate).durable;
-    }
     return seal;
   }
   return Propose(now, candidate, {}, view);
@@ -131,7 +127,8 @@ std::optional<ConfigCommand> ConfigJudge::OnTick(Nanos now, const View& view) {
 
 bool ConfigJudge::Appoint(const View& view, NodeId primary,
                           std::vector<NodeId> in_sync) {
-  const std::vector<NodeId>& set = in_sync.empty() ? view.in_sync : in_sync;
+  const std::vector<NodeId> set =
+      in_sync.empty() ? std::vector{primary} : in_sync;
   const ConfigCommand command{ConfigCommand::Kind::kAppoint, view.epoch,
                               primary, set};
   if (Judge(command, view) != ConfigVerdict::kInstalled) return false;
@@ -215,19 +212,13 @@ bool ConfigJudge::Outdated(const View& view) const {
   });
 }
 
-NodeId ConfigJudge::AfterRestore(Nanos now) const {
-  Epoch newest{0};
-  for (const auto& [node, member] : members_) {
-    if (Silent(now, member.heard_at, member.arrivals)) return kNoNode;
-    newest = std::max(newest, member.kept);
-  }
+std::optional<ConfigCommand> ConfigJudge::AfterRestore(Nanos now,
+                                                       const View& view) {
   NodeId best = members_.begin()->first;
+  bool fenced = true;
   for (const auto& [node, member] : members_) {
-    // This primary still accepts writes, so its log is the longest, even if its
-    // last report does not show it.
-    if (member.leads && member.known == newest && MayLead(node, now)) {
-      return node;
-    }
+    if (Silent(now, member.heard_at, member.arrivals)) return std::nullopt;
+    fenced &= member.kept >= view.epoch;
     const auto& longest = members_.at(best).durable;
     if (member.durable > longest ||
         (member.durable == longest && !MayLead(best, now))) {
@@ -235,7 +226,14 @@ NodeId ConfigJudge::AfterRestore(Nanos now) const {
     }
   }
   const bool last_resort = options_.unsynced && !members_.at(best).says_forgot;
-  return MayLead(best, now) || last_resort ? best : kNoNode;
+  if (!MayLead(best, now) && !last_resort) return std::nullopt;
+  if (!Outdated(view))
+    return fenced ? Propose(now, best, {}, view) : std::nullopt;
+  if (LeaseForbids(now, view, kNoNode, {})) return std::nullopt;
+  WR_MARK(kConfigSeals);
+  ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode, {}};
+  seal.above = TakenByHand(view);
+  return seal;
 }
 
 bool ConfigJudge::Silent(Nanos now, Nanos heard_at,

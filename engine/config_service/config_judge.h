@@ -44,9 +44,10 @@
 // Restore rule. If the service was restored from old copies, a member may
 // report an epoch that the service has granted and forgotten. The in-sync set
 // then proves nothing. So the service grants no lease and no change of that
-// set. When all members report, it appoints the one that leads the newest
-// epoch, or else the one with the longest log, even if that one is not in the
-// set. All other members must catch up to be in sync again. The service does
+// set. When all members report, it seals the epoch with an empty in-sync set,
+// because a primary of a forgotten epoch may still lead, or may yet begin to.
+// When all members have stored the seal, it appoints the one with the longest
+// log. All other members must catch up to be in sync again. The service does
 // not notice the restore if all members that know the newer epoch are down, or
 // were since promoted by an operator. Acknowledged writes may then be lost. To
 // prevent that, the service would have to wait for all members after each of
@@ -163,9 +164,10 @@ class ConfigJudge {
   // True if a member has stored an epoch that the service granted after `view`
   // and has forgotten (see the restore rule).
   bool Outdated(const View& view) const;
-  // The primary by the restore rule. kNoNode if a member is silent, or if the
-  // chosen member has lost data and the last resort does not apply.
-  NodeId AfterRestore(Nanos now) const;
+  // The next step of the restore rule. None if a member is silent, or if the
+  // member with the longest log has lost data and the last resort does not
+  // apply.
+  std::optional<ConfigCommand> AfterRestore(Nanos now, const View& view);
   bool Silent(Nanos now, Nanos heard_at,
               const failure_detector::PhiEstimator& arrivals) const;
   // True if the primary has stopped, or has never begun to lead its epoch.

@@ -44,20 +44,19 @@ ConfigVerdict Judge(const ConfigCommand& command, const ClusterView& view) {
                     std::is_sorted(command.in_sync.begin(),
                                    command.in_sync.end(), std::less_equal<>());
   if (!sane) return ConfigVerdict::kRefused;
-  // After a restore, one member replaces the in-sync set (config_judge.h).
-  const bool replaces =
-      command.above > view.epoch && command.in_sync.size() == 1;
   bool allowed = false;
   switch (command.kind) {
     case ConfigCommand::Kind::kInSync:
       allowed = command.primary == view.primary;
       break;
     case ConfigCommand::Kind::kAppoint:
-      allowed = replaces || IsSubset(command.in_sync, view.in_sync);
+      allowed = view.in_sync.empty() ? command.in_sync.size() == 1
+                                     : IsSubset(command.in_sync, view.in_sync);
       break;
     case ConfigCommand::Kind::kSeal:
-      allowed = view.primary != kNoNode &&
-                (replaces || command.in_sync == view.in_sync);
+      allowed = command.in_sync.empty() ? command.above > view.epoch
+                                        : view.primary != kNoNode &&
+                                              command.in_sync == view.in_sync;
       break;
   }
   return allowed ? ConfigVerdict::kInstalled : ConfigVerdict::kRefused;

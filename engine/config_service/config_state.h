@@ -15,8 +15,7 @@
 // one primary.
 //
 // Other rules for a command:
-//   in-sync set   It is not empty, contains only members, and contains the
-//                 primary.
+//   in-sync set   It contains only members, and contains the primary.
 //   kInSync       The current primary changes its in-sync set. It may add
 //                 members that have caught up, because only it knows which
 //                 have.
@@ -27,6 +26,9 @@
 //                 members have stored the new epoch, they reject entries of the
 //                 old primary. Their logs stop growing, so the service can
 //                 compare them to choose the next primary.
+//   restore       A service that has forgotten an epoch does not know who is in
+//                 sync, so its kSeal empties the set. The next kAppoint may
+//                 then name any member, which is the only one in sync.
 #ifndef WR_ENGINE_CONFIG_SERVICE_CONFIG_STATE_H_
 #define WR_ENGINE_CONFIG_SERVICE_CONFIG_STATE_H_
 

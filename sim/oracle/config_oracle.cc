@@ -84,7 +84,8 @@ void ConfigOracle::CheckStep(NodeId node,
     }
     return;
   }
-  if (view.primary == before.primary) return;
+  // After a restore, nobody is in sync, so the service may appoint any member.
+  if (view.primary == before.primary || before.in_sync.empty()) return;
   if (!absl::c_binary_search(before.in_sync, view.primary)) {
     log_->Add(
         node, "view",

@@ -117,22 +117,24 @@ TEST_F(JudgeTest, ARestoredServiceWaitsForAllMembers) {
   for (const ConfigRequest& request : {Beat(kA, 4), beat, Beat(kC, 7)}) {
     judge.OnRequest(900 * kMs, request, view_);
   }
-  const auto command = judge.OnTick(900 * kMs, view_);
-  ASSERT_TRUE(command.has_value());
-  EXPECT_EQ(command->primary, kC);
-  EXPECT_EQ(command->in_sync, std::vector<NodeId>{kC});
-  EXPECT_EQ(command->above, Epoch{2});
-}
+  ASSERT_EQ(Execute(judge.OnTick(900 * kMs, view_).value(), &view_),
+            ConfigVerdict::kInstalled);
+  EXPECT_EQ(view_.primary, kNoNode);
+  EXPECT_GT(view_.epoch, Epoch{2});
 
-TEST_F(JudgeTest, ARestoredServiceKeepsThePrimaryOfTheNewestEpoch) {
-  ConfigJudge judge(Options());
-  judge.Begin(0, false);
-  ConfigRequest primary = Beat(kB, 5, true);
-  primary.known = primary.kept = Epoch{2};
-  for (const ConfigRequest& request : {Beat(kA, 4), primary, Beat(kC, 7)}) {
-    judge.OnRequest(900 * kMs, request, view_);
+  // B may lead epoch 2 until it stores the seal. A new judge knows that, too.
+  ConfigJudge next(Options());
+  next.Begin(900 * kMs, true);
+  for (ConfigRequest request : {Beat(kA, 4), Beat(kC, 7), Beat(kB, 9)}) {
+    next.OnRequest(1300 * kMs, beat, view_);
+    EXPECT_FALSE(next.OnTick(1300 * kMs, view_).has_value());
+    request.kept = view_.epoch;
+    next.OnRequest(1300 * kMs, request, view_);
   }
-  EXPECT_EQ(judge.OnTick(900 * kMs, view_).value().primary, kB);
+  ASSERT_EQ(Execute(next.OnTick(1300 * kMs, view_).value(), &view_),
+            ConfigVerdict::kInstalled);
+  EXPECT_EQ(view_.primary, kB);
+  EXPECT_EQ(view_.in_sync, std::vector<NodeId>{kB});
 }
 
 TEST_F(JudgeTest, NoOtherPrimaryIsAppointedDuringALease) {
