@@ -34,9 +34,12 @@ void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
   if (!holds_) return;
   if (status != nullptr && status->commit > committed_.index) {
     const replication::LogView& log = *probe_->ElectionOf(node).log;
-    committed_ = {log.TermAt(status->commit), status->commit};
-    committed_by_ = node;
-    changed_ = true;
+    const Term term = log.TermAt(status->commit);
+    if (term >= first_term_) {
+      committed_ = {term, status->commit};
+      committed_by_ = node;
+      changed_ = true;
+    }
   } else if (status != nullptr && WasLost(node, *status)) {
     committed_ = {status->term, status->commit};
     committed_by_ = node;

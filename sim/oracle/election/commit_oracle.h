@@ -45,6 +45,12 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   void OnServing(const replica::ReplicaView&) override { changed_ = true; }
   void OnRole(const replica::RoleChanged&) override { changed_ = true; }
   void OnUnsyncedLoss() override { holds_ = false; }
+  // The group has lost the committed entries for good. A later restore may
+  // bring them back to a replica, but no candidate needs them any more.
+  void OnEntriesLost(Term term) override {
+    committed_ = {};
+    first_term_ = term;
+  }
   void AfterEvent(NodeId node, const replication::Status* status) override;
 
  private:
@@ -86,6 +92,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
   FindingLog* const log_;
   LogPosition committed_;  // the greatest commit position of any replica
   NodeId committed_by_;
+  Term first_term_;       // commits of entries of earlier terms are ignored
   bool changed_ = false;  // a role or replica changed in the current event
 };
 
