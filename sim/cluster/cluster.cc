@@ -158,9 +158,12 @@ void Cluster::WatchGroups() {
     watch->AddObserver(roles_.back().get());
   };
   GroupListener* const listener = this;
-  GroupWatchOptions options{.group = {},
-                            .has_log = capabilities_.has_log,
-                            .watches_store = stores_ != nullptr || sharded()};
+  GroupWatchOptions options{
+      .group = {},
+      .has_log = capabilities_.has_log,
+      .watches_store = stores_ != nullptr || sharded(),
+      .stores = stores_.get(),
+      .write_copies = DesignOf(scenario_).CopiesWhenAcknowledged(scenario_)};
   for (const client::GroupNodes& group : all_groups_) {
     options.group = group.group;
     watches_.push_back(std::make_unique<GroupWatch>(options, listener));

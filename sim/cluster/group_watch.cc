@@ -59,7 +59,7 @@ void GroupWatch::OnTermBegins(const replica::EntriesAppended& appended) {
 void GroupWatch::NoteState(const replica::ReplicaView& view) {
   if (view.replication == nullptr) return;
   longest_[view.id] = std::max(longest_[view.id], view.durable.log);
-  executed_[view.id] = view.applied;
+  executed_[view.id] = std::max(executed_[view.id], view.applied);
   if (!view.replication->forgot) replaced_.erase(view.id);
 }
 
@@ -86,8 +86,10 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
     has_copy |= replaced_[member];
     executed = std::max(executed, executed_[member]);
   }
-  const bool lost = count == members.size() ||
-                    (2 * count > members.size() && kept < executed);
+  const bool lost =
+      count == members.size() ||
+      (2 * count > members.size() && kept < executed) ||
+      (count >= options_.write_copies && StoresLackWrites(members));
   if (!has_copy || !lost) return false;
   leader_term_ = Term();
   for (const NodeId member : members) {
@@ -95,6 +97,16 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
     OnSilentLoss(member);
   }
   return true;
+}
+
+bool GroupWatch::StoresLackWrites(const std::vector<NodeId>& members) const {
+  if (options_.stores == nullptr) return false;
+  std::set<NodeId> holders(members.begin(), members.end());
+  // The mirror shows the former store of a wiped node until that node boots.
+  for (const auto& [node, old_copy] : replaced_) {
+    if (!old_copy) holders.erase(node);
+  }
+  return !options_.stores->LostWrites(holders).empty();
 }
 
 void GroupWatch::OnServing(const replica::ReplicaView& view) {

@@ -13,6 +13,7 @@
 #include "engine/base/group.h"
 #include "engine/replica/contract/introspection.h"
 #include "sim/oracle/by_node.h"
+#include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -33,6 +34,10 @@ struct GroupWatchOptions {
   GroupId group;
   bool has_log = true;         // false: leaderless
   bool watches_store = false;  // see ReplicaObserver
+  // Leaderless only: what the stores hold, and the number of copies that a
+  // write waits for.
+  const StoreMirror* stores = nullptr;
+  std::size_t write_copies = 0;
 };
 
 class GroupWatch final : public replica::ReplicaObserver {
@@ -75,7 +80,9 @@ class GroupWatch final : public replica::ReplicaObserver {
   // has an old copy, and:
   //   - all `members` are replaced, or
   //   - a majority is replaced, and the other members lack an entry that a
-  //     replaced member had executed.
+  //     replaced member had executed, or
+  //   - leaderless: as many members are replaced as a write waits for, and an
+  //     acknowledged write is in no store now.
   bool OnDiskReplaced(NodeId node, bool old_copy,
                       const std::vector<NodeId>& members);
 
@@ -105,6 +112,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   void TellInterested(Oracle::Frequent report, Tell tell);
   // Called with the first entries that a node appends as leader.
   void OnTermBegins(const replica::EntriesAppended& appended);
+  // Leaderless only: whether an acknowledged write is in no store.
+  bool StoresLackWrites(const std::vector<NodeId>& members) const;
 
   const GroupWatchOptions options_;
   GroupListener* const listener_;
@@ -122,7 +131,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   // true for an old copy, and false for an empty disk.
   std::map<NodeId, bool> replaced_;
   ByNode<LogPosition> longest_;
-  ByNode<LogPosition> executed_;  // when NoteState last saw the node
+  ByNode<LogPosition> executed_;  // the greatest, also on earlier disks
   ByNode<std::uint8_t> served_;
   ByNode<Term> began_;  // the last term that the node has begun since its boot
   std::set<Term> terms_;  // all terms that a node has begun
