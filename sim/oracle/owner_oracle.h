@@ -40,6 +40,8 @@ class OwnerOracle final : public Oracle {
   void OnEntriesLost(Term) override { holds_ &= frozen_.empty(); }
   // The replicas of a group may now disagree about what it owns.
   void OnTermReused(Term) override { holds_ = false; }
+  // Whether the groups and the directory may disagree for one of these reasons.
+  bool may_disagree() const { return !holds_; }
 
  private:
   struct Group {

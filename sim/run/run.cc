@@ -124,6 +124,7 @@ class Runner {
   void HealCore();
   void AwaitDetectors();
   void FindWhyStuck();
+  bool LossBlocksMove();
   bool TermWasReused() const {
     return absl::c_any_of(oracles_, [](const auto& oracles) {
       return oracles->states().term_reused() ||
@@ -505,6 +506,16 @@ void Runner::Settle() {
   }
 }
 
+// True if a group may have forgotten a move, and a step of the current move is
+// still being refused.
+bool Runner::LossBlocksMove() {
+  if (oracles_.empty() || !oracles_.front()->OwnersMayDisagree()) return false;
+  const auto& refusals =
+      world_.mark_counts[std::size_t(Mark::kShardMoveBegunAnew)];
+  return RunUntil(NotBeyondUntil(world_.now() + scenario_.run.settle),
+                  [&refusals, before = refusals] { return refusals > before; });
+}
+
 void Runner::FindWhyStuck() {
   result_.waited = world_.scenario_now() - result_.load_ended;
   result_.stuck_because = core_->WhyNot();
@@ -512,6 +523,11 @@ void Runner::FindWhyStuck() {
     result_.stuck_because =
         "a term began twice after a disk had lost data unnoticed, so replicas "
         "cannot tell its old entries from the new ones";
+  }
+  if (result_.stuck_because.empty() && LossBlocksMove()) {
+    result_.stuck_because =
+        "disks lost data unnoticed, so a group and the directory disagree "
+        "about who owns a shard, and the group refuses to move it";
   }
   if (result_.stuck_because.empty()) return;
   if (!SyncsItsStore(scenario_.storage)) {

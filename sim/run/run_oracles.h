@@ -64,6 +64,9 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
     findings_.Add(node, "state", std::string(audit.message()));
   }
 
+  bool OwnersMayDisagree() const {
+    return owners_ != nullptr && owners_->may_disagree();
+  }
   // Checks the final owners of all shards. Does nothing while a shard moves, or
   // if this is not the first data group.
   void CheckShards();
