@@ -28,13 +28,16 @@ std::string FaultText(const LedgerEntry& entry) {
 // `until`; null if there was none.
 const LedgerEntry* TakerOf(const RunResult& result, const Operation& write,
                            Nanos until) {
+  const auto at = [](const LedgerEntry& entry) {
+    return InfoOf(entry.fault.kind).at_end ? entry.ended_at : entry.fired_at;
+  };
   const LedgerEntry* taker = nullptr;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective || !TakesData(entry)) {
       continue;
     }
-    if (entry.fired_at < write.call_ns || entry.fired_at > until) continue;
-    if (taker == nullptr || entry.fired_at > taker->fired_at) taker = &entry;
+    if (at(entry) < write.call_ns || at(entry) > until) continue;
+    if (taker == nullptr || at(entry) > at(*taker)) taker = &entry;
   }
   return taker;
 }
