@@ -280,10 +280,7 @@ class Shrink(Cli):
 
     def test_a_mark_that_is_no_longer_reached_is_not_expected(self):
         small = self.path("small.toml")
-        self.wringer("shrink", "scenarios/mutants/wal_ack_before_sync.toml",
-                     "--set", "storage.memory.checkpoint_every=4KiB",
-                     "--set", "workload.values=1KiB",
-                     "--set", 'expect.marks=["storage.checkpoint"]',
+        self.wringer("shrink", "tests/testdata/cases/a-mark-beside-a-bug.toml",
                      "--no-probe", "-o", small)
         with open(small, encoding="utf-8") as file:
             self.assertNotIn("marks", file.read())
