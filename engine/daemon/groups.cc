@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
 #include "engine/daemon/data_folder.h"
+#include "engine/replication/factory.h"
 
 namespace wringer::daemon {
 
@@ -116,7 +117,8 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   client::ClientOptions resolver;
   resolver.cluster = first.cluster;
   resolver.nodes = first.replication.members;
-  resolver.register_level = {wire::WriteLevelKind::kQuorum, 0};
+  resolver.register_level =
+      replication::ModelCapabilities(first.replication)->default_write;
   resolver.incarnation = incarnation;
   // The TxnResolver, which ends abandoned transactions, must keep trying while
   // a group is down. So its limits are high.

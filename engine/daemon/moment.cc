@@ -34,9 +34,10 @@ std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
 class Stop final : private gateway::OperationSink {
  public:
   Stop(posix::World* world, gateway::Cluster* cluster,
-       std::vector<GroupId> groups)
+       std::vector<GroupId> groups, wire::WriteLevel level)
       : world_(world),
         cluster_(cluster),
+        level_(level),
         pin_(OpId{posix::Entropy() >> 1 | 1}, std::move(groups)) {
     Send();
   }
@@ -74,8 +75,7 @@ class Stop final : private gateway::OperationSink {
 
   void Send() {
     for (const auto& [group, step] : pin_.TakeSteps()) {
-      client::Operation operation =
-          client::StepOperation({}, step, {wire::WriteLevelKind::kQuorum, 0});
+      client::Operation operation = client::StepOperation({}, step, level_);
       operation.epoch = cluster_->Table(0).epoch();
       operation.cookie = group.value();
       ++open_;
@@ -99,6 +99,7 @@ class Stop final : private gateway::OperationSink {
 
   posix::World* const world_;
   gateway::Cluster* const cluster_;
+  const wire::WriteLevel level_;
   txn::Pin pin_;
   int open_ = 0;
   std::map<GroupId, LogIndex> ends_;
@@ -162,7 +163,8 @@ absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
   }
   std::sort(groups.begin(), groups.end());
   for (int tries = 0; tries < kMostTries; ++tries) {
-    Stop stop(world, cluster, groups);
+    Stop stop(world, cluster, groups,
+              replicas.front()->capabilities().default_write);
     const auto end_of = [&stop](GroupId group) { return stop.EndOf(group); };
     if (stop.Holds() && AwaitEnds(world, replicas, end_of)) {
       std::vector<GroupView> views = Open(replicas);

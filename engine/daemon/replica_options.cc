@@ -123,6 +123,9 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.replication.random_key = RandomKey(
       identity.cluster, Purpose("replication"), identity.node.value());
   options.replication.bootstrap = !identity.born;
+  options.replication.durable_means = wal::SyncsBeforeAck(file.wal)
+                                          ? wire::WriteLevelKind::kLocal
+                                          : wire::WriteLevelKind::kOs;
   options.log.directory = "/g2/log";
   options.log.wal = file.wal;
   options.engine = settings::EngineOptionsOf(file.storage, file.wal);

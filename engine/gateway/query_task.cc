@@ -137,10 +137,11 @@ class QueryTask final : public GroupTask {
   QueryTask(Gateway* gateway, const Caller& caller, const query::Query& query)
       : GroupTask(gateway, caller),
         by_(query.select.by.has_value()),
-        runner_(
-            query,
-            {.level = caller.read_level, .deadline = gateway->options.deadline},
-            gateway->env, pages_) {}
+        runner_(query,
+                {.level = caller.read_level,
+                 .deadline = gateway->options.deadline,
+                 .pin_level = gateway->options.write_level},
+                gateway->env, pages_) {}
 
   void Start() {
     runner_.Start(

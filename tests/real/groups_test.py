@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -195,6 +196,24 @@ class GroupsTest(unittest.TestCase):
             self.node = self.start()
             held = self.node.cli("MGET", "a", "n", "z").split("\n")
             self.assertEqual(len(set(held)), 1, held)
+
+    def test_groups_work_without_syncs(self):
+        """Raft then offers only the write level `os`."""
+        self.restart_with('sync = "group"', 'sync = "none"')
+        clients = [self.connect() for _ in range(16)]
+        for i, client in enumerate(clients):
+            client.socket.sendall(200 * f"MSET a{i} 1 z{i} 1\r\n".encode())
+        for client in clients:
+            self.assertEqual(client.take(), "OK")
+        self.node.end(signal.SIGKILL)  # abandons some transactions
+        self.node = self.start()
+        wait_for("free keys", lambda: self.node.cli("QUERY", "count * snapshot") == "32")
+        with socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(self.folder + "/admin.sock")
+            admin.sendall(b"GROUP BACKUP\r\n")
+            self.assertEqual(admin.recv(99), b"+OK\r\n")
+        wait_for("the backup", lambda: "backup." in self.node.said())
+        self.assertIn("backup.written", self.node.said())
 
 
 class ThreeNodesTest(unittest.TestCase):
