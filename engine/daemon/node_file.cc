@@ -143,12 +143,28 @@ void CollectDifferences(const NodeFile& one, const NodeFile& other,
   }
 }
 
+// A real node accepts messages of up to 16 MiB (posix::NetworkOptions). A batch
+// may exceed `max_batch` by one entry.
+void CheckMessageSizes(const replication::RaftOptions& raft,
+                       DiagnosticsByPath* diagnostics) {
+  for (const auto& [key, bytes] :
+       {std::pair("max_batch", raft.max_batch),
+        std::pair("snapshot_chunk", raft.snapshot_chunk)}) {
+    if (bytes <= 8 * kMiB) continue;
+    diagnostics->Error(
+        absl::StrCat("replication.raft.", key),
+        absl::StrCat(key, " is too large for a message between real nodes"),
+        "use 8MiB or less");
+  }
+}
+
 // Validates the settings, and rejects options that only the simulator supports.
 void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   const settings::ReplicationSpec& replication = file.replication;
   const std::string model = file.model();
   if (model == "raft") {
     CheckRaft(replication.raft, diagnostics);
+    CheckMessageSizes(replication.raft, diagnostics);
   } else if (model == "quorum") {
     const replication::QuorumOptions& quorum = replication.quorum;
     CheckQuorum(quorum, quorum.n, diagnostics);  // SetQuorum checks n

@@ -539,6 +539,9 @@ class DeployTest(RealTest):
             "up", "--set", 'replication.model="primary_backup"', check=False)
         self.assertEqual(code, 2)
         self.assertIn("runs in the simulator only", text)
+        for key in ("max_batch", "snapshot_chunk"):
+            self.assertIn("use 8MiB or less", self.cluster.deploy(
+                "up", f"--set=replication.raft.{key}=16MiB", check=False)[1])
         self.assertEqual([n["state"] for n in self.cluster.status().values()],
                          ["missing"] * 3)
 
