@@ -321,7 +321,8 @@ std::optional<Refusal> CheckFolders(const Order& order) {
       nodes[i].stay = DeployedNode::Stay::kLeaves;
     }
   }
-  return CheckIdentities(nodes, states);
+  const std::optional<Refusal> wrong = CheckIdentities(nodes, states);
+  return wrong ? wrong : CheckRunning(nodes, states);
 }
 
 }  // namespace

@@ -195,6 +195,31 @@ std::optional<Refusal> CheckSplit(const DeployedNode& node,
       "them, write a backup and restore it in another folder"};
 }
 
+// A leader refuses the write level of a node that differs from it in whether it
+// syncs. And a leader sends no data to its witness, which must then never lead.
+std::optional<Refusal> CheckRunning(const std::vector<DeployedNode>& nodes,
+                                    const std::vector<NodeState>& states) {
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const daemon::NodeFile& was = states[i].options;
+    const daemon::NodeFile& now = nodes[i].options;
+    if (states[i].pid == 0 || was.model() != "raft") continue;
+    const bool syncs = (was.wal.sync == wal::SyncPolicy::kNone) !=
+                       (now.wal.sync == wal::SyncPolicy::kNone);
+    if (!syncs &&
+        was.replication.raft.witness == now.replication.raft.witness) {
+      continue;
+    }
+    return Refusal{
+        absl::StrCat(
+            nodes[i].name, " runs with another ",
+            syncs ? "wal.sync" : "replication.raft.witness",
+            ", and nodes that differ in this way cannot work together"),
+        "write the former value again, or change all nodes at once: `wringer "
+        "deploy down FILE`, then `up`"};
+  }
+  return std::nullopt;
+}
+
 std::string ChangedOptions(const DeployedNode& node, const NodeState& state) {
   if (!state.formatted) return "";
   return absl::StrJoin(daemon::Differences(state.options, node.options), ", ");
@@ -206,6 +231,8 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
   if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
     plan.refusals.push_back(*wrong);
   }
+  const std::optional<Refusal> mixed = CheckRunning(nodes, states);
+  if (mixed && nodes.size() > 1) plan.refusals.push_back(*mixed);
   const bool served =
       std::any_of(states.begin(), states.end(),
                   [](const NodeState& state) { return state.served; });

@@ -91,6 +91,11 @@ std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
                                   const NodeState& state);
 
+// Returns a refusal if a running node could not work together with nodes that
+// have the settings of the file.
+std::optional<Refusal> CheckRunning(const std::vector<DeployedNode>& nodes,
+                                    const std::vector<NodeState>& states);
+
 }  // namespace wringer::deploy
 
 #endif  // WR_ENGINE_DEPLOY_DEPLOYMENT_H_

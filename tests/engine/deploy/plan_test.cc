@@ -114,6 +114,19 @@ TEST_F(DeployPlan, WhatCannotChangeIsRefusedAndTheRestNeedsARestart) {
   EXPECT_EQ(MakePlan(nodes, states, 1).refusals.size(), 3u);
 }
 
+TEST_F(DeployPlan, SyncsAndTheWitnessChangeOnlyWhileNoNodeRuns) {
+  states[0].options.wal.sync = wal::SyncPolicy::kEvery;
+  states[1].options.wal.sync = wal::SyncPolicy::kNone;
+  states[2].options.replication.raft.witness = true;
+  for (const unsigned i : {1u, 2u}) {
+    const Plan plan = MakePlan(nodes, states, 1);
+    ASSERT_EQ(plan.refusals.size(), 1u);
+    EXPECT_TRUE(plan.refusals[0].what.starts_with(nodes[i].name));
+    states[i].pid = 0;
+  }
+  EXPECT_TRUE(MakePlan(nodes, states, 1).refusals.empty());
+}
+
 TEST_F(DeployPlan, ANodeThatHangsIsNotStartedAndAnUnreadableFolderIsAProblem) {
   states[1].hangs = true;
   states[2].name = "";
