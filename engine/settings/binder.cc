@@ -11,7 +11,6 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "engine/base/suggest.h"
-#include "engine/settings/dump.h"
 #include "engine/settings/names.h"
 #include "engine/settings/parse_toml.h"
 
@@ -254,14 +253,6 @@ void BindValue(const Table& top, Slice path, const DocValue& value,
     object = field->enter(object);
     table = &field->table();
   }
-}
-
-void CopyChanges(const Table& top, const void* from, void* to) {
-  DocValue changes;
-  DiagnosticLog log;
-  WR_CHECK(!ParseToml(DumpDifferences(top, from, top.defaults()), 0, &changes));
-  Bind(top, changes, to, &log);
-  WR_CHECK(!log.has_errors());
 }
 
 std::string HelpForUnknownPath(const Table& top, Slice path) {

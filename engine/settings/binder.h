@@ -23,9 +23,6 @@ void Bind(const Table& top, const DocValue& document, void* object,
 void BindValue(const Table& top, Slice path, const DocValue& value,
                void* object, DiagnosticLog* log);
 
-// Copies to `to` the values of `from` that differ from the table's defaults.
-void CopyChanges(const Table& top, const void* from, void* to);
-
 // Help text for a path that is not in the schema: the most similar path, or the
 // paths that end in the same key.
 std::string HelpForUnknownPath(const Table& top, Slice path);

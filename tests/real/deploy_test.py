@@ -218,6 +218,12 @@ class DeployTest(RealTest):
             self.assertEqual(text.count("redirect, password, users"), 3, text)
             self.assertNotIn("hidden", text)
 
+    def test_a_written_value_is_deployed_even_if_it_is_the_default(self):
+        self.cluster.deploy("up", "--set=storage.scrub=0B", "--set=wal.prefill=0B")
+        text = pathlib.Path(self.cluster.folder, "n1/node.toml").read_text("utf-8")
+        for line in ('scrub = "0B"', 'prefill = "0B"', 'cache = "64MiB"'):
+            self.assertIn(line, text)
+
     def test_malformed_users_stop_no_node(self):
         cluster = self.cluster
         cluster.deploy("up")

@@ -13,15 +13,19 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/check.h"
 #include "engine/deploy/notes.h"
 #include "engine/deploy/tasks.h"
 #include "engine/settings/binder.h"
+#include "engine/settings/parse_toml.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/deploy/show.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/design/design.h"
+#include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/scenario/file/settings.h"
 
 namespace wringer::cli {
 namespace {
@@ -58,15 +62,32 @@ int ExitCodeOf(deploy::Outcome outcome) {
   return kToolFailed;
 }
 
+// The keys that the file and --set contain. REQUIRES: the scenario has loaded.
+settings::DocValue WrittenKeys(const DeployOptions& options) {
+  settings::DocValue written;
+  settings::DiagnosticLog log;
+  WR_CHECK(!settings::ParseToml(
+      sim::ReadWholeFile(options.scenario).value_or(""), 0, &written));
+  for (const std::string& setting : options.settings) {
+    sim::ApplySetting(setting, 1, &written, &log);
+  }
+  return written;
+}
+
 // The node settings for the scenario's design. Storage and WAL options that the
-// scenario leaves at the simulator's default get the default of a real server,
-// except for `engine`, `gather` and `delay`, which are always copied.
-daemon::NodeFile SettingsOf(const sim::Scenario& scenario) {
+// scenario does not write get the default of a real server, except for
+// `engine`, `gather` and `delay`, which are always copied.
+daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
+                            const settings::DocValue& written) {
   daemon::NodeFile file;
-  settings::CopyChanges(settings::StorageTable(), &scenario.storage,
-                        &file.storage);
+  settings::DiagnosticLog log;
+  if (const settings::DocEntry* storage = written.Find("storage")) {
+    Bind(settings::StorageTable(), storage->value, &file.storage, &log);
+  }
+  if (const settings::DocEntry* wal = written.Find("wal")) {
+    Bind(settings::WalTable(), wal->value, &file.wal, &log);
+  }
   file.storage.engine = scenario.storage.engine;
-  settings::CopyChanges(settings::WalTable(), &scenario.wal, &file.wal);
   file.wal.gather = scenario.wal.gather;
   file.wal.delay = scenario.wal.delay;
   const failure_detector::DetectorOptions detector = file.replication.detector;
@@ -144,7 +165,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .name = scenario.name,
       .spec = *scenario.deployment,
       .first_nodes = scenario.cluster.nodes,
-      .settings = SettingsOf(scenario),
+      .settings = SettingsOf(scenario, WrittenKeys(options)),
       .deployment = {.binary =
                          options.binary.empty() ? FindBinary() : options.binary,
                      .authority = {},

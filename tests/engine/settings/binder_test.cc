@@ -136,18 +136,5 @@ TEST(Dump, IsReadBackAndItsShortFormHasOnlyDifferences) {
   EXPECT_EQ(DumpDifferences(ShelfTable(), &standard, &standard), "");
 }
 
-TEST(CopyChanges, LeavesAloneWhatHasTheDefault) {
-  Shelf from;
-  from.boards = 7;
-  Shelf to;
-  to.name = "own";
-  to.boards = 2;
-  to.engine.cache = 4096;
-  CopyChanges(ShelfTable(), &from, &to);
-  EXPECT_EQ(to.boards, 7u);
-  EXPECT_EQ(to.name, "own");
-  EXPECT_EQ(to.engine.cache, 4096u);
-}
-
 }  // namespace
 }  // namespace wringer::settings
