@@ -545,6 +545,9 @@ class DeployTest(RealTest):
             "up", "--set", 'replication.model="primary_backup"', check=False)
         self.assertEqual(code, 2)
         self.assertIn("runs in the simulator only", text)
+        self.assertIn("real nodes ignore cluster.placement", self.cluster.deploy(
+            "plan", "--set=cluster.groups=2", "--set=deployment.split_at=m",
+            "--set=cluster.placement=hash")[1])
         for key in ("max_batch", "snapshot_chunk"):
             self.assertIn("use 8MiB or less", self.cluster.deploy(
                 "up", f"--set=replication.raft.{key}=16MiB", check=False)[1])

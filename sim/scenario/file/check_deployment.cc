@@ -108,6 +108,18 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      DurationText(grace), " brings deleted keys back"),
         "use \"0s\", to remember deleted keys for ever, or days");
   }
+  const ClusterSpec& cluster = s.cluster;
+  const std::pair<Slice, bool> simulated[] = {
+      {"cluster.placement", cluster.placement != shard::Placement::kRange},
+      {"cluster.shards", cluster.shards > cluster.groups},
+      {"cluster.balancer",
+       cluster.balancer.on || shard::Replaces(cluster.balancer)}};
+  for (const auto& [path, used] : simulated) {
+    if (!used) continue;
+    diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path),
+                         "each of their groups keeps one range of keys, and "
+                         "only `deploy replace` replaces a node");
+  }
   if (s.wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
                        "use \"group\", \"every\" or \"none\"");
