@@ -126,7 +126,14 @@ std::string Process::Metrics() const {
   AddReplica(text);
   std::uint64_t live_bytes = 0;
   std::uint64_t checkpoints = 0;
+  // This is no reason for /health to fail: the node has the data of the others
+  // again, and a load balancer should keep using it.
+  text.Gauge("lost_writes",
+             "1 while this node keeps writes that the cluster has lost");
   for (const auto& replica : node_->replicas()) {
+    const std::string kept =
+        absl::StrCat("g", replica->group().value(), "/log.damaged");
+    text.Add(LabelOf(*replica), HasMark(folder_->path(), kept) ? 1 : 0);
     live_bytes += replica->engine_stats().live_bytes;
     checkpoints += replica->engine_stats().checkpoints;
   }

@@ -172,7 +172,9 @@ class FolderTest(RealTest):
     def test_status_reports_lost_writes_but_not_repaired_damage(self):
         (self.n1 / "g2/data.damaged").mkdir()
         self.cluster.deploy("status")
+        self.assertEqual(self.cluster.by_group("n1", "lost_writes"), {2: 0})
         (self.n1 / "g2/log.damaged").mkdir()
+        self.assertEqual(self.cluster.by_group("n1", "lost_writes"), {2: 1})
         code, text = self.cluster.deploy("status", check=False)
         self.assertEqual(code, 1)
         self.assertIn(f"{self.n1}/g2/log.damaged", text)
