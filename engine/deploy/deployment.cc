@@ -63,16 +63,32 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
 }
 
 // If more than `spare` nodes have lost their data, writes may be lost too.
-void CheckLost(const std::vector<std::string>& lost, std::size_t spare,
+void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
                std::vector<Refusal>* refusals) {
   if (lost.size() <= spare) return;
+  const DeployedNode& first = *lost.front();
+  std::string remedy =
+      "bring their folders back, or restore them from a backup";
+  if (first.options.model() == "raft") {
+    remedy +=
+        ". If that is impossible, `wringer deploy rescue FILE` begins a new "
+        "cluster with the data that is left";
+  } else if (lost.size() == 1) {  // it copies the data from all other nodes
+    absl::StrAppend(
+        &remedy,
+        ". To go on with the data that is left, copy the folder of another "
+        "node to OTHER, and run `wringerd format --data ",
+        first.folder, " --node ", first.number,
+        " --like OTHER --config OTHER/node.toml --lost`, then `up`");
+  }
+  const auto name = [](std::string* out, const DeployedNode* node) {
+    *out += node->name;
+  };
   refusals->push_back(
-      {absl::StrCat(absl::StrJoin(lost, ", "),
-                    " have lost their data, and the others may not have all of "
-                    "it"),
-       "bring their folders back, or restore them from a backup. If that is "
-       "impossible, `wringer deploy rescue FILE` begins a new cluster with the "
-       "data that is left"});
+      {absl::StrCat(
+           absl::StrJoin(lost, ", ", name),
+           " have lost their data, and the others may not have all of it"),
+       remedy});
 }
 
 }  // namespace
@@ -236,7 +252,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
   const bool served =
       std::any_of(states.begin(), states.end(),
                   [](const NodeState& state) { return state.served; });
-  std::vector<std::string> lost;
+  std::vector<const DeployedNode*> lost;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const NodeState& state = states[i];
     if (nodes[i].stay != DeployedNode::Stay::kStays) {
@@ -249,7 +265,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
     }
     if (!state.formatted) {
       plan.steps.push_back(served ? Step::kRestore : Step::kCreate);
-      if (served) lost.push_back(nodes[i].name);
+      if (served) lost.push_back(&nodes[i]);
       continue;
     }
     CheckFolder(nodes[i], state, &plan.refusals);

@@ -32,6 +32,16 @@ std::size_t Spare(const Order& order, std::size_t nodes) {
   return std::min(copies.n - std::max(copies.w, copies.r), copies.w - 1);
 }
 
+std::size_t SpareFolders(const Order& order) {
+  if (order.settings.model() == "raft") {
+    return Spare(order, order.deployment.nodes.size());
+  }
+  // Leaderless: one of the w copies of a write must be left. Older keys may
+  // have been written with a lower w, but any r owners have them (CheckQuorum).
+  const replication::QuorumOptions& copies = order.settings.replication.quorum;
+  return std::min(copies.n - copies.r, copies.w - 1);
+}
+
 bool ComplainAbout(const Order& order, const Plan& plan) {
   for (const Refusal& refusal : plan.refusals) {
     order.Complain(refusal.what, refusal.remedy);
@@ -50,9 +60,17 @@ bool ComplainAboutChange(const Order& order) {
 
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states) {
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  Plan plan = MakePlan(nodes, states, Spare(order, nodes.size()));
+  Plan plan = MakePlan(nodes, states, SpareFolders(order));
   const std::optional<Refusal> served = CheckNeverServed(order);
-  if (served && plan.Has(Step::kCreate)) plan.refusals.push_back(*served);
+  if (served && plan.Has(Step::kCreate)) {
+    // A leaderless node has no data before its first write. If few folders are
+    // lost, the empty others prove that there was none.
+    const auto lost = std::size_t(absl::c_count(plan.steps, Step::kCreate));
+    if (order.settings.model() == "raft" || lost > SpareFolders(order)) {
+      plan.refusals.push_back(*served);
+    }
+    absl::c_replace(plan.steps, Step::kCreate, Step::kRestore);
+  }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (states[i].pid != 0 || plan.steps[i] == Step::kChange ||
         plan.steps[i] == Step::kAway) {

@@ -56,6 +56,8 @@ struct Order {
 
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Order& order, std::size_t nodes);
+// How many nodes may lose their folders while the others have all data.
+std::size_t SpareFolders(const Order& order);
 
 // Returns the steps that `up` must take, and any reasons to refuse.
 Plan PlanOf(const Order& order, const std::vector<NodeState>& states);

@@ -108,7 +108,7 @@ Outcome Restart(const Order& order) {
   if (ComplainAboutChange(order)) return Outcome::kRefused;
   const std::vector<NodeState> states = deployment.LookAtAll();
   for (const NodeState& state : states) NoteServed(order, state);
-  const std::size_t spare = Spare(order, states.size());
+  const std::size_t spare = SpareFolders(order);
   if (ComplainAbout(order, MakePlan(deployment.nodes, states, spare)))
     return Outcome::kRefused;
   if (ComplainAboutDown(order, states)) return Outcome::kUnhealthy;

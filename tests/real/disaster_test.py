@@ -211,6 +211,22 @@ class FolderTest(RealTest):
 class QuorumTest(RealTest):
     scenario = LEADERLESS
 
+    def test_a_lost_folder_is_created_again_if_the_others_have_all_data(self):
+        cluster = self.cluster
+        cluster.settings += ["replication.quorum.w=3", "replication.quorum.r=1"]
+        cluster.deploy("up")
+        for name, value in (("n1", None), ("n2", "v")):  # before any write, and after
+            cluster.kill(name)
+            shutil.rmtree(f"{cluster.folder}/{name}")
+            cluster.deploy("up")
+            self.assertEqual(self.ask(name, "GET", "k"), value)
+            self.assertEqual(self.ask(name, "SET", "k", "v"), "OK")
+        cluster.deploy("down")
+        shutil.rmtree(f"{cluster.folder}/n3")
+        cluster.settings.append("replication.quorum.r=3")
+        text = cluster.deploy("up", check=False)[1]
+        self.assertIn(f"wringerd format --data {cluster.folder}/n3 --node 3", text)
+
     def test_new_settings_must_find_the_stored_keys(self):
         def up(**numbers):
             words = [f"--set=replication.quorum.{key}={value}"
