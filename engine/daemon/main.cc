@@ -322,7 +322,6 @@ int Serve(const CommandLine& line, Opened opened) {
                  "%s/data.damaged\n",
                  path.c_str(), path.c_str());
   }
-  RaiseDescriptorLimit();
   Process process(std::move(opened.options), std::move(opened.folder),
                   [&line] { return OptionsOf(line); });
   const absl::Status started = process.Start();
@@ -472,6 +471,7 @@ int Main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : kExitMistake;
   }
+  RaiseDescriptorLimit();
   line.has_metrics = run->count("--metrics") > 0;
   if (format->parsed()) return FormatNode(line);
   if (exports->parsed()) return ExportNode(line);

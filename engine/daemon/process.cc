@@ -113,6 +113,15 @@ absl::StatusOr<posix::NetworkOptions> Process::NetworkOptionsOf() const {
 }
 
 absl::Status Process::StartReplica(const replica::ReplicaOptions& options) {
+  const std::uint32_t tables = options.engine.lsm.open_tables;
+  if (options.engine.engine == "lsm" &&
+      tables < options_.storage.lsm.open_tables) {
+    world_->log().Say(
+        "node.files",
+        absl::StrCat(
+            "storage.lsm.open_tables is lowered to ", tables,
+            ", which may slow reads down: raise `ulimit -Hn` or LimitNOFILE"));
+  }
   quorum_ = options.replication.quorum;
   bus_ = world_->network().Join(self_);
   env_ = world_->EnvOf(self_, bus_.get());

@@ -1,5 +1,7 @@
 #include "engine/daemon/replica_options.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -8,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
+#include "engine/daemon/groups.h"
 #include "engine/gateway/request.h"
 #include "engine/posix/socket.h"
 
@@ -41,6 +44,17 @@ absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
   options->detector.random_key = RandomKey(
       options->cluster, Purpose("detector"), options->replication.self.value());
   options->engine.journal = true;  // there is no replicated log
+  return absl::OkStatus();
+}
+
+// The tables of all groups may use a quarter of the limit of open files. Half
+// of it is for clients (MostConnections), and the rest for logs and peers.
+absl::Status LimitOpenTables(const NodeFile& file, std::uint32_t* open_tables) {
+  WR_ASSIGN_OR_RETURN(const shard::Table table, TableOf(file.split_at));
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return absl::OkStatus();
+  *open_tables = std::uint32_t(std::clamp<rlim_t>(
+      limit.rlim_cur / 4 / table.rows().size(), 1, *open_tables));
   return absl::OkStatus();
 }
 
@@ -129,6 +143,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.log.directory = "/g2/log";
   options.log.wal = file.wal;
   options.engine = settings::EngineOptionsOf(file.storage, file.wal);
+  WR_RETURN_IF_ERROR(LimitOpenTables(file, &options.engine.lsm.open_tables));
   options.engine.directory = "/g2/data";
   options.engine.journal = false;  // the replicated log replaces it
   options.checkpoint_bytes = file.storage.memory.checkpoint_every;

@@ -31,8 +31,8 @@ class WringerdTest(unittest.TestCase):
         self.folder = folder.name + "/node"
         self.node = self.start()
 
-    def start(self):
-        node = Node(WRINGERD, self.folder)
+    def start(self, program=WRINGERD):
+        node = Node(program, self.folder)
         self.addCleanup(lambda: node.log.closed or node.end(signal.SIGKILL))
         return node
 
@@ -106,6 +106,21 @@ class WringerdTest(unittest.TestCase):
             wait_for(line, lambda n=count: self.node.said().count("node.reload") == n)
             self.assertIn(error, self.node.said().split("node.reload")[-1])
         self.assertNotIn("hidden", self.node.said())
+
+    def test_tables_do_not_use_up_the_limit_of_open_files(self):
+        self.node.end(signal.SIGKILL)
+        pathlib.Path(self.folder, "node.toml").write_text(
+            'wal.sync = "none"\nstorage.lsm = { memtable = "32KiB", table = "1KiB" }\n',
+            encoding="utf-8")
+        limited = pathlib.Path(self.folder + ".sh")
+        limited.write_text(f'#!/bin/sh\nulimit -n 64\nexec "{WRINGERD}" "$@"\n',
+                           encoding="utf-8")
+        limited.chmod(0o700)
+        node = self.start(limited)
+        node.cli(stdin="".join(f"SET k{i * 7 % 300} {'v' * 1000}\n" for i in range(300)))
+        self.assertEqual(node.cli("DBSIZE"), "300")
+        self.assertIn("open_tables is lowered to 16", node.said())
+        self.assertNotIn("Too many open files", node.said())
 
     def test_commands_answer_as_in_redis(self):
         cli = self.node.cli
