@@ -107,6 +107,13 @@ class WringerdTest(unittest.TestCase):
             self.assertIn(error, self.node.said().split("node.reload")[-1])
         self.assertNotIn("hidden", self.node.said())
 
+    def test_a_refused_sighup_changes_nothing(self):
+        pathlib.Path(self.folder, "node.toml").write_text(
+            'announce = "n1=127.0.0.9:1"\nlog = "nonsense"\n', encoding="utf-8")
+        self.node.process.send_signal(signal.SIGHUP)
+        wait_for("the refusal", lambda: "nonsense" in self.node.said())
+        self.assertIn(f"127.0.0.1\n{self.node.port}", self.node.cli("CLUSTER", "SLOTS"))
+
     def test_tables_do_not_use_up_the_limit_of_open_files(self):
         self.node.end(signal.SIGKILL)
         pathlib.Path(self.folder, "node.toml").write_text(
