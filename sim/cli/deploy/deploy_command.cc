@@ -270,6 +270,12 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
       sim::LoadScenario(options.scenario, {.settings = options.settings});
   PrintDiagnostics(common, diagnostics);
   if (!scenario) return kUsage;
+  std::error_code error;
+  // WrittenKeys reads the file again, and a pipe would be empty by then.
+  if (!std::filesystem::is_regular_file(options.scenario, error)) {
+    return Complain(absl::StrCat(options.scenario, " is not a regular file"),
+                    "save the scenario in a file; later commands need it too");
+  }
   if (!scenario->deployment) {
     return Complain(
         absl::StrCat(options.scenario, " does not say where its nodes run"),
