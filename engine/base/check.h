@@ -28,8 +28,8 @@
 
 namespace wringer {
 
-// Reports a failed check to the current context. Out of line, so that a check
-// without a message costs its caller one compare and one branch.
+// Reports a failed check to CurrentRun() (run_context.h). Out of line, so that
+// a check without a message costs its caller one compare and one branch.
 [[noreturn, gnu::cold]] void FailCheck(const char* file, int line,
                                        const char* condition);
 [[noreturn, gnu::cold]] void FailCheck(const char* file, int line,

@@ -27,7 +27,7 @@ Operation ReadOperation(OpId op, const txn::MultiRead& read,
 Operation StepOperation(OpId op, const txn::Step& step, wire::WriteLevel level);
 
 // Decode the answer of the cluster. REQUIRES: completion.fate is kOk, and the
-// operation was of this kind.
+// operation was made by BatchOperation or ReadOperation, respectively.
 absl::StatusOr<txn::BatchResult> BatchResultOf(const Completion& completion);
 absl::StatusOr<txn::MultiReadResult> ReadResultOf(const Completion& completion);
 // Returns nullopt if the step got no answer, or one that cannot be decoded.

@@ -382,7 +382,8 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
 
 // A session keeps only the results of its newest requests, and refuses a
 // request with an older number. So a request that has waited long for a lock
-// gets a new number. That is safe only if none of its attempts is open.
+// gets a new number. That is safe only if all its attempts were certainly not
+// executed and never will be.
 Client::Requests::iterator Client::Renumber(Requests::iterator it) {
   constexpr std::uint64_t kMostOvertaken = 128;
   if (!it->second.open.empty() || it->second.client != client_ ||

@@ -144,8 +144,9 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens
-  // The shard moves to this group, by epoch, after which a `strong` read has
-  // succeeded. Until then, a `session` read of the shard is sent as `strong`.
+  // After a shard has moved to this group, its `session` reads are sent as
+  // `strong` until one `strong` read succeeds. Then the epoch of the move is
+  // added here.
   std::set<ShardEpoch> moves_seen_;
   // Used only without sessions: the boot number of each node. A node reports it
   // when it refuses this client's first write with kOtherBoot.

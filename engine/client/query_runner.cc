@@ -95,8 +95,8 @@ void QueryRunner::OnStep(const Completion& completion) {
     case txn::Pin::State::kRefused:
     case txn::Pin::State::kBroken:
       // A pin blocks writers, and it fails again and again if a transaction
-      // cannot end. So after each failure, double the number of starts before
-      // the next pin. (Snapshot queries always need their pin.)
+      // cannot end. So if attempt n of the query fails to pin, do not pin again
+      // before attempt 2n. (Snapshot queries pin in every attempt.)
       pin_from_ = 2 * round_;
       return BeginAnew();
     case txn::Pin::State::kProbing:

@@ -51,9 +51,9 @@ class Router {
   void OnNodesChanged();
 
  private:
-  // A coordinator that failed an operation is avoided until `until`. Each
-  // failure doubles `span`, and a successful answer removes the entry. So fewer
-  // and fewer attempts go to a dead home node.
+  // A coordinator that failed an operation is avoided for the time `span`,
+  // which ends at `until`. Each new failure doubles `span`, up to a limit, so a
+  // dead node gets few attempts. A successful answer removes the entry.
   struct Shunned {
     Nanos until = 0;
     Nanos span = 0;
@@ -74,7 +74,7 @@ class Router {
   RandomStream draws_;
   NodeId leader_;  // probable leader; never 0
   NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
-  NodeId home_;    // never 0
+  NodeId home_;    // preferred node if any node may answer; never 0
   // Nodes that did not answer an attempt and have sent nothing since.
   std::set<NodeId> silent_;
   std::map<NodeId, Shunned> shunned_;  // for leaderless models only

@@ -143,9 +143,9 @@ void ShardedClient::OnCompleted(Completion& completion) {
     }
     return sink_->OnCompleted(completion);
   }
-  // If the group executed the operation, it has owned the key since epoch
-  // `since`. A group that got the key in a later epoch would have refused the
-  // operation.
+  // Copy `since`, the epoch in which the group got the key, into the reply. It
+  // is correct if the operation was executed: a group that got the key in a
+  // later epoch would have refused the operation.
   completion.reply.since = completion.operation.since;
   if (!elsewhere) return Return(completion);
   refused_.push_back(std::move(completion));

@@ -77,7 +77,8 @@ class TxnClient final : private env::TimerTarget {
   void Forget(GroupId group, OpId txn);
 
   // Handles the completion if this object sent the operation. Returns true for
-  // every batch or step that was sent with SubmitTo, even by other code.
+  // every kBatch or kTxn operation that was addressed to a group
+  // (QueryGroups::SubmitTo), even if other code sent it.
   bool Takes(const Completion& completion);
 
   // Number of transactions that are undecided, or whose decision has not yet

@@ -79,7 +79,9 @@ class Updates final : private env::TimerTarget {
   // reason is then kOk, because no node has refused it.
   void Read(OpId op, std::vector<std::string> keys, wire::ReadLevel level,
             Done done);
-  // Like TxnClient::Takes, but also takes multi-key reads.
+  // Handles the completion if this object sent the operation. Returns true for
+  // every batch, transaction step or multi-key read that was sent with
+  // SubmitTo, even by other code.
   bool Takes(const Completion& completion);
   TxnClient& transactions() { return transactions_; }
   const TxnClient& transactions() const { return transactions_; }

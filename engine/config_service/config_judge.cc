@@ -26,7 +26,8 @@ void ConfigJudge::Begin(Nanos now, bool successor) {
   led_at_ = -1;
   leased_until_ = -1;
   awaited_until_ = -1;
-  // Assume that the former leader of the config group granted a lease just now.
+  // The service has a new leader, which does not know the leases that the
+  // former one granted. To be safe, assume that one was granted just now.
   if (successor && options_.lease > 0 && !WR_MUTANT(kConfigForgetsLease)) {
     leased_until_ = now + options_.lease;
   }
@@ -203,8 +204,9 @@ Epoch ConfigJudge::TakenByHand(const View& view) const {
 
 bool ConfigJudge::Outdated(const View& view) const {
   // Epochs come in ranges of kEpochsPerRound. The service grants the first half
-  // of a range; a replica that an operator promotes uses the second half. So
-  // a newer epoch from a first half is one that the service has forgotten.
+  // of a range; a replica that an operator promotes uses the second half. So if
+  // a member has a newer epoch from a first half, the service granted it and
+  // then forgot it: the service was restored from an old copy.
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Epoch kept = one.second.kept;

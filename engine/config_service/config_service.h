@@ -1,7 +1,7 @@
 // A config service on a single node that never crashes, for teaching and tests.
-// A judge (config_judge.h) decides on commands, and they are executed
-// immediately on the state (config_state.h). The real config service is a Raft
-// group. Its nodes run the same two parts, but the commands go through a
+// ConfigJudge decides when the view must change, and produces a command. This
+// class executes the command at once (config_state.h). The real config service
+// is a Raft group. It uses the same code, but its commands first go through a
 // replicated log (engine/replica/links/config_member.h).
 //
 // The service grants each epoch only once, to one primary, and epochs only

@@ -26,7 +26,8 @@ ClusterView FirstView(const std::vector<NodeId>& members, NodeId primary) {
 namespace {
 
 Epoch NextEpoch(Epoch epoch, Epoch above) {
-  // The second half of each round belongs to promotions by hand.
+  // Epochs come in ranges of kRound numbers. The service uses only the first
+  // half of a range. The second half is for replicas that an operator promotes.
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   const bool own = epoch.next().value() % kRound < kRound / 2;
   if (above <= epoch && own) return epoch.next();

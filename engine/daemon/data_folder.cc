@@ -39,7 +39,7 @@ constexpr std::size_t kIdentityBytes = 4 + 4 + 8 + 8 + 4 + 4 + 1 + 4;
 // Keeps the two copies in different sectors.
 constexpr off_t kCopyDistance = 4096;
 constexpr std::size_t kLeastSecret = 32;
-// "committed": term u64, index u64, CRC-32C u32 of both.
+// Size of the file "committed": term u64, index u64, CRC-32C u32 of both.
 constexpr std::size_t kNoteBytes = 8 + 8 + 4;
 
 std::string IdPath(const std::string& folder) { return folder + "/node.id"; }

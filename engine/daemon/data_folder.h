@@ -11,7 +11,8 @@
 //   exported    exists once the node must not run again, see SetExported
 //   lost        exists if the node was created for a cluster that has data.
 //               Its empty logs then mean missing data, not a new cluster
-//   g3-served   like `born` (see below), for each group other than 2
+//   g3-served   exists once group 3 is `born` (see below); the same for other
+//               groups. Group 2 uses the flag in node.id instead
 //   origin      inode and creation time of node.id, see NoticeCopy
 //   stamp       its own inode and creation time, see RenewStamp
 //   split_at    how the keys are divided among groups, see KeepSplit

@@ -86,8 +86,8 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   node::NodeOptions options;
   options.replicas = {first};
   const auto remember = [this](replica::ReplicaOptions* one) {
-    // Without syncs, a majority of the disks may lose a committed entry, so the
-    // note of NoteCommitted cannot be trusted.
+    // Without syncs, a majority of the disks may lose a committed entry. So the
+    // commit position that NoteCommitted has stored cannot be trusted.
     if (one->log.wal.sync == wal::SyncPolicy::kNone) return;
     one->committed = ReadCommitted(folder_, one->group);
   };

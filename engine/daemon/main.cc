@@ -30,7 +30,7 @@ struct CommandLine {
   bool create = false;
   std::string clients;
   std::string metrics;
-  bool has_metrics = false;  // "" turns them off
+  bool has_metrics = false;  // --metrics was given; "" turns metrics off
   std::string log;
   std::string to;       // output file of the command `export`
   bool retire = false;  // accept that the exported node never runs again

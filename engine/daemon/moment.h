@@ -1,4 +1,4 @@
-// The data of a node at one moment, for a backup: a view of each group.
+// The data of a node at one moment, for a backup: a read view of each group.
 //
 // With one group, a strong read shows how far the log is committed. With
 // several, a pin (engine/txn/pin.h) stops the writes of all groups for some

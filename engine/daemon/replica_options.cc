@@ -152,9 +152,9 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.keep_log = file.replication.keep_log;
   options.keeps_digest = false;
   options.limits.backlog_entries = 16'384;
-  // One log entry holds a whole pipeline of commands, so entries are large.
-  // Send replies after every 8 applied entries, so that the clients can write
-  // again while later entries are applied.
+  // Entries are large, because commands that a client sends together share one
+  // entry. Send replies after every 8 applied entries, so that the clients can
+  // write again while later entries are applied.
   options.limits.apply_slice_entries = 8;
   // A request stores a whole batch as one value, so this limit must be high.
   // The gateway has a smaller limit for single values.

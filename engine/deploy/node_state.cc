@@ -110,7 +110,8 @@ bool TakeLines(std::string* replies,
   for (std::size_t end = replies->find("\r\n"); end != std::string::npos;
        end = replies->find("\r\n", at)) {
     const Slice line = Slice(*replies).substr(at, end - at);
-    if (line[0] == '$') return true;  // only ECHO has such a reply
+    // Only the ECHO that SendCommands sends last has such a reply.
+    if (line[0] == '$') return true;
     on_reply(line);
     at = end + 2;
   }
@@ -156,7 +157,8 @@ bool RunsIn(int pid, const std::string& folder) {
   return true;
 }
 
-// The time of the newest of the files committed, g3-committed, ...
+// When the node last noted a committed entry: the latest modification time of
+// the files whose names end with "committed".
 std::int64_t NotedAt(const std::string& folder) {
   std::int64_t newest = 0;
   std::error_code error;
@@ -325,7 +327,7 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
   }
   state.noted_at = NotedAt(folder);
   const std::optional<daemon::NodeFile> options = ReadOptions(folder);
-  // If the file is damaged, use the defaults: `up` writes the file again.
+  // If node.toml is damaged, use the defaults: `wringer deploy up` rewrites it.
   state.options = options.value_or(daemon::NodeFile());
   state.pid = PidOf(folder);
   if (state.pid == 0) return state;

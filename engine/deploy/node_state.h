@@ -30,7 +30,8 @@ struct NodeState {
   // The groups, such as "g2 g3", in which the node had executed writes that the
   // cluster has lost. The node keeps these writes in log.damaged.
   std::string diverged{};
-  // When the node last noted a committed entry, in Unix seconds; 0 if unknown.
+  // When the node last recorded in its folder how far its log is committed, in
+  // Unix seconds; 0 if unknown.
   std::int64_t noted_at = 0;
   // The id of the node's process; 0 if it does not run.
   int pid = 0;

@@ -23,8 +23,8 @@ std::optional<Refusal> CheckNeverServed(const Order& order);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
 // they first write a note that lists the backups to restore. The list is empty
-// while `rescue` still collects the data. `former` is the new name of the
-// folder, once it is renamed; "" if there was no folder.
+// while `rescue` still collects the data. Both commands rename the old data
+// folder. After that, `former` is its new name, or "" if there was no folder.
 absl::Status NoteUnfinished(const Order& order,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former = {});

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 constexpr int kLookEveryMs = 20;
 
-// Removes children of this process that have exited from the process table.
+// Removes zombies: child processes that have exited.
 void Reap() {
   while (::waitpid(-1, nullptr, WNOHANG) > 0) {
   }
@@ -91,7 +91,8 @@ absl::Status TellNodes(const Deployment& deployment) {
     const DeployedNode& node = deployment.nodes[i];
     NodeState state = deployment.Look(i);
     if (!state.formatted) continue;
-    if (state.options.members.empty()) state.options = node.options;  // damaged
+    // No members means that the node's options file is damaged. Replace it.
+    if (state.options.members.empty()) state.options = node.options;
     // Leave the other options alone: only a restart applies them.
     state.options.members = node.options.members;
     state.options.announce = node.options.announce;
@@ -155,7 +156,9 @@ absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                  deployment.binary));
     if (!moved.empty()) last = moved;
   }
-  std::error_code error;  // ignored: at worst a new authority is created
+  // Copy the certificate authority back from the renamed folder. Errors are
+  // ignored: at worst a new authority is created.
+  std::error_code error;
   const std::string authority = last + "/authority";
   if (!deployment.authority.empty() && fs::exists(authority, error)) {
     fs::create_directories(folder, error);

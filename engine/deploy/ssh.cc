@@ -36,7 +36,8 @@ std::string ControlPath() {
 }
 
 // Without a terminal, ssh cannot ask for a password: the machine must accept a
-// key. Tasks share one connection, which ends after 15 s of silence.
+// key. Tasks share one connection, which ends if the machine does not answer
+// for 15 s.
 std::vector<std::string> Ssh(const std::string& host,
                              const std::vector<std::string>& words) {
   std::string line;

@@ -6,7 +6,9 @@
 //   why FOLDER [systemd]      returns the last line that the node has logged
 //   format FOLDER NODE LOST   creates the folder. Input: the result of
 //                             `pattern` (for a new cluster, an empty line),
-//                             then node.toml. LOST is "lost" or "new"
+//                             then node.toml. LOST is "lost" if the cluster
+//                             already has data that this node lacks,
+//                             else "new"
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
 //   certify FOLDER            stores certificates. Input: their text
@@ -16,8 +18,9 @@
 //   stop FOLDER [systemd]     stops the node and waits for it
 //   order FOLDER ORDER        sends an admin command and returns the reply
 //   import FOLDER FILE        executes the commands in the file
-//   backup FOLDER [PLACE]     writes FOLDER/backup and waits for it; with a
-//                             BackupPlace, only the changes after it
+//   backup FOLDER [PLACE]     writes FOLDER/backup and waits for it. PLACE is a
+//                             point in the logs (BackupPlace); if it is given,
+//                             only later changes are written
 //   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
 //   move FOLDER WHY           renames the folder if it exists; returns the new

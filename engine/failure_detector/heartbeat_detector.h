@@ -1,6 +1,7 @@
 // Failure detectors that use heartbeats. Every member sends a heartbeat to
 // every other member each interval. Each member decides on its own whether
-// another one has been silent too long: by a fixed timeout, or by phi. The next
+// another one has been silent too long: by a fixed timeout, or from the
+// intervals between its earlier heartbeats (phi_estimator.h). The next
 // heartbeat ends a suspicion.
 #ifndef WR_ENGINE_FAILURE_DETECTOR_HEARTBEAT_DETECTOR_H_
 #define WR_ENGINE_FAILURE_DETECTOR_HEARTBEAT_DETECTOR_H_

@@ -1,4 +1,5 @@
-// Options of a failure detector.
+// Options of a failure detector, which reports nodes that seem to be down.
+// detector.h describes the kinds.
 #ifndef WR_ENGINE_FAILURE_DETECTOR_OPTIONS_H_
 #define WR_ENGINE_FAILURE_DETECTOR_OPTIONS_H_
 
@@ -23,7 +24,8 @@ struct DetectorOptions {
   // For kTimeout: how long a member may be silent before it is reported as
   // down. For kSwim: how long a suspected member has to refute the suspicion.
   Nanos timeout = 500 * kMillisecond;
-  // For kPhi: suspicion level at which a member is reported as down.
+  // For kPhi: a member is reported as down when the probability that a
+  // heartbeat comes this late has fallen to 10^-phi.
   std::uint32_t phi = 8;
   std::uint32_t indirect = 2;  // swim: how many other members are asked to ping
   // The code that creates the node sets the fields below; scenarios do not.

@@ -11,8 +11,9 @@ namespace {
 constexpr std::size_t kNewsPerMessage = 8;
 constexpr std::size_t kIndirectPingsMax = 64;
 
-// How often each piece of news is sent: 3 * ceil(log2(n)) with n members, and
-// at least 3. This is the lambda log n of section 4.1.
+// How often each piece of news (a member's new state) is sent: 3 * ceil(log2 n)
+// times with n members, and at least 3 times. This is "lambda log n" in section
+// 4.1 of the SWIM paper (see swim_detector.h).
 std::uint32_t TellLimit(std::size_t members) {
   std::uint32_t bits = 1;
   while ((std::size_t{1} << bits) < members) ++bits;

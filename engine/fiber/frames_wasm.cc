@@ -6,8 +6,9 @@
 #include "engine/base/check.h"
 #include "engine/fiber/fiber.h"
 
-// The asyncify pass replaces these imports. It does not change the functions
-// that call them, so they must not be inlined.
+// The asyncify pass (see frames_wasm.h) implements these imports. A function
+// that calls one of them is not rewritten by the pass, so such a function must
+// not be inlined into its callers.
 #define WR_ASYNCIFY(name) \
   __attribute__((import_module("asyncify"), import_name(#name)))
 extern "C" {

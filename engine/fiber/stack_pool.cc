@@ -49,8 +49,8 @@ void StackPool::AddSlab() {
 Stack StackPool::Carve() {
   if (carved_ == kStacksPerSlab) AddSlab();
   StackSlab& slab = slabs_.back();
-  // Use the stacks of a slab from its highest address down, because the kernel
-  // maps new slabs below older ones.
+  // The kernel maps new slabs below older ones. Use each slab from its highest
+  // address down, so that the addresses of new stacks keep going down.
   const std::size_t place = kStacksPerSlab - ++carved_;
   std::byte* low = slab.memory + place * options_.stack_bytes;
   const std::size_t guard = StackPageBytes();

@@ -299,7 +299,7 @@ std::string Connection::ReadArguments(const CommandInfo& command,
 void Connection::AddToRun(const CommandInfo& command) {
   const RequestLimits& limits = gateway_->options.limits;
   // Fast path: encode a SET without options directly as part of a batch. Skip
-  // this for the run's first operation: if it stays alone, it needs no batch.
+  // this for the first operation in `run_`: if none follows, it needs no batch.
   const bool is_put = command.id == CommandId::kSet && parser_.size() == 3 &&
                       run_.ops > 0 && !gateway_->options.leaderless &&
                       parser_[1].size() <= limits.key_bytes &&

@@ -45,8 +45,8 @@ class Connection final : private TaskOwner {
   // Limit of commands in a transaction, and of watched keys.
   static constexpr std::size_t kMostQueued = 16 << 10;
 
-  // `address` is that of the client, for CLIENT LIST. An operator needs no
-  // password, and may change the cluster.
+  // `address` is that of the client, for CLIENT LIST. An "operator" is a client
+  // of the socket admin.sock. It needs no password, and may change the cluster.
   Connection(Gateway* gateway, ReplySink* sink, std::string address,
              bool is_operator = false);
   ~Connection() override;

@@ -4,8 +4,8 @@
 
 namespace wringer::gateway {
 
-// A cursor starts as the time in seconds (32 bits), followed by a 20-bit
-// counter.
+// Cursors count up from the start time in seconds (32 bits), shifted left by 20
+// bits. So a restarted process is unlikely to reuse the old cursors.
 Cursors::Cursors(const env::Clock* clock)
     : clock_(clock),
       last_((std::uint64_t(clock->Wall() / kSecond) & 0xffff'ffff) << 20) {}

@@ -1,8 +1,8 @@
 // The cursors of SCAN: numbers that stand for the next key to read.
 //
 // A cursor can be used many times. It is dropped after ten minutes, or when
-// there are too many. The numbers begin with the start time of the process, so
-// that a cursor of an earlier process is not taken for a new one. They stay
+// there are too many. Its high bits are the start time of the process, so that
+// a cursor of an earlier process is not mistaken for a new one. Cursors stay
 // below 2^53, up to which JavaScript represents integers exactly.
 #ifndef WR_ENGINE_GATEWAY_CURSORS_H_
 #define WR_ENGINE_GATEWAY_CURSORS_H_
@@ -31,7 +31,7 @@ class Cursors {
  private:
   struct Place {
     std::string next_key;
-    Nanos until = 0;  // when it is dropped; grows with the cursor
+    Nanos until = 0;  // when it is dropped; later for greater cursors
   };
 
   void Expire();

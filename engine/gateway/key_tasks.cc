@@ -76,10 +76,11 @@ class KeyTask : public ClusterTask {
   bool writes_ = false;  // the current operation is a write
 };
 
-// Executes a run with RENAME or RENAMENX. No log operation can copy a value,
-// and the two keys may even be in different groups. So this task reads the
-// values, translates each RENAME into a delete and a put, and executes the run
-// on the condition that none of these values has changed.
+// Executes a run (commands that take effect together, see run.h) that contains
+// RENAME or RENAMENX. No log operation can copy a value, and the two keys may
+// even be in different groups. So this task reads the values, translates each
+// RENAME into a delete and a put, and executes the run on the condition that
+// none of these values has changed.
 class Renames final : public KeyTask {
  public:
   Renames(Gateway* gateway, const Caller& caller, Run run)
@@ -214,7 +215,8 @@ class Renames final : public KeyTask {
           state_.find(key)->second = version;
         });
     WR_CHECK(done.ok());
-    // Operations on one hash can exceed only the limit for returned values.
+    // These operations all work on one key, so `too_large` can only mean that
+    // they return too many bytes.
     if (done->too_large) returned_ += txn::kMostReturnedBytes + 1;
     for (const txn::OpResult& one : done->results)
       returned_ += one.value.size();

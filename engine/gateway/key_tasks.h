@@ -11,7 +11,8 @@
 
 namespace wringer::gateway {
 
-// Executes a run with RENAME or RENAMENX. REQUIRES: Run::renames.
+// Executes the commands in `run`, which include RENAME or RENAMENX.
+// REQUIRES: run.renames is true.
 Task* StartRenames(Gateway* gateway, const Caller& caller, Run run);
 
 // Executes SETRANGE, INCRBYFLOAT or HSETNX. `words` are the command's name and

@@ -33,7 +33,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
         OpId first_op, OpId first_txn);
 
   void Start();
-  // Chooses the lane by `spread`.
+  // Uses lane number `spread` modulo the number of lanes.
   void Submit(std::uint64_t spread, client::Operation operation,
               OperationSink* sink) override;
   OpId TakeNumbers(std::size_t count) override;

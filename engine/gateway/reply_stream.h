@@ -1,5 +1,6 @@
-// Builds the replies of a run incrementally, as its results arrive. So a long
-// reply, such as an MGET of thousands of long values, is never fully in memory.
+// Builds the replies of a run (Redis commands that take effect together, see
+// run.h) piece by piece, as the results arrive. So a long reply, such as an
+// MGET of thousands of long values, is never fully in memory.
 #ifndef WR_ENGINE_GATEWAY_REPLY_STREAM_H_
 #define WR_ENGINE_GATEWAY_REPLY_STREAM_H_
 

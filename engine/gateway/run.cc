@@ -35,8 +35,9 @@ void Run::Add(int protocol, Request request) {
   bytes += request.bytes;
   writes |= request.writes();
   renames |= IsRename(request.command->id);
-  // A write that returns a value ends the run, because that one value may reach
-  // the batch's limit for returned bytes. (MULTI ignores `complete`.)
+  // A write that returns a value is the last command of this Run (run.h),
+  // because that one value may reach the batch's limit for returned bytes.
+  // (MULTI ignores `complete`.)
   const bool returns =
       request.writes() && (request.ops.front().returns ||
                            request.ops.front().kind == Op::Kind::kGet);

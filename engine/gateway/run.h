@@ -3,9 +3,10 @@
 //
 // If a run writes, or depends on keys that must not have changed (WATCH), it is
 // one batch or one put: it is executed completely and exactly once, or not at
-// all. Any other run is one read
-// request. Its values are from one point in time (with several groups, only at
-// level `strong`), unless it is too large for one message and is read in steps.
+// all. Any other run is one read request, and its values are from one point in
+// time. There are two exceptions: a read of several groups at a level other
+// than `strong`, and a read that is too large for one message.
+//
 // A transaction (MULTI) is a run as well. A leaderless cluster guarantees less:
 // see single_run.h.
 //

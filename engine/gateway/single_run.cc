@@ -33,7 +33,7 @@ class SingleRun final : public ClusterTask {
         run_(std::move(run)),
         replies_(&run_, caller.protocol) {}
 
-  // Begins the next operation, or ends the run.
+  // Begins the next operation, or ends the task if `run_` has no more.
   void Next() {
     for (; item_ < run_.items.size(); ++item_, op_ = 0, deleted_ = 0) {
       const std::vector<Op>& ops = run_.items[item_].request.ops;

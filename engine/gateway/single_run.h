@@ -1,5 +1,6 @@
-// Executes runs (run.h) on a leaderless cluster, which has neither batches nor
-// conditions: it reads or writes one key at a time.
+// Executes a Run (a sequence of Redis commands, see run.h) on a leaderless
+// cluster. Such a cluster has neither batches nor conditions: it reads or
+// writes one key at a time.
 //
 //   MGET a b   ->  kGet a, then kGet b
 //   SET k v    ->  kPut k v
@@ -23,7 +24,7 @@
 namespace wringer::gateway {
 
 // Returns the error if a leaderless cluster cannot execute the command, else an
-// empty string. `merges`: see GatewayOptions.
+// empty string. `merges`: whether the cluster merges changes of counters.
 std::string WhyNotSingle(const Request& request, bool merges);
 // The error for a command that reads a range of keys.
 std::string WhyNoRange(const resp::CommandInfo& command);

@@ -47,7 +47,8 @@ class WatchTask final : public ClusterTask {
 
   const std::vector<std::string> keys_;
   std::size_t next_ = 0;
-  const std::shared_ptr<Watched> watched_;  // the connection may drop it
+  // Shared, because the connection may release it before this task ends.
+  const std::shared_ptr<Watched> watched_;
 };
 
 }  // namespace

@@ -73,9 +73,10 @@ void LogReplay::OnTruncate(const LogRecord& record) {
 
 void LogReplay::OnState(const LogRecord& record) {
   CloseHole(record);
-  // The base moves backward only when the log was restarted, and a restart
-  // changes the lineage. An older base with an unchanged lineage is ignored: it
-  // means that an earlier start could not read the record with the newer base.
+  // The base (the position before the first entry) moves backward only through
+  // LogStore::SubmitRestart, which also changes the lineage (the count of
+  // truncations). An older base with an unchanged lineage is ignored: it was
+  // written by a boot that could not read the record with the newer base.
   const LogPosition base = image_.base();
   const bool restarted = record.lineage != lineage_;
   if ((restarted && record.base.index < base.index) ||

@@ -1,10 +1,12 @@
 // Rebuilds the replicated log from the records that WAL recovery delivers.
 //
 // WAL recovery reports damage as a range of bytes. This class finds out which
-// entries were there: indexes are contiguous, every record contains the lineage
-// of truncations, and state records repeat the base and the last entry. If that
-// is not enough to decide, an entry counts as damaged, not as absent. That is
-// always safe, because an entry that may have been acknowledged is not
+// entries were there. It uses three facts (see log_records.h):
+// - Indexes have no gaps.
+// - Every record says how often the log was truncated so far (its "lineage").
+// - Some records repeat where the log begins (its "base") and where it ends.
+// If that is not enough to decide, an entry counts as damaged, not as absent.
+// That is always safe, because an entry that may have been acknowledged is not
 // forgotten (see "Protocol-Aware Recovery", Alagappan et al., FAST 2018).
 #ifndef WR_ENGINE_LOG_STORE_LOG_REPLAY_H_
 #define WR_ENGINE_LOG_STORE_LOG_REPLAY_H_

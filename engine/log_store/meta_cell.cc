@@ -101,8 +101,8 @@ absl::StatusOr<std::unique_ptr<MetaCell>> MetaCell::Open(env::FileSystem* files,
   WR_ASSIGN_OR_RETURN(cell->file_, files->Open(path, {}));
   WR_RETURN_IF_ERROR(cell->Load());
   // The data just read may exist only in the page cache, for example after a
-  // failed sync. Write its bank again, because that bank must be durable before
-  // the next put overwrites the other one.
+  // failed sync. Write its bank (its half of the file) again, because that bank
+  // must be durable before the next put overwrites the other one.
   WR_RETURN_IF_ERROR(files->Device().power_safe_overwrite
                          ? cell->WriteBank()
                          : cell->WriteMissingCopies(files->Device()));

@@ -35,8 +35,8 @@ Nodes Joined(const Nodes& a, const Nodes& b) {
 std::optional<replication::ChangeMembers> NextChange(
     const replication::Status& leader, const Nodes& wanted, bool joint) {
   if (!leader.voters_next.empty()) return std::nullopt;
-  // A demoted member has lost its disk. It counts as a voter here, because it
-  // gets its vote back automatically when it has the data again.
+  // A demoted member is new or has lost its disk. It counts as a voter here,
+  // because it becomes one automatically when it has the data.
   const Nodes voters = Joined(leader.voters, leader.demoted);
   const Nodes joining = Without(wanted, voters);
   const Nodes leaving = Without(voters, wanted);
@@ -98,10 +98,10 @@ void NodeReporter::Report() {
   }
 }
 
-// `rows_` is in memory only, so it is empty on all nodes after a restart of the
-// whole cluster. A member of group 1 then finds the manager among the voters
-// that its replica knows. The other nodes then get the rows from that member
-// (AnswerReport).
+// The shard manager runs on the leader of group 1. `rows_` is in memory only,
+// so after a restart of the whole cluster it does not tell who is in group 1.
+// So a member of group 1 also reports to the voters that its replica knows. The
+// other nodes then get the rows from that member (AnswerReport).
 Nodes NodeReporter::Managers() const {
   Nodes nodes = options_.directory;
   const auto moved = rows_.find(kClusterGroup);

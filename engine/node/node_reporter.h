@@ -1,6 +1,7 @@
-// Reports to the shard manager which groups this node leads, and follows the
-// rows of the directory. A row lists the members of one group
-// (engine/shard/members.h). The reporter:
+// Reports which groups this node leads to the shard manager, which runs on the
+// leader of group 1. Also makes the node's replicas match the rows of the
+// directory. A row lists the members of one group (engine/shard/members.h).
+// The reporter:
 //
 //   * creates a replica if the node should be a member of another group
 //   * as leader of a group, changes its members to match the directory

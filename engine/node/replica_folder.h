@@ -10,10 +10,12 @@
 // The empty file makes the deletion atomic. While that file is absent, replica
 // 0 is intact. Once the file is durable, the folder is garbage; if the node
 // crashes while removing the folder, the next start removes the rest. The file
-// stays, so no number is used twice. Replica 0 may have voted and acknowledged
-// entries, so later replicas start without the option `bootstrap`. They vote
-// only when the group has accepted them as empty, like a replica that has lost
-// its disk (rule 7 in engine/replication/raft/raft.h).
+// stays, so no number is used twice.
+//
+// Replica 0 may have voted and acknowledged entries, and a later replica does
+// not remember that. So it starts like a replica that has lost its disk
+// (`bootstrap` is false). It votes only after the group has accepted that it is
+// empty (rule 7 in engine/replication/raft/raft.h).
 #ifndef WR_ENGINE_NODE_REPLICA_FOLDER_H_
 #define WR_ENGINE_NODE_REPLICA_FOLDER_H_
 

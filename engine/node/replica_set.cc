@@ -106,7 +106,8 @@ void ReplicaSet::FindReplicas() {
 }
 
 void ReplicaSet::BootPresent(GroupId group, Place* place) {
-  // Create() made replica 0. Drop it if the disk says that it was deleted.
+  // Create() made this node's first replica of the group (number 0) without
+  // reading the disk. Drop it if the disk says that it was deleted.
   if (Find(group) != nullptr && place->folder.number() > 0) {
     if (group == kClusterGroup) on_directory_(nullptr);
     Take(group, &all_).reset();

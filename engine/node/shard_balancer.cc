@@ -42,8 +42,8 @@ void ShardBalancer::Ask(GroupId group, std::vector<shard::KeyRange> ranges) {
   client_->SubmitTo(group, std::move(operation));
 }
 
-// If a group does not answer, the survey ends without a decision, because a
-// decision needs the loads of all groups.
+// A survey asks every group for the loads of its shards. If one group does not
+// answer, the survey ends without a decision.
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
   if (completion.operation.cookie != term_.value()) return;
   --open_;

@@ -2,7 +2,7 @@
 // groups (a "survey"), lets the policy in engine/shard/balancer.h decide, and
 // writes the decision (split, move or merge a shard) into the directory.
 // ShardManager uses this class while this node leads group 1 and fewer than
-// kMovesAtOnce tasks exist.
+// kMovesAtOnce tasks exist. A task is a decision that is not carried out yet.
 #ifndef WR_ENGINE_NODE_SHARD_BALANCER_H_
 #define WR_ENGINE_NODE_SHARD_BALANCER_H_
 
@@ -47,7 +47,7 @@ class ShardBalancer {
 
   const shard::BalancerOptions options_;
   const std::vector<GroupId> groups_;
-  const Term term_;  // the cookie of its operations
+  const Term term_;  // stored in operations, to recognize their answers
   const env::Env* const env_;
   client::ShardedClient* const client_;
 

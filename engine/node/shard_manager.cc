@@ -16,8 +16,8 @@ constexpr Nanos kLookEvery = 20 * kMillisecond;
 constexpr std::uint64_t kLook = 0;
 // The wait before a step without a definite answer is tried again.
 constexpr Nanos kPause = 10 * kMillisecond;
-// The low bits of a move's term hold the mover's number, so that two movers of
-// the same leader have different terms.
+// Move::term must be greater for each new mover (shard/mover.h). So it is the
+// leader's term, with the mover's number in this many low bits.
 constexpr int kMoverBits = 20;
 
 }  // namespace

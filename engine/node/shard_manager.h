@@ -4,10 +4,10 @@
 // Every node that may have a replica of group 1 has a manager, but only the
 // manager on the leader of group 1 is active. It acts as a client of all
 // groups. It keeps no important state in memory: the directory has the task,
-// and the logs of both groups have the progress (engine/shard/mover.h). So when
-// the leader changes, the manager on the new leader continues. The old manager
-// may still be running then; the groups refuse its steps because its term is
-// older, or treat them as already done.
+// and the logs of the shard's old and new group have the progress
+// (engine/shard/mover.h). So when the leader changes, the manager on the new
+// leader continues. The old manager may still be running then; the groups
+// refuse its steps because its term is older, or treat them as already done.
 #ifndef WR_ENGINE_NODE_SHARD_MANAGER_H_
 #define WR_ENGINE_NODE_SHARD_MANAGER_H_
 

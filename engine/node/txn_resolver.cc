@@ -87,8 +87,8 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
     seen.since = now;  // to repeat the request if it gets lost
     return Transactions().Forget(key.first, key.second);
   }
-  // A pin writes nothing, so each group may end it alone. Otherwise one group
-  // that is down would keep the pin, and block writes, in all groups.
+  // `reads_all` means a pin. It writes nothing, so each group may end it alone.
+  // Otherwise one group that is down would block writes in all pinned groups.
   const std::vector<GroupId> groups =
       record.reads_all ? std::vector<GroupId>{key.first} : record.groups;
   std::size_t& ending = ending_[groups];

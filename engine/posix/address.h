@@ -21,7 +21,8 @@ struct Address {
 // no DNS lookup.
 absl::Status CheckAddress(Slice text);
 // Parses "127.0.0.1:6379", "[::1]:6379" or "localhost:6379". A DNS lookup may
-// take seconds, so resolve host names on a disk thread.
+// take seconds, so resolve host names on a thread for blocking calls
+// (disk_pool.h), not in the event loop.
 absl::StatusOr<Address> ResolveAddress(Slice text);
 std::string AddressText(const Address& address);
 bool IsLoopback(const sockaddr_storage& storage);

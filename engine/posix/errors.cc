@@ -17,6 +17,8 @@ absl::StatusCode CodeOf(int number) {
     case ENOSPC:
     case EDQUOT:
     case EFBIG:
+    // EMFILE and ENFILE (too many open files) get the same code as a full disk:
+    // in both cases nothing was written, and a later call may succeed.
     case EMFILE:
     case ENFILE:
       return absl::StatusCode::kResourceExhausted;
@@ -45,8 +47,6 @@ absl::Status ErrorOf(int number, Slice what) {
   // This is the GNU version: it is thread-safe and may return a constant string
   // instead of using `text`.
   const char* const words = ::strerror_r(number, text, sizeof text);
-  // EMFILE and ENFILE (too many open files) get the same code as a full disk:
-  // in both cases nothing was written, and a later call may succeed.
   const char* const hint =
       number == EMFILE   ? " (raise `ulimit -Hn` or LimitNOFILE)"
       : number == ENFILE ? " (raise the sysctl fs.file-max)"

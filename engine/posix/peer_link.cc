@@ -89,7 +89,8 @@ void PeerLink::Dial() {
   // fibers.
   network_->loop_->Spawn("dial", [this] {
     absl::StatusOr<Address> address = absl::UnknownError("");
-    // A copy, because set_address() may be called while the disk thread reads.
+    // Copy the address, because set_address() may change it while a thread of
+    // `pool_` resolves it.
     const std::string text = address_;
     network_->pool_->Run([&text, &address] { address = ResolveAddress(text); });
     OnResolved(address);
@@ -111,7 +112,7 @@ void PeerLink::OnResolved(const absl::StatusOr<Address>& address) {
 }
 
 void PeerLink::OnConnected() {
-  if (state_ != State::kDialling) return;  // Break was called in this turn
+  if (state_ != State::kDialling) return;  // Break was called in the meantime
   opening_ = NewOpening(network_->options_, peer_);
   EncodeOpening(opening_, socket_->output());
   socket_->Flush();

@@ -37,9 +37,9 @@ class SocketUser {
   virtual void OnClosed(const absl::Status& why) = 0;
 };
 
-// A stream of bytes. Data written during a turn of the loop is sent in one call
-// at the end of the turn. Data that the operating system does not accept yet
-// stays in the socket.
+// A stream of bytes. Data written during a turn (one iteration of the event
+// loop) is sent in one call at the end of the turn. Data that the operating
+// system does not accept yet stays in the socket.
 class Socket final : private Watcher, private TurnEnd {
  public:
   using Tls = std::unique_ptr<TlsStream>;  // null: no encryption

@@ -14,6 +14,7 @@ namespace {
 using shard::KeyRange;
 using Kind = Condition::Kind;
 
+// A "place" is the key of a record in an index. index.h shows its encoding.
 constexpr char kNumber = '\1';
 constexpr char kText = '\2';
 constexpr char kAfterTexts = '\3';

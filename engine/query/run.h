@@ -33,7 +33,7 @@ inline constexpr std::size_t kMostAnswerBytes = 4 << 20;
 
 struct GroupAnswer {
   GroupId group;
-  std::vector<shard::Row> shards{};  // the routing keys read
+  std::vector<shard::Row> shards{};  // the ranges of keys or slots read
   NodeId node{};                     // the node that answered the first page
   LogPosition at{};     // the log position of the state that was read
   std::string index{};  // the index used; empty: full scan

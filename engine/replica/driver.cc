@@ -174,7 +174,7 @@ void Driver::SendOutputs(Ready& ready) {
   }
 }
 
-// The rest of step 3: reads, timers and fetches.
+// 3. Reads, timers and fetches. The numbers are those of the list in driver.h.
 void Driver::Continue(Ready& ready) {
   for (const replication::Read& read : ready.reads) StartRead(read);
   for (const auto& verdict : ready.verdicts) GiveVerdict(verdict);
@@ -263,9 +263,9 @@ void Driver::TellOfWrite(const OpenRequest& open, const ClientReply& reply) {
        .given = reply.write_level});
 }
 
-// Dropping a message is safe, because the network may also lose it. A client
-// gets kUnknown: this log has lost the entry, but other replicas may still have
-// it.
+// Drops outputs whose promise can no longer hold. Dropping a message is safe,
+// because the network may also lose it. A client gets kUnknown: this log has
+// lost the entry, but other replicas may still have it.
 void Driver::DropBroken(Promises::Outputs& broken) {
   for (const Promises::Output& output : broken) {
     WR_MARK(kPromiseBroken);
@@ -380,8 +380,8 @@ void Driver::StartRead(const replication::Read& read) {
        .epoch = open->epoch,
        .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal});
   // A read may wait for a log index that was lost in a failover. Only new
-  // writes make the log reach this index again. So waiting reads must leave
-  // tickets free for writes.
+  // writes make the log reach this index again. So waiting reads may use only
+  // half of the allowed open requests, and the rest stays free for writes.
   const std::size_t most = parts_->options.limits.open_requests / 2;
   if (const auto ticket = parts_->reader->DropFurthest(most)) {
     answers_.Answer(*ticket, Outcome::kUnavailable);

@@ -132,9 +132,11 @@ class Driver final : public Host,
   // Whether the data lost by `failure` can be restored from other replicas.
   bool Restorable(const absl::Status& failure) const;
   // Halts, because this replica has executed entries that the group has lost.
-  // Sets the state and the log aside if other replicas can restore them.
+  // If other replicas can restore the data, first renames the folders of the
+  // log and the storage engine (damaged_copy.h).
   void OnDiverged();
-  // Removes the damaged copy once the replica has its state again.
+  // Removes the renamed folder of the storage engine once the replica has got
+  // its data back from other replicas.
   void NoticeRestored();
 
   Parts* const parts_;
@@ -148,7 +150,7 @@ class Driver final : public Host,
   replication::Ready* collecting_ = &readies_[0];
   replication::Ready* carrying_ = &readies_[1];
   bool pumping_ = false;
-  bool stepped_ = false;  // the model took a step since the last check
+  bool stepped_ = false;  // the model may have new outputs in `collecting_`
   std::uint64_t changes_ = 0;
 
   Answers answers_;

@@ -75,9 +75,10 @@ class Expirer final : private env::TimerTarget {
   bool looking_ = false;
   env::TimerId timer_;
   std::int64_t armed_for_ = 0;  // expiry time the timer is for; 0: no timer
-  // The next proposal waits until the last one is executed, or until
-  // `lost_at_`.
-  std::uint64_t awaited_ = 0;  // expiries() after the last proposal
+  // The next proposal waits until the last one is executed: then
+  // Applier::expiries() reaches `awaited_`. At the time `lost_at_`, the last
+  // proposal counts as lost, and the wait ends too.
+  std::uint64_t awaited_ = 0;
   Nanos lost_at_ = 0;
   std::int64_t looked_at_ = 0;  // Now() of the last Look
   // Expiry times by key, of values that had already expired at the previous

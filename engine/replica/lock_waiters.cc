@@ -7,8 +7,8 @@
 namespace wringer::replica {
 namespace {
 
-// An operation reserves its keys from this attempt on. Most operations succeed
-// earlier, and so abort no transaction.
+// From this attempt on, an operation that meets a lock reserves its keys, which
+// aborts new transactions on them. Most operations succeed earlier.
 constexpr std::uint32_t kReserveFromAttempt = 3;
 // How long a reservation lasts: longer than a client's longest pause between
 // attempts, plus a round trip. A client that has given up blocks transactions

@@ -30,9 +30,9 @@ class Maintenance {
   // Call after a write was applied: wakes the fiber if there is work. Does not
   // yield.
   void Poke();
-  // Waits until the log is durable up to the last entry that the state at
-  // `sequence` contains. This is needed because a leader may execute entries
-  // that only other replicas have made durable. May yield.
+  // Waits until the log is durable up to the last entry that had been applied
+  // when the storage engine was at `sequence`. This is needed because a leader
+  // may execute entries that only other replicas have made durable. May yield.
   void AwaitLog(SequenceNumber sequence);
   // Call when more of the log is durable. Does not yield.
   void OnDurable() { log_moved_.WakeAll(); }

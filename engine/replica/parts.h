@@ -59,7 +59,7 @@ struct Parts {
   std::unique_ptr<SnapshotReceiver> snapshot_receiver;
   // Leaderless models.
   std::unique_ptr<MergeApplier> merge_applier;
-  RecentRequests recent{4096};  // only for leaderless models
+  RecentRequests recent{4096};
 
   bool has_log() const { return replicator->capabilities().has_log; }
 };

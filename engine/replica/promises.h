@@ -1,9 +1,13 @@
 // Holds messages and replies back until their promises are fulfilled.
 //
 // We call both "outputs". A replication::Promise has four parts, and an output
-// waits for one after the other: `written`, `log`, `meta`, `merge`. Outputs
-// that wait for the same part are released in order of the awaited index or
-// version, and in arrival order if those are equal.
+// waits for one after the other:
+//   written  a log entry is in the page cache
+//   log      a log entry is durable
+//   meta     a version of the meta cell is durable
+//   merge    leaderless: a value is stored (replication::Merge)
+// Outputs that wait for the same part are released in order of the awaited
+// index or version, and in arrival order if those are equal.
 #ifndef WR_ENGINE_REPLICA_PROMISES_H_
 #define WR_ENGINE_REPLICA_PROMISES_H_
 

@@ -1,13 +1,16 @@
 // The requests that a node received recently, so that a request that the
 // network delivers twice is executed only once.
 //
-// A replicated log does not need this: its session table recognises requests
-// that were executed. Leaderless coordinators have no session table, and a put
-// that is executed again would give an old value a newer version than values
-// written since. This set is bounded and is lost in a restart, so a write also
-// names the boot of the node that may execute it (ClientRequest::boot). Each
-// retry of a client has a new attempt number. A client without a session
-// retries a write only if no earlier attempt can still be executed.
+// Only the leaderless model needs this. With a replicated log, the session
+// table recognises executed requests. Without that table, a duplicate put would
+// give its old value a new version, and so overwrite newer values.
+//
+// A restart empties this set. So a write names the boot of the node that may
+// execute it (ClientRequest::boot), and other boots refuse it.
+//
+// This set does not detect a client's retry, which has a new attempt number. So
+// a client without a session retries a write only if no earlier attempt can
+// still be executed.
 #ifndef WR_ENGINE_REPLICA_RECENT_REQUESTS_H_
 #define WR_ENGINE_REPLICA_RECENT_REQUESTS_H_
 

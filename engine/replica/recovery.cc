@@ -159,10 +159,10 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;
-  // An earlier replica of this group in this process had the same random number
-  // (`entropy`). Add the count of earlier replicas to get a new number. Add it
-  // twice to keep the lowest bit: models use that bit to tell an empty disk
-  // from an old copy of a disk.
+  // `env->entropy` is the same for all replicas that this process starts, but
+  // each replica of a group needs its own number. So add the count of earlier
+  // replicas (`former`). Double the count, because models overwrite the lowest
+  // bit with a flag.
   start.entropy = parts.env->entropy + 2 * std::uint64_t{parts.options.former};
   if (parts.env->trace->on(Component::kNode)) {
     parts.env->trace->Log(

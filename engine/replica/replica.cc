@@ -415,7 +415,8 @@ void Replica::HandOverFullDisk() {
 bool Replica::WithinLimits(const wire::ClientRequest& request) const {
   const ReplicaLimits& limits = parts_.options.limits;
   std::size_t value_bytes = limits.value_bytes;
-  // A part of a moved range may exceed kPartBytes by its last record.
+  // A shard moves in parts. The last record of a part may end beyond
+  // kPartBytes, so allow extra space.
   if (request.command.kind == wire::OpKind::kShard) {
     value_bytes += 2 * shard::kPartBytes;
   }

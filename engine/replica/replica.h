@@ -3,7 +3,7 @@
 // messages) of its group.
 //
 //   frames in ──> OnFrame ────> Driver ──> Replicator::Step (pure)
-//                                 │ Ready, carried out in order
+//                                 │ its outputs (struct Ready), in order
 //        ┌──────────┬─────────────┼───────────┬──────────────┐
 //     LogStore   Promises      Outbox      Applier /      Answers
 //     (WAL)      (wait for     (frames     MergeApplier   (tickets,

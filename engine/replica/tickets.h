@@ -27,7 +27,8 @@ struct OpenRequest {
   std::string read;  // kRead, kQuery, kMeasure: the encoded request
   ShardEpoch epoch;  // epoch of the client's shard table
   wire::WriteLevel write_asked;
-  std::vector<std::string> reserves;  // see LockWaiters::KeysOf
+  // The keys to reserve for the request if it meets a lock (lock_waiters.h).
+  std::vector<std::string> reserves;
   // Reads: the level that the reply claims, and whether the model must confirm
   // the read before the reply is sent.
   wire::ReadLevel delivered;

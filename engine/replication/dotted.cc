@@ -50,8 +50,8 @@ struct Dots {
   void Sort() { std::sort(parts.begin(), parts.end(), ByName); }
 };
 
-// True for a single register. It needs no encoded parts, because the
-// Versioned's own fields describe it.
+// True if the only part is an ordinary value (kRegister) with this `version`.
+// Such a part is not encoded, because the fields of Versioned describe it.
 bool IsPlain(const Version& version, const Dots& dots) {
   return dots.parts.size() == 1 && dots.parts[0].dot == version &&
          dots.parts[0].kind == Kind::kRegister;

@@ -9,7 +9,8 @@
 // kept only if that copy has never seen it. A copy that has seen the part and
 // lacks it has removed it by a write.
 //
-//   register  one part for each concurrent write; a later write replaces all
+//   register  an ordinary value: one part for each concurrent write; a later
+//             write replaces all parts
 //   counter   one part for each node: the sum that was added at that node
 //   set       one part for each element
 //

@@ -18,7 +18,9 @@ namespace wringer::replication {
 enum class AckRule : std::uint8_t {
   kAsync,     // none
   kSemiSync,  // `k` backups
-  kSync,      // all that are in sync; at least one, except with kShrink
+  // All that are in sync. If none is in sync, the primary still waits for one
+  // backup, except with DegradeRule::kShrink.
+  kSync,
 };
 // What a backup must have done before its acknowledgement counts: written the
 // entry to the operating system's cache, made it durable, or also executed it.
@@ -48,8 +50,9 @@ inline constexpr bool IsChain(ShipRule ship) {
 enum class FailoverRule : std::uint8_t {
   kNone,
   kScripted,  // the config service appoints only when the scenario says so
-  kUnfenced,  // after a timeout; the old primary is not stopped
-  kFenced,    // the config service grants epochs, only to nodes in sync
+  // After a timeout, a backup promotes itself. The old primary is not stopped.
+  kUnfenced,
+  kFenced,  // the config service grants epochs, only to nodes in sync
 };
 
 struct PrimaryBackupOptions {
@@ -163,7 +166,8 @@ struct ReplicationOptions {
   NodeId self;
   // Ascending; members of the first configuration.
   std::vector<NodeId> members;
-  // True if an operator updates `members` when nodes join, as on real nodes.
+  // True if `members` also lists the nodes that joined later. In a deployment,
+  // the operator updates the list.
   bool members_are_current = false;
   std::uint64_t random_key = 0;  // key of this replica's random streams
   // True if the cluster starts for the first time, so an empty disk is

@@ -62,13 +62,15 @@ struct Versioned {
   Version version;
   bool tombstone = false;
   std::string value;
-  // Encoded dotted version vector, if concurrent writes are kept (dotted.h).
+  // Set if concurrent writes are kept. Says which writes the value replaces
+  // (an encoded "dotted version vector", see dotted.h).
   std::string dots{};
   std::int64_t expires = 0;  // expiry time, in ms since 1970; 0: never
   bool operator==(const Versioned&) const = default;
 };
 
-// Where a merge is stored: in the data, or in the hints for another owner.
+// Where a Merge (see below) stores its value: in the data, or in the hints for
+// another owner.
 enum class StoreSpace : std::uint8_t { kData = 0, kHint = 1 };
 
 // ---- Inputs -----------------------------------------------------------------
@@ -385,8 +387,9 @@ struct ConfigPropose {
 // bottom and then clears the Ready. A model only appends.
 struct Ready {
   // 1. To be written to disk, in this order; but if the log is truncated,
-  // `meta` is written first. The base of the log is the position before its
-  // first entry. Truncating before the base makes the log empty, with base 0.
+  // `meta` is written first.
+  // The "base" of the log is the position before its first entry. If
+  // `truncate_after` is less than the base, the log becomes empty, with base 0.
   std::optional<LogIndex> truncate_after;
   std::vector<LogEntry> append;
   std::optional<Meta> meta;
@@ -441,7 +444,8 @@ struct Status {
   NodeId voted_for;  // in this term; 0: none
   LogPosition last;  // the end of the log in memory
   LogIndex commit;
-  // The voters: the old set and, while joint, the new one.
+  // The voters. In a joint configuration, `voters` is the old set and
+  // `voters_next` is the new one.
   std::vector<NodeId> voters;
   std::vector<NodeId> voters_next;
   // Changes whenever the set of voters changes.

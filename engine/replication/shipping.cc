@@ -84,7 +84,7 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
 
 void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
   if (probing && accepted >= next.prev()) {
-    // The follower agrees with the `prev` of the probe.
+    // The follower has the entry before `next`, so the logs agree up to there.
     probing = false;
     next = std::max(next, asked_upto.next());
   }

@@ -43,7 +43,8 @@ class Broadcast {
     bool operator==(const Content&) const = default;
   };
 
-  // Begins a new step. Messages of earlier steps get no further receivers.
+  // Call before the model handles an input. Open then adds no receivers to the
+  // messages that earlier inputs have produced.
   void Begin() { last_ = 0; }
   // Returns the body of a new message for the caller to fill in. Returns null
   // if the last message in `ready` has the same content; then `to` was added

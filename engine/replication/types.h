@@ -38,7 +38,8 @@ struct Meta {
 // The condition of one entry of the replicated log after recovery.
 enum class SlotVerdict : std::uint8_t {
   kOk,
-  // An entry was written here and is damaged; it may have been promised.
+  // The entry is damaged. It may have been promised: this replica may have told
+  // another node that the entry is durable here.
   kCorrupt,
   kMissing,  // not found in any segment; it may have been promised
 };
@@ -73,11 +74,11 @@ struct RecoveredLog {
 };
 
 // Epoch numbers are divided into ranges of this size, called rounds. The config
-// service counts up from the start of a round. A replica that leads without a
-// grant (unfenced failover, or an operator's command) uses the next round. Its
-// offset in the round is its node number, plus half a round if the config
-// service grants epochs too. So two leaders never share an epoch, even if they
-// do not know of each other.
+// service grants only epochs in the first half of a round. A replica that
+// becomes primary without a grant (unfenced failover, or an operator's command)
+// takes as its epoch: the start of the next round + its node number. If there
+// is a config service, it also adds half a round. So two leaders never share an
+// epoch, even if they do not know of each other.
 inline constexpr std::uint64_t kEpochsPerRound = 1024;
 
 // The roles of the nodes, as granted by the config service.

@@ -148,7 +148,8 @@ bool Parser::TakeLine(Slice* line) {
 }
 
 // Reads "*2\r\n", the line with the number of arguments, or a whole inline
-// command. kCommand means only that the caller may go on.
+// command (a plain line such as "GET a"). kCommand means only that the caller
+// may go on.
 Parser::Result Parser::ParseHeader() {
   if (scan_ == buffer_.size()) return Result::kMore;
   if (buffer_[scan_] != '*') return ParseInline();

@@ -13,8 +13,8 @@
 namespace wringer::settings {
 
 // Reads `document` into `object`, which `top` describes. A member keeps its
-// value if the document does not set it, or sets it wrongly. (A list of flags
-// still takes its valid words.)
+// value if the document does not set it, or sets it wrongly. Exception: if a
+// list of flags has unknown words, the member is set from the known words.
 void Bind(const Table& top, const DocValue& document, void* object,
           DiagnosticLog* log);
 

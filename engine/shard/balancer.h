@@ -56,7 +56,7 @@ struct NodeState {
   bool dead = false;
 };
 
-// Returns the row of one group, with its new members in `wanted`; nullopt if no
+// Returns one of `groups`, with its new members in `wanted`; nullopt if no
 // change is needed or possible. First, dead members are replaced: if possible
 // by a living node in a zone where the group has no other member, and among
 // these by the node with the fewest replicas. Then, if two members are in one

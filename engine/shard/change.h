@@ -27,8 +27,8 @@
 
 namespace wringer::shard {
 
-// One import, which is one log entry, ends with the record that reaches this
-// many bytes.
+// One import is one log entry. No more records are added to it once it has at
+// least this many bytes.
 inline constexpr std::size_t kPartBytes = 256 << 10;
 // How many records one drop removes.
 inline constexpr std::size_t kDropAtOnce = 1000;

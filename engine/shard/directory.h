@@ -1,7 +1,8 @@
 // The directory of a cluster with shards: which group owns which keys, which
 // nodes are members of which group, and which changes are still to be done.
 //
-// The directory is ordinary data of group 1:
+// Each change of a shard's owner gets a new number, its epoch (table.h). The
+// directory is ordinary data of group 1:
 //
 //   cluster             the last epoch and the tasks; written by every change
 //   group/ + number     the members of a group, if they have ever changed
@@ -50,7 +51,7 @@ struct Order {
     kMerge = 2,  // the shard of `key` is joined with the one before it
   };
   Kind kind = Kind::kMove;
-  std::string key;  // a routing key
+  std::string key;  // a routing key (placement.h)
   GroupId to{};
   bool operator==(const Order&) const = default;
 };

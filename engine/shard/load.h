@@ -57,9 +57,10 @@ class MiddleFinder {
   std::uint64_t stride_ = 1;
 };
 
-// ranges: count, then per range: begin bytes · end bytes
-// loads:  count, then per load: bytes varint · requests varint ·
-//         middle_record bytes · middle_request bytes
+// Encodings, with the type of each field in parentheses:
+//   ranges: count, then per range: begin (bytes) · end (bytes)
+//   loads:  count, then per load: bytes (varint) · requests (varint) ·
+//           middle_record (bytes) · middle_request (bytes)
 //
 // Decoding returns kInvalidArgument for anything else.
 void EncodeRanges(const std::vector<KeyRange>& ranges, std::string* out);

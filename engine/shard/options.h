@@ -16,8 +16,9 @@ struct BalancerOptions {
   // requests for this long are merged.
   Nanos rest = 10 * kSecond;
   std::uint64_t split_above = 64 << 20;  // bytes; a larger shard is split
-  // Requests per second. The loads of two groups may differ by this much. A
-  // shard with more requests is split if it has most of its group's load.
+  // In requests per second. The loads of two groups may differ by this much
+  // before a shard is moved. A shard that gets more than `hot`, and also more
+  // than half of its group's requests, is split.
   std::uint32_t hot = 500;
   // A node that sends no report for this long is replaced in all its groups; 0:
   // never.

@@ -126,8 +126,8 @@ Status Ownership::Import(const Change& change, Interval* interval) {
   }
   if (change.term < interval->term) return Status::kRefused;
   if (change.term > interval->term) {
-    // A new mover starts again at part 0. The records imported so far can stay,
-    // because it sends every key again.
+    // A new Mover (mover.h) has restarted the move at part 0. The records
+    // imported so far can stay, because the Mover sends every key again.
     if (change.part != 0) return Status::kRefused;
     WR_MARK(kShardMoveContinued);
     interval->term = change.term;

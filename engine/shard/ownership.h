@@ -32,10 +32,10 @@
 // is not in the table fails (kRefused or kDiffers). A change of a part of an
 // interval splits the interval.
 //
-// A request carries the greatest epoch of the table that its client used
-// (`routed`). The group serves the request if it has owned the key since that
-// epoch or an earlier one. So a late request is refused even if the key has
-// left the group and come back since.
+// A request carries the greatest epoch in its client's routing table
+// (`routed`). The group serves the request only if it has owned the key since
+// that epoch or an earlier one. So if the key has left the group and come back,
+// a delayed request from before these moves is refused.
 #ifndef WR_ENGINE_SHARD_OWNERSHIP_H_
 #define WR_ENGINE_SHARD_OWNERSHIP_H_
 

@@ -24,8 +24,8 @@ class Journal::Replayer : public wal::RecordSink {
       return;
     }
     if (head.generation < journal_->generation_) {
-      // This record is older than the last replacement of the contents, and so
-      // is any damage before it: neither is needed.
+      // All data of the engine was replaced after this record was written. So
+      // the record is not needed, and damage before it does not matter.
       hole_.clear();
       return;
     }

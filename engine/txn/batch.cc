@@ -149,7 +149,8 @@ class Execution {
   // times the memory of their bytes.
   static constexpr std::size_t kMostDecoded = 256'000;
   static constexpr std::size_t kLongField = 64;  // bytes, on average
-  // The work to decode and encode a field, and to parse a byte of a number.
+  // Costs that count towards kMostWork: decoding and encoding one field, and
+  // parsing one byte of a number.
   static constexpr std::size_t kWorkOfField = 512;
   static constexpr std::size_t kWorkOfDigit = 8;
 
@@ -158,8 +159,9 @@ class Execution {
     bool changed = false;
     bool kept = false;        // counted in `kept_`
     std::size_t written = 0;  // its share of `written_`
-    // A record may stay decoded, because a batch may change it thousands of
-    // times. While `fields` is set, `now.value` may be out of date.
+    // A record (a value with fields, see record.h) may stay decoded, because a
+    // batch may change it thousands of times. While `fields` is set,
+    // `now.value` may be out of date.
     std::optional<Fields> fields{};
     std::size_t record_bytes = 0;  // the encoded size of `fields`
     bool stays_decoded = false;

@@ -104,9 +104,10 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     group->was_silent = true;
     return;
   }
-  // If a group votes no although no expectation failed, it may have recorded
-  // the abort before its part arrived. The part has arrived now, so the group
-  // needs no decision and may forget that record.
+  // A group may vote no although no condition of its batch (its "part") failed.
+  // It may have recorded the abort before the part arrived, in order to refuse
+  // the part. The part has arrived now, so the group needs no decision and may
+  // forget that record.
   const bool recorded = way_ == Way::kPrepare && fate == Fate::kAnswered &&
                         result.vote == StepResult::Vote::kNo &&
                         !result.result.failed.has_value();

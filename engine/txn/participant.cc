@@ -123,8 +123,9 @@ absl::StatusOr<StepResult> Participant::Prepare(
 bool Participant::Decide(const Step& step, Changes* changes) const {
   const auto known = records_.find(step.txn());
   if (known == records_.end()) {
-    // The group has forgotten the transaction, has refused its part, or has not
-    // received the part yet. Record an abort, so that a late part is refused.
+    // The group has forgotten the transaction, has refused its kPrepare step,
+    // or has not received that step yet. If the decision is to abort, record
+    // it, so that a late kPrepare is refused.
     if (!step.commit) {
       changes->records[step.txn()] = TxnRecord{.state = State::kAborted};
     }

@@ -16,9 +16,9 @@
 //
 // The "part" is this group's share of the transaction. "locked": the part
 // conflicts with a lock, or the prepared writes would exceed kMostWrittenBytes.
-// "refused": an expectation does not hold, or the part is too large. The step
-// "forget" turns committed and aborted into unknown. All other steps change
-// nothing.
+// "refused": a condition of the part does not hold, or the part is too large.
+// The step "vote" asks how the group has voted. The step "forget" turns
+// committed and aborted into unknown. All other steps change nothing.
 //
 // The answer to a decision only says whether the decision has ended a prepared
 // part. A pin (pin.h) that conflicts with locks is prepared anyway, to keep new
@@ -72,7 +72,7 @@ struct TxnRecord {
   // kPrepared only.
   std::vector<Written> writes{};
   std::vector<std::string> reads{};  // keys that are read and not written
-  bool reads_all = false;            // Expect::Kind::kNoWriter
+  bool reads_all = false;            // a pin: no key may be written
   bool operator==(const TxnRecord&) const = default;
 };
 

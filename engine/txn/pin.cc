@@ -3,8 +3,9 @@
 namespace wringer::txn {
 
 // How often a pin asks again while a group answers kLocked. A retry takes one
-// replication round trip, and a running transaction needs two to end. Writes
-// are refused meanwhile, so the pin must not wait long for a dead client.
+// replication round trip, and a running transaction needs two to end. The limit
+// is low because the group refuses writes while the pin waits, and a
+// transaction whose client has died takes much longer to end.
 constexpr std::size_t kAsksPerGroup = 8;
 
 Pin::Pin(OpId txn, std::vector<GroupId> groups)

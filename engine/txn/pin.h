@@ -10,9 +10,9 @@
 // A pin of several groups first checks that all of them answer, with a request
 // that changes nothing. So if one group is down, the pin locks no other group.
 //
-// Under load a group always has running transactions. So the group refuses new
-// writers as soon as the pin arrives, and the pin asks again, a limited number
-// of times, until the running transactions have ended.
+// The pin cannot lock a group while transactions hold locks there, and under
+// load some always do. So the group refuses new writers as soon as the pin
+// arrives. The pin retries a few times, until the running transactions end.
 //
 // If the caller dies, the leaders of the groups end the pin after a second,
 // like any transaction. If a group has ended the pin before Release, or does

@@ -52,11 +52,11 @@ struct Step {
 
 struct StepResult {
   enum class Vote : std::uint8_t {
-    // The group has prepared its part. Also the answer to kForget, and to the
-    // kDecide that ends a prepared part.
+    // The group has prepared its part. Also the answer to kForget, and to a
+    // kDecide that finds the part still prepared.
     kYes = 0,
     // An expectation failed, or the group has aborted the transaction. Also the
-    // answer to every other kDecide.
+    // answer to a kDecide that finds no prepared part.
     kNo = 1,
     // No, but a new attempt may succeed: for example, a key is locked, or too
     // many writes are prepared.

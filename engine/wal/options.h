@@ -29,14 +29,14 @@ struct WalOptions {
   bool gather = false;
   std::uint64_t segment = 4 * kMiB;  // size of one file
   // The writer fills up to this many bytes after its last record with zeros.
-  // Small groups then overwrite the zeros, so their syncs avoid a second disk
-  // write for the file size. 0: every group extends the file.
+  // Later records overwrite the zeros and do not extend the file, so their sync
+  // need not also write a new file size. 0: every write extends the file.
   std::uint64_t prefill = 0;
   std::uint64_t max_group_bytes = 1 * kMiB;
   // After this idle time the WAL writes a marker record, which stores the
   // durable LSN. Until then recovery cannot distinguish damage to the last
-  // group from a torn write. 0: no markers; the next group stores the durable
-  // LSN. Not used with kNone.
+  // synced records from a torn write. 0: no markers; only later records store
+  // the durable LSN. Not used with kNone.
   Nanos marker_delay = 10 * kMillisecond;
   bool operator==(const WalOptions&) const = default;
 };

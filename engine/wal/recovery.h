@@ -16,9 +16,9 @@
 //     segment ends with a seal (log_format.h) but has no successor, or the
 //     first readable segment comes after a file that has records but an
 //     unreadable header. Recovery reports this like damage.
-// If the node crashes before anything is written after the last group, damage
-// in that group looks like a torn tail. WalOptions::marker_delay limits the
-// time in which this can happen.
+// Only a later write can show that records were synced. If the node crashes
+// before that write, damage in the last synced records looks like a torn tail.
+// WalOptions::marker_delay limits the time in which this can happen.
 #ifndef WR_ENGINE_WAL_RECOVERY_H_
 #define WR_ENGINE_WAL_RECOVERY_H_
 

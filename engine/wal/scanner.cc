@@ -66,9 +66,10 @@ bool SegmentScanner::Next() {
   return true;
 }
 
-// A gap may hold user data that looks like many headers of long records. If the
-// search read each of these records, it would take quadratic time. So the CRC
-// of a long part is computed from those of two prefixes of the segment.
+// A gap (invalid bytes between records) may hold user data that looks like many
+// headers of long records. If the search read each of these records, it would
+// take quadratic time. So the CRC of a long part is computed from the CRCs of
+// two prefixes of the segment.
 std::uint32_t SegmentScanner::CrcOfPart(Slice part, std::uint32_t seed) {
   if (part.size() <= kShortBytes) return Crc32c(part, seed);
   const auto begin = static_cast<std::size_t>(part.data() - bytes_.data());

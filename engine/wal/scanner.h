@@ -25,7 +25,7 @@ class SegmentScanner {
                  std::uint64_t limit, std::uint64_t intact = 0);
 
   // Moves to the next item. Returns false at the end of the segment or at a
-  // seal.
+  // seal (the record that closes a segment).
   bool Next();
 
   // The current item: a record, or a gap [begin, end) without a readable

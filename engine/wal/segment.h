@@ -34,8 +34,8 @@ absl::StatusOr<std::vector<SegmentNumber>> ListSegments(env::FileSystem* files,
 absl::StatusOr<std::unique_ptr<env::File>> CreateSegment(
     env::FileSystem* files, Slice directory, const SegmentHeader& header);
 
-// Writes a seal at `offset` of `file`, which says that segment `next` follows,
-// and syncs it. May yield.
+// Writes and syncs a seal at `offset` of `file`. A seal is the last record of a
+// segment; it says that segment `next` follows. May yield.
 absl::Status SealSegment(env::File* file, const SegmentIdentity& identity,
                          std::uint64_t offset, SegmentNumber next);
 

@@ -1,3 +1,5 @@
+// In this file, a "group" is a set of records that are written together. A
+// "seal" is the last record of a segment; it says that another segment follows.
 #include "engine/wal/writer.h"
 
 #include <algorithm>
@@ -114,8 +116,9 @@ absl::Status WalWriter::SealLast(const Recovered& found, SegmentNumber next) {
   // If the size differs, the segment is already sealed or its end is missing.
   // In both cases recovery can detect that another segment follows.
   if (file->Size() != end) return absl::OkStatus();
-  // Do not write a seal into a sector with synced records. The end can be
-  // unaligned because a torn group has lost its padding.
+  // Do not write a seal into a sector with synced records: a power loss during
+  // the write could destroy them. The end can be inside a sector if a torn
+  // write has cut off the padding of the last group.
   const env::DeviceInfo device = env_->files->Device();
   if (!device.power_safe_overwrite && end % device.physical_sector != 0) {
     return absl::OkStatus();
@@ -194,8 +197,9 @@ void WalWriter::WaitForMore() {
     if (options_.delay > 0) env_->fibers->Sleep(options_.delay);
     return;
   }
-  // Do not wait before an action, because records cannot share its sync.
-  // Waiting would also delay elections, because storing a vote is an action.
+  // Do not wait if the next item is an action (SubmitAction), because records
+  // cannot share its sync. Waiting would also delay elections, because storing
+  // a vote is an action.
   if (queue_.records() == 0) return;
   if (busy_groups_ > 0) {
     --busy_groups_;
@@ -276,8 +280,9 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   return absl::OkStatus();
 }
 
-// Writes zeros after a group that extends the file. Large groups get none,
-// because writing their space twice takes longer than updating the file size.
+// Writes zeros after a group that extends the file. Later groups overwrite the
+// zeros, so their syncs need not update the file size. Skips large groups,
+// because writing their space twice takes longer than that update.
 absl::Status WalWriter::Prefill(const WorkItem& group) {
   constexpr std::uint64_t kLeastGroups = 8;
   const std::uint64_t end = group.offset + group.bytes.size();
@@ -314,10 +319,11 @@ absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
   return absl::OkStatus();
 }
 
-// Advances proving_, the LSN before which recovery can detect a loss once
-// `group` is synced. The proof is the durable LSN that the group stores. It
-// counts only for records that end at least one sector before the group,
-// because records in the same sector are lost together with the proof.
+// Each group stores how far the WAL was synced (`stamp`). If recovery reads the
+// stamp but misses an earlier record, it knows that the record was lost.
+// proving_ is the LSN up to which this works once `group` is synced. It stays
+// at least one sector before the group, because a damaged sector would destroy
+// both the record and the stamp.
 void WalWriter::Prove(const WorkItem& group) {
   const Lsn reach(std::min(group.begin.value(), kSectorReach));
   const Lsn clear(group.begin.value() - reach.value());
@@ -439,7 +445,7 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
     return;
   }
   WR_CHECK(cookie == kMarkerTimer);
-  if (stamped_ >= synced_data_) return;  // a later record stored this LSN
+  if (stamped_ >= synced_data_) return;  // a later record acts as the marker
   if (queue_.submitted() == armed_at_) {
     PushMarker();
   } else {

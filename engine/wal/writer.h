@@ -98,8 +98,9 @@ class WalWriter : public env::TimerTarget {
   bool sync_due_ = false;  // kInterval: the time for a sync has come
   env::TimerId interval_timer_;
 
-  // State for marker records. A marker stores the durable LSN after all records
-  // with data are synced.
+  // Each record stores the LSN up to which the WAL was durable, so that
+  // recovery can detect lost data. If no record follows the last synced data,
+  // a timer appends a "marker": a record that stores only this LSN.
   env::TimerId marker_timer_;
   Lsn stamped_;      // highest durable LSN stored in any record
   Lsn data_end_;     // end of the last group that held data
@@ -110,9 +111,10 @@ class WalWriter : public env::TimerTarget {
   // it made durable or left waiting.
   Nanos sync_time_ = 0;
   std::uint32_t writers_ = 0;
-  int busy_groups_ = 0;  // how many more groups skip the wait
+  int busy_groups_ = 0;  // how many more groups skip WaitForMore
 
-  // proven() returns proven_ now, and proving_ after the next sync.
+  // Recovery can detect the loss of records up to proven_ (see Wal::proven).
+  // The next sync raises proven_ to proving_.
   Lsn proving_;
   Lsn proven_;
 

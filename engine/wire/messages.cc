@@ -65,8 +65,8 @@ SessionToken DecodeToken(Reader& in) {
   return token;
 }
 
-// Packs `attempt` and `boot` into one varint, so that messages without a boot
-// need no extra byte.
+// Packs `attempt` and `boot` into one varint, so that `boot` needs no extra
+// byte if it is 0.
 void EncodeAttempt(std::uint32_t attempt, std::uint32_t boot, Writer& writer) {
   writer.Varint(std::uint64_t{boot} << 32 | attempt);
 }

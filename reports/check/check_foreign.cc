@@ -253,10 +253,11 @@ class SearchStory {
   Finding finding_;
 };
 
-// Checks each key separately. Keys that the zone test can decide cost no
-// budget. The other keys are searched in several passes, each with a larger
-// share of the budget. So one hard key cannot use up the budget before an easy
-// violation in another key is found.
+// Checks each key separately. First tries the zone test (foreign_zones.h), a
+// fast check that needs no search and costs no budget. Keys that it cannot
+// decide are searched in several passes, each with a larger share of the
+// budget. So one hard key cannot use up the budget before an easy violation in
+// another key is found.
 class ForeignChecker {
  public:
   ForeignChecker(const ForeignHistory& history, const SearchBudget& budget)

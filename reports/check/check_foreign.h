@@ -1,7 +1,7 @@
 // Checks linearizability of a foreign history (recorded by another tool).
-// Registers whose values were each written once are checked by the fast zone
-// test (zones.h); all other objects by a search. Each key is checked
-// separately, except that a multi-register is one object.
+// Registers whose values were each written once are checked by a fast test
+// (zones.h); all other objects by a search. Each key is checked separately,
+// except in a "multi-register", where one operation may use several keys.
 #ifndef WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 #define WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 

@@ -61,7 +61,7 @@ struct CheckOptions {
   SearchBudget search{};
 };
 
-// REQUIRES: history is sealed.
+// REQUIRES: history.Seal() was called.
 std::vector<CheckResult> CheckHistory(const History& history,
                                       const CheckOptions& options = {});
 

@@ -30,9 +30,10 @@ struct Finding {
   KeyId key = 0;
   std::string key_text{};
   std::int64_t at_ns = 0;  // when it became visible to a client
-  // The operations that prove the violation, in order of call. The zone test
-  // gives at most 6; the search gives a reduced counterexample. For
-  // CheckForeign these are indexes into ForeignHistory::ops.
+  // The operations that prove the violation, in order of call. The test in
+  // zones.h gives at most 6; the linearizability search gives a reduced
+  // counterexample. For CheckForeign these are indexes into
+  // ForeignHistory::ops.
   std::vector<OpIndex> ops{};
   // The operation that observed the violation; kNoOp if none did.
   OpIndex witness_op = kNoOp;

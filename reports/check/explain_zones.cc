@@ -169,11 +169,11 @@ class Explainer {
     finding_.Say(kLinearizableRule);
   }
 
-  // Simplifies the conflict for the reader. Replaces the first and last
-  // operations of the two zones (see zones.h) with the earliest operations that
-  // prove the conflict, if possible with the writes themselves. Does nothing
-  // for compare-and-set chains, whose first and last operations belong to
-  // different versions.
+  // Simplifies the conflict for the reader. The conflict names the first and
+  // the last operation on each of two versions. Replaces them with the earliest
+  // operations that prove the conflict, if possible with the writes themselves.
+  // Does nothing for compare-and-set chains (zones.h), whose first and last
+  // operations belong to different versions.
   void Tighten(Conflict* c) const {
     if (c->chained) return;
     const Tag a = Version(c->a_late);

@@ -1,5 +1,6 @@
-// Turns a conflict that the zone test found into a Finding: the few operations
-// that prove it, and sentences that a reader can check one by one.
+// Turns a violation of linearizability that zones.h found into a Finding: the
+// few operations that prove it, and sentences that a reader can check one by
+// one.
 #ifndef WR_REPORTS_CHECK_EXPLAIN_ZONES_H_
 #define WR_REPORTS_CHECK_EXPLAIN_ZONES_H_
 
@@ -9,7 +10,7 @@
 
 namespace wringer::reports {
 
-// `ops` are the operations the zone test was given.
+// `ops` are the operations that were passed to ZoneChecker::Check.
 Finding ExplainConflict(const HistoryIndex& index, KeyId key, OpSpan ops,
                         const Conflict& conflict);
 

@@ -1,7 +1,7 @@
-// The zone test (zones.h) for registers in foreign histories, which other tools
-// recorded. If every value was written once, a value identifies a version as a
-// tag does. The test then decides in O(n log n), however many operations are
-// pending at once.
+// Checks whether a register in a foreign history is linearizable, by the zone
+// test (zones.h). The test must know which write each read saw. A foreign
+// history has no tags, so this works only if no value was written twice. The
+// test takes O(n log n) time, however many operations are pending at once.
 #ifndef WR_REPORTS_CHECK_FOREIGN_ZONES_H_
 #define WR_REPORTS_CHECK_FOREIGN_ZONES_H_
 

@@ -1,5 +1,6 @@
-// Checks one key of a history by search. This is for histories that the zone
-// test cannot decide: answers without tags, or ids that repeat.
+// Checks that one key of a history is linearizable, by searching for a valid
+// order of its operations. This is needed if answers have no tags or if ids
+// repeat, because the faster test in zones.h cannot decide such histories.
 #ifndef WR_REPORTS_CHECK_KEY_SEARCH_H_
 #define WR_REPORTS_CHECK_KEY_SEARCH_H_
 

@@ -2,8 +2,9 @@
 //
 // A write W counts as lost only if one of these facts proves it. "Older
 // version" means a version whose write had returned before W was called.
-//   - At the end, an authoritative replica (history.h) holds an older version.
-//     If the key has owners (KeyOwners), all of them must hold it instead.
+//   - At the end, the replica that would answer a `strong` read holds an older
+//     version. For a key with a list of owners (KeyOwners), all owners must
+//     hold that older version.
 //   - A compare-and-set, called after W returned, replaced an older version.
 //   - Another acknowledged write of the key has the same log index as W, but a
 //     later term.
@@ -19,9 +20,10 @@
 
 namespace wringer::reports {
 
-// The final state is used only if the replicas had stopped changing, or if
-// `may_stay_apart` is set and the key has no list of owners. With
-// `weak_quorums`, quorum reads prove no loss.
+// Usually the final state is used only if the replicas had stopped changing.
+// `may_stay_apart`: replicas may differ forever, so for keys without a list of
+// owners the final state is used anyway. `weak_quorums`: read and write quorums
+// need not overlap, so a quorum read that misses a write proves no loss.
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
                           bool weak_quorums);
 

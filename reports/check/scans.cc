@@ -232,11 +232,13 @@ class ScanChecker {
              "Rule broken: a count includes each matching key once.");
   }
 
-  // True if the state after entry `at` can explain that the key was counted (if
-  // `counted`) or not counted. The group has owned the key since epoch `since`.
-  // If stale data is allowed (not `fresh`), also tries earlier epochs (see
-  // FitsBeforeMove). `epochs_` lists only the epochs with writes, so each epoch
-  // + 1 is tried too, to cover the epochs without writes.
+  // True if a scan of the state after entry `at` may have counted the key. If
+  // `counted` is false: true if it may have left the key out.
+  //
+  // The group has owned the key since epoch `since`. If stale data is allowed
+  // (not `fresh`), earlier epochs are tried too (see FitsBeforeMove). `epochs_`
+  // lists only epochs with writes. So for each epoch e in it, e + 1 is also
+  // tried: it stands for the following epochs without writes.
   bool MayBe(bool counted, const Scan& scan, KeyId key, std::uint64_t since,
              std::uint64_t at, bool fresh) const {
     const auto fits = [&](std::uint64_t epoch) {
@@ -254,7 +256,7 @@ class ScanChecker {
 
   // A range can move away from a group and back. If the client accepts stale
   // data, a lagging replica may answer with its state from before the move. The
-  // keys must then match exactly the entry that the replica reports.
+  // rows must then match the state after exactly the log entry `part.at`.
   bool FitsBeforeMove(const Scan& scan, const ScanPart& part,
                       const absl::flat_hash_map<KeyId, const ScanRow*>& rows) {
     return absl::c_any_of(epochs_, [&](std::uint64_t epoch) {

@@ -277,8 +277,9 @@ class SessionChecker {
                         [&](OpIndex i) { return !Matches(history_, scan, i); });
   }
 
-  // Like ShowsOlder, for a count. Its group reports that it has read the state
-  // after entry `at`, and has owned the key since epoch `since`.
+  // Like ShowsOlder, for a scan that only counts keys. The key's group reports
+  // that it counted after log entry `at`, and has owned the key since epoch
+  // `since`. So the count cannot include a later entry of this epoch.
   bool CountedOlder(const Scan& scan, std::uint64_t since, std::uint64_t at,
                     OpIndex version) const {
     return OnlyOlderFit(scan, version, [&](OpIndex i) {

@@ -8,8 +8,8 @@
 // is certain. A session whose operations overlap is checked for the first two
 // guarantees only. Scans are checked for the same two, key by key. If a scan
 // has no row for a key, the version that it saw is unknown, so later reads are
-// not compared with it. A count has no rows, so it is judged by the log entries
-// that its groups say they have read.
+// not compared with it. A scan that only counts keys has no rows. It is judged
+// by the log position at which each group reports that it has counted.
 #ifndef WR_REPORTS_CHECK_SESSIONS_H_
 #define WR_REPORTS_CHECK_SESSIONS_H_
 

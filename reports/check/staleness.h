@@ -4,7 +4,7 @@
 // It missed write B if B was called after A was answered, and B was answered
 // before the read was called. The read's age is the time from the earliest
 // answer to a missed write until the call of the read; its age in versions is
-// the number of missed writes. In simulated time this is exact. A register
+// the number of missed writes. In a simulation, the ages are exact. A register
 // without stale reads is called "regular" (Lamport 1986).
 //
 // A scan counts as a read of each key in its range, and gets the highest age.

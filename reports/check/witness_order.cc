@@ -66,8 +66,9 @@ bool Legal(const HistoryIndex& index, const std::vector<Place>& order) {
   return true;
 }
 
-// True if both operations belong to one MULTI. Several groups may use the same
-// log index, so this also compares the client and the call time.
+// True if both operations belong to one Redis transaction (MULTI). Several
+// groups may use the same log index, so this also compares the client and the
+// call time.
 bool InOneTransaction(const Operation& a, const Operation& b) {
   return a.witness.index == b.witness.index && a.client == b.client &&
          a.call_ns == b.call_ns;

@@ -4,8 +4,8 @@
 // The check walks the reported order once. Every answer must match the state,
 // and no operation may come before another one that returned before it was
 // called. Success is a proof, even if the reported order is not trusted.
-// Failure proves nothing, and the caller continues with the zone test. The time
-// is O(n log n), because of the sort.
+// Failure proves nothing, and the caller continues with the check in zones.h.
+// The time is O(n log n), because of the sort.
 #ifndef WR_REPORTS_CHECK_WITNESS_ORDER_H_
 #define WR_REPORTS_CHECK_WITNESS_ORDER_H_
 

@@ -86,9 +86,8 @@ void ZoneChecker::AddReaders(OpSpan ops) {
   }
 }
 
-// True if the read belongs to the cluster. Else records a conflict: the read
-// returned wrong bytes, is a compare-and-set that was wrongly refused, or
-// returned before the write was called.
+// True if `reader` can have seen the version of cluster `id` (the operations
+// that wrote or saw one version; see zones.h). Otherwise records a conflict.
 bool ZoneChecker::Admit(OpIndex reader, ClusterId id) {
   const Operation& op = history_.op(reader);
   const OpIndex writer = clusters_[id].writer;
@@ -199,8 +198,9 @@ ZoneChecker::Zone ZoneChecker::WalkChain(ClusterId head) {
 void ZoneChecker::CompareZones() {
   SortBy(zones_,
          [](const Zone& a) { return std::tie(a.first, a.first_cluster); });
-  // `forward` lists the forward zones in order of f (Zone::first). furthest[i]
-  // is the zone with the greatest s (Zone::last) among forward[0..i].
+  // A zone is "forward" if first < last, and otherwise "backward" (zones.h).
+  // `forward` lists the forward zones in order of `first`. furthest[i] is the
+  // zone with the greatest `last` among forward[0..i].
   std::vector<std::size_t> forward;
   std::vector<std::size_t> furthest;
   for (std::size_t i = 0; i < zones_.size(); ++i) {

@@ -204,9 +204,9 @@ Wins WinsOf(const Comparison& comparison) {
     AddWin(comparison.cells[choice.cell].name, choice.measure, &wins);
     winners.push_back(comparison.cells[choice.cell]);
   }
-  // Several designs may be equally good in a measure. The first of these
-  // designs still wins the measure if, in this measure, it is clearly better
-  // than (1) some design of Front() and (2) all designs in `winners`.
+  // If several designs tie for the best value of a measure, the first of them
+  // can still win it. In this measure, it must be clearly better than all
+  // `winners`, and than at least one of the best trade-offs (Front).
   Comparison front;
   front.best = comparison.best;
   for (const std::size_t i : Front(comparison)) {
@@ -243,7 +243,8 @@ std::string ClientLimits(const Comparison& comparison) {
       ". A shorter workload.timeout shows the cluster's own time.");
 }
 
-// True if some cells differ only in `axis`, and all such cells had equal runs.
+// True if `axis` had no effect: cells that differ only in this axis had equal
+// runs. False if there are no such cells.
 bool ChangedNothing(const Comparison& comparison, std::size_t axis) {
   const auto same = [](const ComparedRun& a, const ComparedRun& b) {
     return a.defect.empty() && a.digest == b.digest && a.values == b.values;

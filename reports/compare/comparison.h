@@ -112,7 +112,8 @@ struct Comparison {
 // the text.
 std::string ParseNeed(Slice text, Need* need);
 // True if the run meets the condition. An untested guarantee counts as met, an
-// undecided one does not. A measure without a value fails, except lost_acks.
+// undecided one does not. If the run has no value for the measure, only a
+// condition on lost_acks is met: without acknowledged writes, none is lost.
 bool Meets(const ComparedRun& run, const Need& need);
 // True if some run of the cell tested the condition.
 bool Tested(const ComparedCell& cell, const Need& need);
@@ -120,7 +121,7 @@ bool Tested(const ComparedCell& cell, const Need& need);
 bool Meets(const ComparedCell& cell, const Need& need);
 // Returns the first limit that the cell misses: "[expect]", or a need such as
 // "write_p99<5ms". Empty if there is none. Guarantees and "lost_acks==0" do not
-// count, because the reader of the HTML page chooses them there.
+// count here, because the user selects these conditions on the HTML page.
 std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
 // True if the cell meets all needs, and no run had a defect, ended with a
 // cluster that did not recover, or violated the scenario's [expect]. Also, at

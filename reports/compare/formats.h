@@ -12,23 +12,23 @@ namespace wringer::reports {
 //
 //   format, version, scenario, title, about, command
 //   axes: ["storage.engine", ..]   baseline: index in cells
-//   needs: ["lost_acks==0", ..]    best: ["write_p99", ..]
-//   head: the answer as a sentence
-//   answers: [{measure, cell, value, against, clear, load}]   in words
+//   needs: ["lost_acks==0", ..]    conditions that a design must meet
+//   best: ["write_p99", ..]        measures by which a design is chosen
+//   head: the recommendation as a sentence
+//   answers: [{measure, cell, value, against, clear, load}]   see Answer
 //   loads: axes that are loads, not designs
 //   riskier, refused, left_out, years, tested, notes, guarantee_notes:
 //     sentences
 //   measures: [{id, title, about, unit, more, relative, worst, blur}]
-//     only measures that some run has; worst: ranked by the worst run;
-//     blur: a difference up to this many per mille is ignored
+//     only measures that some run has; for the fields, see MeasureInfo
 //   guarantees: [{id, title}]
 //   seeds: ["1", ..]               as text, because they have 64 bits
-//   ranks: [low, high]   indexes in the sorted runs: 95 % interval of median
-//   front: indexes in cells
+//   ranks: [low, high]   indexes in a cell's sorted values; these two values
+//     are the ends of the 95 % confidence interval of the median
+//   front: indexes of the cells with the best trade-offs; see Front
 //   cells: [{name, labels, command, eligible, risk: sentence,
 //            missed: see MissedLimit
-//            loses: bits, one for each class of faults
-//            risk_ranks: see ComparedCell
+//            loses, risk_ranks: see ComparedCell
 //            values: {write_p99: [one for each seed; null: none], ..},
 //            guarantees: {linearizable: "+.-?", ..}   a sign for each seed:
 //              holds, not checked, violated, undecided
@@ -42,7 +42,8 @@ std::string ComparisonJson(const Comparison& comparison);
 // value gives an empty field.
 std::string ComparisonCsv(const Comparison& comparison);
 
-// The answer, and a table with Spread::figure of each measure and cell.
+// Returns the recommendation, and a table with one value for each measure and
+// cell: the median or the worst run (Spread::figure).
 std::string ComparisonMarkdown(const Comparison& comparison);
 
 }  // namespace wringer::reports

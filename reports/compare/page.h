@@ -1,6 +1,7 @@
-// A comparison as one HTML file that opens offline. It holds the answer and the
-// table as text, the data ("wringer-compare-1", formats.h), and a script. The
-// script lets a reader change the conditions and inspect every run.
+// A comparison as one HTML file that opens offline. It holds the conclusion and
+// the table of results as text, the data ("wringer-compare-1", formats.h), and
+// a script. The script lets a reader inspect every run, and change the
+// conditions that a design must meet.
 #ifndef WR_REPORTS_COMPARE_PAGE_H_
 #define WR_REPORTS_COMPARE_PAGE_H_
 

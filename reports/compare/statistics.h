@@ -63,10 +63,11 @@ std::vector<std::size_t> EligibleCells(const Comparison& comparison);
 // The eligible cells for which no other eligible cell is safer.
 std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
-// The Pareto front of the safest cells. A cell is left out if a cell of the
-// front is at least as good in every measure of `comparison.best`, and better
-// in one. Cells can beat each other in a cycle; a cell that such a cycle beats
-// is left out too. Differences within MeasureInfo::blur do not count.
+// The best trade-offs among the safest cells (the Pareto front). A cell beats
+// another if it is at least as good in every measure of `comparison.best`, and
+// better in one. Differences within MeasureInfo::blur do not count. A cell is
+// left out if a returned cell beats it, or if it loses against cells that beat
+// each other in a cycle.
 std::vector<std::size_t> Front(const Comparison& comparison);
 
 // The cell that is best by one measure, and the second best.

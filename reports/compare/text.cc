@@ -211,8 +211,8 @@ class TextPage {
     }
   }
 
-  // Prints the command that repeats the worst run of each cell that had a
-  // defect, a dead cluster or a violated guarantee.
+  // Prints the command that repeats the worst run of each cell, if that run hit
+  // a bug, did not recover, or violated a guarantee.
   void AddWorst() {
     bool first = true;
     for (const ComparedCell& cell : c_.cells) {

@@ -86,7 +86,8 @@ struct NemesisEvent {
 struct LeftOut {
   std::size_t failed = 0;      // without effect
   std::size_t unanswered = 0;  // reads whose answer never came
-  std::size_t nil_reads = 0;   // returned nil, which matches any value
+  // Reads that returned nil. By default, this means "result not known".
+  std::size_t nil_reads = 0;
 
   std::size_t total() const { return failed + unanswered + nil_reads; }
 };

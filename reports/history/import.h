@@ -6,13 +6,14 @@
 //                 in one vector or list; models cas-register, multi-register,
 //                 mutex, kv. Failed operations are dropped. The key of a
 //                 register or lock is in :key, or in :value [key value] as in
-//                 jepsen.independent. A read of nil with `:found false` saw
-//                 that there was no value; in model kv, every read of nil did.
+//                 jepsen.independent. A read that returns nil means "no value"
+//                 if it has `:found false` or the model is kv. For other reads
+//                 of nil, see ImportOptions::nil_read_is_absent.
 //   jepsen-json   the same events as JSON objects, {"process": 0, "type":
 //                 "invoke", ...}, one after another or all in one array.
 //   jepsen-log    "INFO  jepsen.util - 3\t:invoke\t:cas\t[0 3]"; cas-register.
-//                 A failed cas that repeats [old new] saw a value other than
-//                 old. Other failed operations are dropped.
+//                 If the :fail line of a cas has [old new], the cas saw a value
+//                 other than old. Other failed operations are dropped.
 //   porcupine-kv  {:process 0, :type :ok, :f :get, :key "k", :value "v"}; kv.
 //
 // Processes may have any name (in jepsen-log: a number). All are clients except

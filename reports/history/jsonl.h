@@ -13,7 +13,7 @@
 
 namespace wringer::reports {
 
-// Returns the whole file. REQUIRES: history is sealed.
+// Returns the whole file. REQUIRES: History::Seal() has been called.
 std::string WriteJsonl(const History& history);
 
 // Returns a sealed history, or InvalidArgument "line N: what is wrong".

@@ -5,8 +5,8 @@
 //   1. the report as HTML text (html_text.h)
 //   2. <script type="application/json" id="data">: the document
 //      "wringer-report-1" (html_data.h)
-//   3. <script type="text/plain" id="ops">, "msgs", "logs": columns
-//      (html_data.h)
+//   3. <script type="text/plain" id="ops">, "msgs", "logs": large tables,
+//      stored column by column (html_data.h)
 //   4. the script that draws the pictures (reports/viewer)
 #ifndef WR_REPORTS_RENDER_HTML_H_
 #define WR_REPORTS_RENDER_HTML_H_

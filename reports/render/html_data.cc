@@ -211,7 +211,7 @@ void WriteRun(const RunReport& r, JsonWriter* json) {
   json->Field("keys", r.keys);
 }
 
-// Also writes faults that never fired, because steps refer to faults by index.
+// Stories refer to faults by index, so also write faults that never fired.
 void WriteFaults(const RunReport& r, JsonWriter* json) {
   json->Key("faults").Array();
   for (const ReportFault& fault : r.faults) {

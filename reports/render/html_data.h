@@ -18,7 +18,8 @@
 //   evidence: [{text, detail, view: [from, to], command}]
 //   checks: [{name, result, promised, expected, summary, coverage, proof}]
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
-//   bucket: width     buckets: {reads, writes, failed, unknown, p50, p99}
+//   bucket: the length of the time intervals (buckets) of the charts
+//   buckets: {reads, writes, failed, unknown, p50, p99}   one value per bucket
 //   pace: [percent, ..]   as in RunReport
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [value per bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many

@@ -80,7 +80,7 @@ void ShortenOperations(std::size_t most, RunReport* report) {
   const std::vector<bool> mentioned = MentionedIn(*report);
   std::vector<std::int32_t> places(report->operations.size(), kNoPlace);
   std::vector<ReportOperation> kept;
-  // If the failure itself spans too many operations, the last of them stay.
+  // If more than `most` operations overlap the spans, the last of them stay.
   auto surplus =
       absl::c_count(distances, 0) - static_cast<std::ptrdiff_t>(most);
   for (std::size_t i = 0; i < places.size(); ++i) {

@@ -1,5 +1,6 @@
 // Turns a finding into a story: a few sentences in order of time, each linked
-// to the operation, the fault or the role that it describes.
+// to the operation, the fault or the node's role (such as leader) that it
+// describes.
 #ifndef WR_REPORTS_REPORT_STORY_H_
 #define WR_REPORTS_REPORT_STORY_H_
 

@@ -107,8 +107,8 @@ void Service::AddOutagesOf(const Service& reads) {
 }
 
 // Takes the intervals in which at least one client waited, and splits them at
-// each successful answer. After a failed call, the wait continues if a client
-// calls again within `patience_`.
+// each successful answer. A wait longer than `patience_` is an outage. After a
+// failed call, the wait continues if a client calls again within `patience_`.
 void Service::FindOutages(const std::vector<ClientCall>& calls) {
   std::vector<std::int64_t> answers;
   for (const ClientCall& call : calls) {

@@ -324,9 +324,10 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
       break;
     }
   }
-  // Cycles without process or real-time edges come first, because they violate
-  // more levels. Cycles with a ww edge inferred from real time come last,
-  // because a stale read is easier to understand than two swapped writes.
+  // Cycles without kProcess or kRealtime edges come first, because they violate
+  // more isolation levels. Cycles with a kWw edge that is known only from real
+  // time come last. They explain the error as two writes in the wrong order,
+  // which is harder to understand than a stale read.
   const auto place = [](const Cycle& cycle) {
     const bool writes = absl::c_any_of(cycle.steps, [](const CycleStep& step) {
       return step.by_time && step.kind == EdgeKind::kWw;

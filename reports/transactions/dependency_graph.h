@@ -53,11 +53,12 @@ class DependencyGraph {
   void Add(std::uint32_t from, std::uint32_t to, EdgeKind kind,
            std::uint32_t key, bool by_time = false);
 
-  // Returns the shortest cycle found for each kind of anomaly. Of the variants
-  // of a kind, such as G0, G0-process and G0-realtime, returns only the first
-  // one that the graph has, because it violates the most levels. Call only
-  // once. Each search visits at most `most_steps` edges. Sets `*all_tried` to
-  // false if a search reached this limit without finding a cycle.
+  // Returns the shortest cycle found for each kind of anomaly. A kind has
+  // variants, such as G0, G0-process and G0-realtime (levels.h). Only the first
+  // variant that the graph has is returned, because it violates the most
+  // isolation levels. Call only once. Each search visits at most `most_steps`
+  // edges. Sets `*all_tried` to false if a search reached this limit without
+  // finding a cycle.
   std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
 
   std::size_t edges() const { return edges_.size(); }

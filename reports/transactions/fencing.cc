@@ -17,8 +17,8 @@ bool IsGuarded(Slice key) { return key.find("/guarded") != Slice::npos; }
 CheckResult CheckFencing(const History& history) {
   CheckResult result{.name = "a lock has one user at a time", .id = "fencing"};
   result.method = "tokens";
-  // The token of each version that some client has read. The map is never
-  // iterated, so its order cannot change the output.
+  // The fencing token (fencing.h) of each version that some client has read.
+  // The map is never iterated, so its order cannot change the output.
   absl::flat_hash_map<std::pair<KeyId, Tag>, std::int64_t> tokens;
   const auto each = [&history](auto visit) {
     for (const Transaction& txn : history.transactions()) {

@@ -25,9 +25,11 @@ namespace {
 
 constexpr std::uint32_t kNobody = ~std::uint32_t{0};
 constexpr std::uint64_t kMostEdges = 50'000'000;
-// Where the order of versions is not known, one read gets an edge to each of
-// many writes. The budget for these edges is kSpareEdges, plus kFewEdges for
-// each read. When it is spent, a read gets only kFewEdges of them.
+// The check builds a graph of which transaction must come before which
+// (dependency_graph.h). If the order of a key's versions is not known, one read
+// gets an edge to each of many writes. The budget for these edges is
+// kSpareEdges, plus kFewEdges for each read. When it is spent, a read gets only
+// kFewEdges of them.
 constexpr std::size_t kSpareEdges = 4'000'000;
 constexpr std::size_t kFewEdges = 16;
 
@@ -90,8 +92,8 @@ class ForeignTxnChecker {
     std::uint32_t first = 0;  // for lists: index in ForeignTxns::elements
     std::uint32_t count = 0;
     // True if the read contradicts an earlier step of its transaction. Such a
-    // read gets no rw edges: they matter only for the levels above read
-    // committed, and the read already violates all of these levels.
+    // read gets no rw edges (see LinkMissed): they matter only for the levels
+    // above read committed, and the read already violates all of these levels.
     bool internal = false;
   };
   // What a transaction has read and written of one key, up to the current step.
@@ -200,8 +202,8 @@ class ForeignTxnChecker {
   }
 
   // Detects a lost update: two transactions read the same version and then
-  // wrote the key. The graph alone may show this as a write skew, which
-  // violates fewer levels.
+  // wrote the key. The graph alone may show this as a write skew (each of two
+  // transactions missed a write of the other), which violates fewer levels.
   void NoteUpdate(const Read& read) {
     if (lost_update_) return;
     const auto [other, is_first] =
@@ -375,7 +377,8 @@ class ForeignTxnChecker {
   // Returns the prefix of `txns` that fits into the edge budget. If this omits
   // transactions, the check cannot decide the level `needed` or a higher one.
   Txns Afford(Txns txns, TxnLevel needed) {
-    // A lost update already breaks all levels that need these edges.
+    // A lost update already violates all levels that need these edges, so do
+    // not spend the budget after one was found.
     if (!lost_update_ && txns.size() <= spare_edges_) {
       spare_edges_ -= txns.size();
       return txns;
@@ -388,8 +391,8 @@ class ForeignTxnChecker {
     return txns.subspan(0, kFewEdges);
   }
 
-  // Adds rw edges from `read` to `writers`, which wrote newer versions than the
-  // one that `read` saw.
+  // Adds rw (read before write) edges from `read` to `writers`, which wrote
+  // newer versions than the one that `read` saw.
   void LinkMissed(const Read& read, Txns writers, bool by_time,
                   DependencyGraph* graph) {
     const TxnLevel needed =
@@ -483,7 +486,8 @@ class ForeignTxnChecker {
     if (read.count < longest.count) {
       const std::uint32_t next =
           WriterOf(read.key, history_.elements[longest.first + read.count]).txn;
-      // If `next` is `writer`, the read saw only some of its appends: G1b.
+      // If `next` is `writer`, the read saw only some of the writer's appends.
+      // That is the anomaly G1b (levels.h), which CheckSource finds.
       if (next != kNobody && next != writer) {
         graph->Add(read.txn, next, EdgeKind::kRw, read.key);
       }

@@ -1,12 +1,16 @@
 // Judges transactions that another tool recorded (import_txns.h).
 //
-// The order of versions must be inferred. In list-append, a read shows all
-// earlier versions, so the longest list of a key gives their order. In
-// rw-register, nil is the first version, and a transaction that reads a version
-// and writes another one orders the two. Other writes are ordered by real time,
-// which counts only for strict serializability. If that shows no cycle, a
-// search tries the remaining orders (serial_order.h). For lists, only snapshot
-// isolation needs the search, and only if there is a write skew.
+// The check builds a graph that says which transaction must come before which.
+// A cycle in it is an anomaly. For the graph, the order of each key's versions
+// must be inferred:
+//   - In list-append, a read shows all earlier versions, so the longest list
+//     of a key gives their order.
+//   - In rw-register, nil is the first version. If a transaction reads one
+//     version and writes another, the written one is newer. Other writes are
+//     ordered by real time, but only for the level strict serializable.
+// If the graph does not decide a level, a search tries the remaining orders
+// (serial_order.h). Lists need the search only if snapshot isolation is the
+// strongest level that the graph leaves possible.
 //
 // The names of the anomalies, and the levels that they violate, follow Elle
 // (Kingsbury and Alvaro, "Elle: inferring isolation anomalies from experimental

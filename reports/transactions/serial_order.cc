@@ -96,13 +96,14 @@ class Search {
     std::vector<std::uint32_t> earlier{};  // they come before it in every order
     std::vector<std::uint32_t> reads{};    // indexes in `versions_`
     std::vector<Write> writes{};
-    std::vector<std::uint32_t> dead_ends{};  // those that this node causes
-    std::uint32_t rank = 0;                  // index in `by_return_`
+    // Indexes of the `dead_ends_` that have this transaction in `causes`.
+    std::vector<std::uint32_t> dead_ends{};
+    std::uint32_t rank = 0;  // index in `by_return_`
     bool placed = false;
     bool on_path = false;
   };
-  // Transactions that wait for each other. A partial order cannot be completed
-  // if it contains all of `causes` and none of `blocked`.
+  // Transactions that wait for each other. `order_` cannot be completed if it
+  // contains all of `causes` and none of `blocked`.
   struct DeadEnd {
     std::vector<std::uint32_t> causes{};
     std::vector<std::uint32_t> blocked{};

@@ -220,7 +220,8 @@ class TransactionChecker {
       dependent_ |= writer != by;
     }
     if (is_first || next->second == by) return;
-    // Two transactions replaced the same version. Record this as a ww cycle.
+    // Two transactions replaced the same version. Record that each of them
+    // overwrote the other (ww: write-write), which makes a cycle.
     graph->Add(next->second, by, EdgeKind::kWw, key);
     graph->Add(by, next->second, EdgeKind::kWw, key);
   }
@@ -356,8 +357,8 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   results->back().promised = level.has_value();
   results->push_back(CheckSums(history));
   results->push_back(CheckFencing(history));
-  // Below snapshot isolation, transactions may overwrite each other. So the
-  // last two checks are promised only from that level on.
+  // At levels below kSnapshot, a transaction may overwrite a change that it has
+  // not seen. So the last two checks can fail a run only from kSnapshot on.
   for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
     (*results)[i].promised = level >= TxnLevel::kSnapshot;
   }

@@ -14,7 +14,7 @@ constexpr std::size_t kHeapBytes = std::size_t{1} << 30;
 constexpr std::size_t kSegmentBytes = std::size_t{64} << 20;  // of mimalloc
 
 // Gives mimalloc a heap of transparent huge pages. With 4 KiB pages, a run
-// spends a seventh of its CPU time on page faults for tens of megabytes.
+// spends a seventh of its CPU time on page faults.
 // mimalloc's own large-page option is unsafe: the pages may come from a fixed
 // pool, and a forked worker is killed when the pool is empty.
 void ReserveHeap(int, char**, char**) {

@@ -16,7 +16,7 @@ struct ProgramOptionsCli {
   std::string verify;
   std::string ack;                // --ack: regex for lines that confirm a write
   std::vector<std::string> also;  // --also: "recovery", "again" or "full"
-  std::string html;               // --html: the page
+  std::string html;               // --html: file for the HTML report
   std::string junit;              // --junit: for CI servers
   std::string real;               // --real: real file systems to test on
   std::string open;               // --open: the folder of a finding

@@ -34,8 +34,8 @@ std::string FirstTargetOf(const std::string& path) {
 
 sim::ParseResult WithoutPasswords(sim::ParseResult result) {
   if (!result.scenario) return result;
-  // Remove the whole table, so that a copy cannot be deployed without its
-  // passwords.
+  // Remove the whole [deployment] table, so that a saved copy of the scenario
+  // cannot be deployed without its passwords.
   std::optional<sim::DeploymentSpec>& table = result.scenario->deployment;
   if (table && !(table->password.empty() && table->users.empty()))
     table.reset();

@@ -504,7 +504,8 @@ void Cluster::StartClients(Nanos elapsed) {
 }
 
 void Cluster::StopClients() {
-  // Start the operator here too: a short load may skip StartClients.
+  // Start the operator here too: StartClients is not called if the load ends
+  // before the cluster is ready.
   if (operator_ != nullptr) operator_->Start();
   if (scenario_.cluster.balancer.on || replaces()) operator_->PauseBalancer();
   for (auto& host : clients_) host->client().Stop();
@@ -611,8 +612,8 @@ void Cluster::Note(NodeId node, reports::NodeEventKind kind,
 // ---- reports from nodes and clients ----
 
 void Cluster::OnServing(GroupId group, NodeId node) {
-  // A node counts as up when the replica of its first group serves. The first
-  // boot of a node is not reported to the driver.
+  // A node counts as up when the replica of its first group serves. Only a
+  // restart can trigger a fault; the first boot of a node cannot.
   if (FindProcess(node)->process().group() != group) return;
   const bool again = fallen_.contains(node);
   if (again && driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeUp, node);

@@ -249,7 +249,7 @@ class Cluster final : public FaultTarget,
   // Called when the node has read damaged bytes of `path`. Tells the oracles if
   // a scrub did the read.
   void OnDamagedRead(const SimNode& process, Slice path) const;
-  // Tells the oracles which lost writes the next boot of the node may notice.
+  // Tells the oracles that the node's disk has lost or damaged stored bytes.
   void TellLosses(NodeId node, const DiskLosses& losses);
   void SetLinks();
   void Boot(SimNode* process);  // also tells the oracles

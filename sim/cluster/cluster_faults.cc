@@ -192,8 +192,9 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
 
 void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
   if (losses.places > 0) TellDamage(node);
-  // Report losses at two or more disk locations as two damages. The reason: one
-  // location may have held the record that would reveal the other loss.
+  // With losses in several places, the node may have lost both a record and the
+  // later record that would reveal this loss. Report the damage a second time,
+  // so that the oracles do not require the node to notice the loss.
   if (losses.places > 1) TellDamage(node);
   if (losses.silent > 0) TellSilentLoss(node, /*only_log=*/false);
 }

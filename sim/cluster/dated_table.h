@@ -12,12 +12,12 @@
 namespace wringer::sim {
 
 struct DatedTable {
-  Nanos since = 0;  // by the clock of the scenario
+  Nanos since = 0;  // 0 is the start of the load
   shard::Table table;
 };
 
 struct DatedMembers {
-  Nanos since = 0;  // by the clock of the scenario
+  Nanos since = 0;  // 0 is the start of the load
   GroupId group;
   std::vector<NodeId> members;  // ascending
 };

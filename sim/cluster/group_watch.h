@@ -61,13 +61,13 @@ class GroupWatch final : public replica::ReplicaObserver {
   // The leader before leader(); kNoNode if there was none.
   NodeId former_leader() const { return former_leader_; }
 
-  // Whether the node has ever promised, executed or stored something. At the
-  // same events, the real server (wringerd) marks its data folder as `born`.
+  // Whether the node has ever promised, executed or stored something. A real
+  // server records the same fact in its data folder (daemon/data_folder.h).
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
   // The node lost synced data and cannot detect the loss. `only_log`: the node
-  // still has its term and vote, so no term can repeat.
+  // still has its term and vote, so it cannot vote twice in one term.
   void OnSilentLoss(NodeId node, bool only_log = false);
   // Records how far the replica's log is durable and applied. Call it before a
   // replica dies, and for all replicas before OnDiskReplaced.

@@ -10,8 +10,8 @@ namespace wringer::sim {
 
 // Returns true if the damaged bits at `place` are in a storage engine's
 // journal, and no journal record proves that they had been synced
-// (engine/wal/recovery.h). Ignores the logs of replicas, which SilentLosses
-// handles.
+// (engine/wal/recovery.h). Returns false for the logs of replicas; the oracle
+// SilentLosses checks those.
 bool EndsJournal(const DurableImage& image, const SeenLoss& place);
 
 }  // namespace wringer::sim

@@ -102,7 +102,7 @@ std::vector<NodeId> RoundTheZones(const Scenario& scenario) {
 }
 
 // Splits the hash slots, or the workload's keys, into `shards` equal parts.
-// Returns the first routing key of each part.
+// Returns where each part begins, as a routing key (engine/shard/placement.h).
 std::vector<std::string> FirstKeys(const Scenario& scenario,
                                    std::uint32_t shards) {
   std::vector<std::string> first;

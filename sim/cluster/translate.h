@@ -73,7 +73,7 @@ wire::ReadLevel ReadLevelOf(const Scenario& scenario);
 // Returns a function that gives the owners of a key. REQUIRES: the model is
 // quorum.
 StoreMirror::OwnersOf OwnersOf(const Scenario& scenario);
-// The promises of this design that the oracles check.
+// The guarantees of this design that the oracles check.
 OraclePromises OraclePromisesOf(const Scenario& scenario);
 
 // `extra_clients`: the number of clients that are not part of the workload.

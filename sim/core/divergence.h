@@ -1,9 +1,10 @@
 // Finds the first event in which two runs differ.
 //
-// Two runs of one (build, scenario, seed) must give one digest. If they do not,
-// their digest marks narrow down the place: FirstDifference() returns the
-// window between the last equal mark and the first differing one. Repeat both
-// runs, each with a WindowRecorder; then CompareWindows() finds the event.
+// Two runs of one (build, scenario, seed) must give one digest. A run saves its
+// digest at regular intervals (DigestMark). FirstDifference() returns the
+// window of events between the last equal digest and the first differing one.
+// Repeat both runs, each with a WindowRecorder; then CompareWindows() finds the
+// event.
 //
 //   EventWindow w = *FirstDifference(TrailOf(a), TrailOf(b));
 //   WindowRecorder left(w), right(w);    // rerun with each as an observer,

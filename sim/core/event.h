@@ -42,7 +42,8 @@ using EventFn = void (*)(void* object, std::uint64_t arg);
 struct EventSpec {
   Nanos at = 0;  // REQUIRES: >= now
   EventKind kind = EventKind::kNone;
-  // kNoNode: the event belongs to the world itself and passes no gate (gate.h).
+  // kNoNode: the event belongs to no node, so it is never delayed or dropped
+  // because a node is paused, busy or down (gate.h).
   NodeId node{};
   // The event is dropped if this incarnation of `node` has died. If 0, the
   // event goes to whichever incarnation is alive at that time, as a message
@@ -96,7 +97,7 @@ struct Event {
   std::uint32_t generation;
   NodeId node;
   Incarnation incarnation;
-  std::uint16_t slot;  // level * 256 + digit while in the wheel
+  std::uint16_t slot;  // its slot in the timing wheel (event_queue.h)
   EventKind kind;
   EventState state;
   bool is_timer;  // EventQueue::deadline() is valid

@@ -1,3 +1,4 @@
+// event_queue.h explains the words "slab", "slot" and "level".
 #include "sim/core/event_queue.h"
 
 #include <cstdlib>

@@ -149,8 +149,8 @@ class EventQueue {
   // Records 1..slab_end()-1 have been used at least once.
   EventIndex slab_end() const { return slab_end_; }
 
-  // Lists of events outside the wheel, such as those that wait at a node's
-  // gate.
+  // Lists of events outside the wheel, such as those that wait because their
+  // node is paused or busy (gate.h).
   void PushBack(EventList* list, EventIndex index);
   void PushFront(EventList* list, EventIndex index);
   void Remove(EventList* list, EventIndex index);
@@ -176,7 +176,7 @@ class EventQueue {
   // A group is the 64 slots that share one word of the bitmap `used_`.
   static constexpr unsigned kGroup = 64;
   static constexpr unsigned kGroups = kLevels * kSlots / kGroup;
-  // Mask of the groups before the one whose first slot contains kEndOfTime.
+  // The bits of `groups_` whose slots are for times before kEndOfTime.
   static constexpr std::uint32_t kGroupsOfTime = (1u << 29) - 1;
   static_assert(kEndOfTime >> (7 * kDigitBits) == 29 * kGroup - 7 * kSlots);
 
@@ -273,7 +273,7 @@ class EventQueue {
   std::uint32_t groups_ = 0;  // bit G: a slot of group G has events
   EventIndex free_ = 0;
   Event* slab_ = nullptr;
-  EventIndex* next_ = nullptr;  // links within a slot, a line or the free list
+  EventIndex* next_ = nullptr;  // for each event, the next one in its list
   Nanos* deadlines_ = nullptr;  // valid only for timers
   EventIndex slab_end_ = 1;
   EventIndex capacity_ = 0;

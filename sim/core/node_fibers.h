@@ -1,8 +1,9 @@
 // The fibers of one node: their names, their states, and their wake-up events.
 //
 // A fiber waits in one of three ways: parked until Unpark, asleep until a
-// deadline of the node's clock, or blocked until a true time (a disk request).
-// Exactly one event resumes it, and this event is bound to the incarnation.
+// deadline of the node's clock, or blocked until a time of the simulator's
+// exact clock (for a disk request). Exactly one event resumes it. This event
+// does not run if the node dies first.
 // The fiber itself stores how it waits, so a wait updates no table.
 #ifndef WR_SIM_CORE_NODE_FIBERS_H_
 #define WR_SIM_CORE_NODE_FIBERS_H_

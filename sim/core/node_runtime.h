@@ -52,9 +52,9 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // called for the previous incarnation.
   void Boot();
   // Drops the events of the current incarnation, including timers, and all
-  // events that wait at the node's gate. Messages in flight are not dropped.
-  // The node is no longer alive. REQUIRES: alive(), and the caller is not on
-  // one of its fibers.
+  // events that wait because the node is paused or busy. Messages in flight are
+  // not dropped. The node is no longer alive. REQUIRES: alive(), and the caller
+  // is not on one of its fibers.
   void Fence();
   // Unwinds the stack of every fiber, oldest first. REQUIRES: fenced, and the
   // caller is not on a fiber.

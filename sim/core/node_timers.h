@@ -42,7 +42,8 @@ class NodeTimers {
   static void Fire(void* target, std::uint64_t cookie);
 
   NodeRuntime* node_;
-  std::uint64_t ordinals_ = 0;  // counts the armed timers; the event's `op`
+  // Numbers the timers in the order of arming. Stored in the event's `op`.
+  std::uint64_t ordinals_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -180,8 +180,7 @@ std::size_t World::CountEventsOf(const NodeRuntime& node) const {
 
 bool World::WorkPending() const {
   if (work_pending_ != nullptr) return work_pending_(work_pending_object_);
-  // Any remaining event waits at the gate of a paused node, or waits for a
-  // frozen clock.
+  // Any remaining event waits for a paused node or for a frozen clock.
   if (queue_.size() > 0) return true;
   for (const NodeRuntime* node : nodes_.All()) {
     if (node->fibers_.live() > 0) return true;

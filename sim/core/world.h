@@ -6,8 +6,9 @@
 // nothing, so a campaign runs many of them in worker processes.
 //
 // Every event that runs is hashed into the digest: its time, kind, node,
-// incarnation and `op`. Pointers, sizes and host time must never be hashed.
-// Observers (trace, oracles, reports) schedule nothing and change no digest.
+// incarnation and the id of its request or message (`op`). Pointers, sizes and
+// host time must never be hashed. Observers (trace, oracles, reports) schedule
+// nothing and change no digest.
 //
 // An event may belong to a node. It then passes the node's gate when its time
 // comes (gate.h): it is dropped if the node is down or if the event belongs to

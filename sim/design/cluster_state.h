@@ -21,7 +21,7 @@ class ClusterState {
   // False if `node` has not been chosen to store data yet.
   virtual bool KeepsReplica(NodeId) const { return true; }
   // The members of a config service that is a Raft group; empty if the config
-  // service is scripted, or if there is none.
+  // service runs outside the cluster, or if there is none.
   virtual std::vector<NodeId> ConfigGroup() const = 0;
   // True if this member of ConfigGroup() runs, but may not vote because it lost
   // stored data.

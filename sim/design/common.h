@@ -19,7 +19,7 @@ namespace wringer::sim {
 
 // Returns the error 'model "raft" has no such reads: ' followed by `reason`.
 Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help);
-// Models with a log have no reads of the level `quorum`.
+// For models with a log: returns a mistake if the read level is `quorum`.
 Mistake CheckReadsOfALog(const Scenario& s);
 // The result of Design::NeedsEveryNode for models that stop permanently when
 // one node fails permanently.
@@ -57,7 +57,8 @@ Design::Expectations RowsOf(const StrictRows& rows, const Scenario& s,
 inline std::size_t MajorityOf(const std::vector<NodeId>& nodes) {
   return nodes.empty() ? 0 : nodes.size() / 2 + 1;
 }
-// `nodes` without those that are lost.
+// `nodes` without the lost ones. A node is lost if the others must continue
+// without it, for example because it has failed permanently.
 std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state);
 // "n1, n2"

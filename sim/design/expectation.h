@@ -3,9 +3,9 @@
 // Each file of sim/design has one or more rows for its model, with one cell per
 // FaultClass. (The column "orders" is kConfig: the commands of an operator.) A
 // cell lists the properties that MAY be violated under faults of that class.
-// The cells decide what a run must satisfy unless its scenario specifies this,
-// and the report prints them. A cell with kNothing is a guarantee that every
-// sweep checks. For every other cell, a stored scenario shows the violation.
+// If a scenario does not say what must hold, the cells decide it. The report
+// prints them. A cell with kNothing is a guarantee that every sweep checks. For
+// every other cell, a stored scenario shows the violation.
 #ifndef WR_SIM_DESIGN_EXPECTATION_H_
 #define WR_SIM_DESIGN_EXPECTATION_H_
 
@@ -33,11 +33,12 @@ enum Hazard : std::uint8_t {
 // An acknowledged write may be lost, which violates these three properties.
 inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 
-// The design may also violate these properties if a disk loses the synced end
-// of a log. No checksum detects this loss, because it looks like a write that a
-// crash interrupted. So the node loses state that it has acknowledged. The
-// same holds after a restore of a whole group from old disks, also of the
-// config service: it may then appoint a primary that lacks acknowledged writes.
+// Any design may violate these properties if nodes lose acknowledged state and
+// cannot notice it:
+// - A disk loses the synced end of a log. No checksum detects this, because it
+//   looks like a write that a crash interrupted.
+// - A whole group is restored from old disks. If this group runs the config
+//   service, the service may appoint a primary that lacks acknowledged writes.
 inline constexpr std::uint8_t kSilentLoss = kLose | kConv;
 
 struct Expectation {

@@ -33,6 +33,8 @@ bool PrimaryLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
   return LeasesHold(s, s.replication.primary_backup.drift_bound, kind);
 }
 
+// Each cell lists what may be violated under one class of faults (see
+// expectation.h). "orders" are the commands of an operator.
 // clang-format off
 // what may be violated:      no fault   crash          power          partition      clocks         damage         orders
 constexpr Expectation kAsyncFenced = {"primary-backup async, fenced",
@@ -575,7 +577,8 @@ class PrimaryBackup final : public Design {
            OptionsOf(s).ack == AckRule::kSync;
   }
 
-  // Faults or kShrink may reduce the in-sync set to the primary alone.
+  // If the run has other faults too (`others`), or with kShrink, the primary
+  // may become the only in-sync replica.
   bool MayRestOnOneDisk(const Scenario& s, bool others) const override {
     return others || OptionsOf(s).degrade == DegradeRule::kShrink;
   }

@@ -32,6 +32,7 @@ bool RaftLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
   return LeasesHold(s, s.replication.raft.drift_bound, kind);
 }
 
+// expectation.h explains this table. "orders" are commands of an operator.
 // clang-format off
 // what may be violated:      no fault   crash      power        partition      clocks         damage       orders
 constexpr Expectation kRaftStrong = {"raft, strong reads",
@@ -383,7 +384,8 @@ class Raft final : public Design {
   }
 
   // The swarm adds removed nodes again, but that command fails if there is no
-  // leader. If all these commands fail, only one voter may be left.
+  // leader. So assume that no node returns. True if the group may then have
+  // only one voter.
   bool MayRestOnOneDisk(const Scenario& s, bool /*others*/) const override {
     std::size_t voters = VotersOf(s);
     std::set<NodeId> leaving;

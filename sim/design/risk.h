@@ -28,7 +28,8 @@ struct Risk {
   // Set in `stale` if the isolation level allows write skew in this workload:
   // two transactions commit, although each missed the write of the other.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;
-  // Set in `loses` if the clients use locks without fencing tokens.
+  // Set in `loses` if the clients use locks without fencing tokens, so that a
+  // client whose lock has expired can still write.
   static constexpr std::uint32_t kNoFencing = 1u << 19;
   // The design has several nodes, but cannot write while one of them is down.
   bool one_stops = false;

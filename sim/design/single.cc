@@ -24,6 +24,7 @@ constexpr DesignFacts kSingleFacts = {
     .real_processes = false,
 };
 
+// The column "orders" is for the commands of an operator (expectation.h).
 // clang-format off
 // what may be violated:      no fault  crash     power     partition clocks    damage    orders
 constexpr Expectation kSingleSynced = {"single, synced WAL",

@@ -40,8 +40,9 @@ class InSync final : public ClusterState {
   replication::Status status_;
 };
 
-// Design::CanSpareLost is too strict for a model without a log: it also
-// requires that a copy of each write remains.
+// For models without a log: how many nodes can fail while new writes still
+// succeed. Design::CanSpareLost is too strict for this, because it also
+// requires that a copy of each earlier write remains.
 std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
   const Design& design = DesignOf(scenario);
   const CopyPromises copies = design.PromisesOfCopies(scenario);
@@ -52,7 +53,8 @@ std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
       scenario.workload.levels.write.kind == WriteLevelSpec::Kind::kAny;
   const std::uint32_t spare = (any_node ? scenario.cluster.nodes : owners) -
                               design.CopiesWhenAcknowledged(scenario);
-  // With these versions, a write first reads from R owners.
+  // With the version schemes kAbd, kKeep and kMerge, a write first reads from
+  // `r` owners.
   const bool reads_first = !copies.clock_versions || copies.keeps_concurrent;
   return reads_first ? std::min(spare, owners - scenario.replication.quorum.r)
                      : spare;

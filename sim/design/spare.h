@@ -12,7 +12,8 @@ namespace wringer::sim {
 // The nodes with the lowest ids are lost, which includes the first leader.
 // With several groups, the result is for the nodes of one group. For a
 // model without a log, the result follows from the sizes of the quorums. It is
-// 0 if the design guarantees no number, for example with unfenced failover.
+// 0 if the design guarantees no number, for example if backups can make
+// themselves primary (FailoverRule::kUnfenced).
 std::uint32_t NodesItCanLose(const Scenario& scenario);
 
 }  // namespace wringer::sim

@@ -1,6 +1,6 @@
-// Applies completed device requests. Units (changes that were not durable yet;
-// see inode.h) that became durable are removed from the log, in order, and the
-// remaining units are adjusted.
+// Applies completed device requests. Persist units (changes that were not
+// durable yet; see inode.h) that became durable are removed, in order, from the
+// lists of pending changes. The remaining units are adjusted.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -62,7 +62,8 @@ void SimDisk::Complete(const InFlight& request) {
 }
 
 // Marks the units that the caller of an ignored sync believes to be durable.
-// Skips commits started by the flusher, because no caller waits for them.
+// Skips journal commits that the kernel started in the background, because no
+// caller waits for them.
 void SimDisk::NoteIgnored(const InFlight& request) {
   Inode* file = tree_.Find(request.inode);
   if (file == nullptr && request.directory == InodeId()) return;
@@ -145,9 +146,8 @@ void SimDisk::ForgetUnit(Inode& file, const FileUnit& unit) {
   if (!unit.is_write()) --file.size_units;
 }
 
-// Removes from the undo log the units for which `covered` returns true, because
-// they are on the media now. Processes them in order, so the last size change
-// wins.
+// Removes the units for which `covered` returns true from `file.units`, because
+// they are durable now. Processes them in order, so the last size change wins.
 void SimDisk::PersistIf(Inode& file,
                         absl::FunctionRef<bool(const FileUnit&)> covered) {
   std::size_t left = 0;

@@ -49,7 +49,7 @@ bool SimDisk::InFlightAt(const Inode& file, const FileUnit& unit) const {
 namespace {
 
 // A truncation of a file: its sequence number, the new size, and the last write
-// that belongs to it (FileUnit::rewrite_until).
+// that a crash keeps or loses together with it (FileUnit::rewrite_until).
 struct Cut {
   UnitSeq seq;
   std::uint64_t size;

@@ -16,7 +16,7 @@ bool IsSize(const CrashUnit& u) {
   return u.kind == Kind::kExtend || u.kind == Kind::kTruncate;
 }
 
-// Whether data unit `a` was cut off by a truncation before number `seq`.
+// Whether a truncation that was issued before unit `seq` cut off data unit `a`.
 bool CutBefore(const CrashUnit& a, UnitSeq seq) {
   return a.cut_by != 0 && a.cut_by < seq;
 }
@@ -51,8 +51,10 @@ struct FileState {
   std::uint64_t blocked_from = std::numeric_limits<std::uint64_t>::max();
   bool any_dropped = false;
   bool size_dropped = false;
-  bool growth_dropped = false;  // an append was dropped; no truncation cuts it
-  UnitSeq growth_dropped_until = 0;  // last truncation of a dropped append
+  // An append was dropped, and no later truncation cuts off its bytes.
+  bool growth_dropped = false;
+  // The newest truncation that cuts off the bytes of a dropped append.
+  UnitSeq growth_dropped_until = 0;
 };
 
 struct SectorState {
@@ -182,7 +184,8 @@ class Grower {
 
  private:
   struct Needs {
-    std::uint64_t high = 0;  // needs truncations below this offset
+    // Earlier truncations to a size below `high` must be kept.
+    std::uint64_t high = 0;
     bool sizes = false;
     bool growth = false;
     bool all = false;

@@ -44,8 +44,9 @@ class StateSearch {
   bool Decide(std::size_t n) {
     if (n == units_.size()) return Note();
     const CrashUnit& unit = units_[n];
-    // Only the truncation of a rewritten file depends on later units. Note()
-    // checks these dependencies.
+    // Check only the earlier units that this unit needs; Note() checks the
+    // later ones. Only a truncation can need later units: the writes that fill
+    // the file again (CrashUnit::rewrite_of).
     const UnitSet earlier = needs_[n] & decided_;
     if (!unit.lost && (earlier & ~kept_).none()) {
       kept_.set(n);

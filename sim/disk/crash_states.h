@@ -1,11 +1,11 @@
 // Lists every state that a power loss may leave, up to a bound. (Choose in
 // crash_choice.h draws one of them.)
 //
-// Searches the subsets of the pending units that are closed under the profile's
-// edges. If there are more than the bound, or if the search would take too
-// long, returns a sample of these states: all units survive; none survives; a
-// single unit is lost; a prefix of the units survives; random states from
-// Choose.
+// A state says which persist units survive. It must obey the disk profile's
+// rules "x is durable before y": if y survives, x does too. If there are more
+// states than the bound, or if the search would take too long, the result is a
+// sample: all units survive; none survives; a single unit is lost; a prefix of
+// the units survives; random states from Choose.
 #ifndef WR_SIM_DISK_CRASH_STATES_H_
 #define WR_SIM_DISK_CRASH_STATES_H_
 
@@ -28,8 +28,8 @@ struct CrashStates {
   bool sampled = false;  // true if there may be more states than these
 };
 
-// At most `bound` states; equal arguments give equal states. `key` is the key
-// of the draws. REQUIRES: `units` as PendingUnits returns them, bound > 0.
+// At most `bound` states; equal arguments give equal states. `key` seeds the
+// random states. REQUIRES: `units` as PendingUnits returns them, bound > 0.
 CrashStates LegalCrashStates(const DiskProfile& profile,
                              const std::vector<CrashUnit>& units,
                              std::size_t bound, std::uint64_t key);

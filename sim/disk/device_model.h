@@ -1,9 +1,10 @@
 // Computes how long device requests take. A device has one queue for all files.
 //
 // A request goes to the channel that is free first and takes its operation
-// cost plus bytes / bandwidth (plus seek and rotation on a disk). Writes are
-// acknowledged from the write cache while it has room; a flush costs its base
-// plus what is in the cache, unless the cache is protected against power loss.
+// cost plus bytes / bandwidth (plus seek and rotation on a hard disk). Writes
+// are acknowledged from the write cache while it has room. A flush takes a base
+// time plus the time to write out the cache. The second part is left out if the
+// cache is protected against power loss.
 // Times are integer nanoseconds. Jitter and stalls are random draws that depend
 // on the request number.
 #ifndef WR_SIM_DISK_DEVICE_MODEL_H_

@@ -310,8 +310,8 @@ absl::Status SimDisk::Arrive(Inode& file, std::uint64_t first,
                              std::uint64_t end, std::uint64_t wanted) {
   if (faults_.empty() && file.misreads.empty()) return absl::OkStatus();
   end = std::min(end, PagesFor(file.bytes.size()));
-  // The device has just read the pages that are not in the cache again. So
-  // forget their old wrong bytes.
+  // The wrong bytes of a misread page exist only in the cache. So forget them
+  // if the page has left the cache.
   std::erase_if(file.misreads, [&](const Misread& misread) {
     return !Resident(file, misread.page);
   });

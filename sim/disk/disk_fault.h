@@ -65,8 +65,8 @@ struct FaultCount {
   std::uint64_t fired = 0;
 };
 
-// The rules of one disk. Random draws are keyed by (fault, match), so adding or
-// removing a rule does not change the draws of the others.
+// The rules of one disk. A rule's random draws depend on its own id and count
+// of matches, so adding or removing a rule does not change those of the others.
 class FaultTable {
  public:
   FaultTable(std::uint64_t seed, std::uint64_t disk)

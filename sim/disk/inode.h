@@ -2,7 +2,7 @@
 // changes that are not durable yet, of which a crash keeps some.
 //
 // Every change gets numbers from one sequence per disk, in program order:
-// - A write of n sectors takes n numbers (D units). They are stored as one
+// - A write of n sectors takes n numbers (D: data). They are stored as one
 //   record until a crash splits it. An atomic write takes one number.
 // - A size change takes one number (Z).
 // - Adding a name (E), removing a name (R) and renaming (E and R, atomically)
@@ -39,7 +39,7 @@ enum class UnitState : std::uint8_t {
   kLost,    // its write-back failed; never reaches the media
 };
 
-// D units of one write, or one Z unit.
+// The persist units of one write, or one change of the size.
 struct FileUnit {
   enum class Kind : std::uint8_t { kWrite, kExtend, kTruncate };
 

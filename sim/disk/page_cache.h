@@ -5,8 +5,8 @@
 // pages (changed, but not written back yet) are never evicted.
 //
 // The cache knows only which pages are resident; the bytes live in the inodes.
-// A page whose write-back failed is clean and may be evicted; then its bytes
-// are those of the media again.
+// A page whose write-back failed counts as clean and may be evicted. After
+// that, reads return the old bytes from the disk.
 #ifndef WR_SIM_DISK_PAGE_CACHE_H_
 #define WR_SIM_DISK_PAGE_CACHE_H_
 
@@ -88,7 +88,7 @@ class PageCache {
   std::uint64_t capacity_;
   EvictHook on_evict_;
   void* on_evict_object_;
-  std::vector<Node> nodes_;  // 0 means none
+  std::vector<Node> nodes_;  // index 0 means no node
   std::vector<std::uint32_t> free_;
   Ends lists_[2];
   std::uint64_t resident_ = 0;

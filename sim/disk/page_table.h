@@ -1,6 +1,6 @@
 // The bytes of one file: a table of shared 4 KiB pages, copied when written.
 //
-// Copying a table shares all pages, so an image costs one pointer per page. A
+// Copying a table shares all pages, so a copy costs one pointer per page. A
 // missing page is a hole of zeros. Bytes beyond size() are zeros.
 #ifndef WR_SIM_DISK_PAGE_TABLE_H_
 #define WR_SIM_DISK_PAGE_TABLE_H_
@@ -29,8 +29,8 @@ constexpr bool MustGrow(std::uint64_t name_bytes, Slice name) {
   return (name_bytes + EntryBytes(name)) / kPageBytes > name_bytes / kPageBytes;
 }
 
-// A reference to a shared page. The count is not atomic: a world has one
-// thread.
+// A reference to a shared page. The count is not atomic, because a simulation
+// has one thread.
 class PageRef {
  public:
   PageRef() = default;

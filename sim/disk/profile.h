@@ -1,5 +1,5 @@
-// A profile describes a file system by its edges: rules that say which persist
-// units (see inode.h) must be durable before which others.
+// A profile describes a file system by rules that say which persist units (see
+// inode.h) must be durable before which others.
 //
 // All profiles share one mechanism (README.md). The comments on the behaviour
 // of real systems follow the kernel's descriptions of its options.
@@ -16,10 +16,10 @@
 
 namespace wringer::sim {
 
-// What a failed write-back leaves behind (Rebello et al., "Can Applications
-// Recover from fsync Failures?", ATC 2020).
+// What happens to cached bytes if writing them to the device fails (Rebello et
+// al., "Can Applications Recover from fsync Failures?", ATC 2020).
 enum class SyncFailure : std::uint8_t {
-  kCleanButLost,  // page marked clean, new bytes until eviction (ext4, XFS)
+  kCleanButLost,  // never written, but readable while cached (ext4, XFS)
   kReverts,       // cache goes back to the last durable bytes (Btrfs)
   kStaysDirty,    // the next sync writes them again (ZFS, FreeBSD)
   kSticky,        // every later sync of the file fails until the next mount
@@ -34,14 +34,16 @@ struct DiskProfile {
   // Names and sizes are durable immediately, as if every file were a separate
   // device. Only file contents need syncs.
   bool durable_metadata = false;
-  // Names and sizes form one journal: committed in order, all together, every
-  // `flusher_wake` and at any sync that needs metadata.
+  // Changes of names and sizes go into one journal, in order. The journal makes
+  // all of them durable (a commit) at intervals of `flusher_wake`, and at any
+  // sync that needs metadata.
   bool journal = false;
   // A sync writes the file or directory and its own names to a separate log
   // (btrfs' log tree). All other names wait for the next commit.
   bool syncs_own_names = false;
-  // A file's growth joins the journal only when its data has been written back
-  // (delayed allocation), so syncing one file does not grow another.
+  // A file's greater size enters the journal only when its data has been
+  // written back (delayed allocation). So a sync of one file does not make the
+  // new size of another file durable.
   bool delayed_size = false;
   // Data that extends a file is durable before its new size is.
   bool data_before_size = false;
@@ -54,7 +56,8 @@ struct DiskProfile {
   // This does not apply to files above kForcedBytesMax, for which it is only a
   // best effort.
   bool replace_forces_data = false;
-  // A size that survived without its data may show stale bytes, not zeros.
+  // If a file's new size survives a power loss but its data does not, the end
+  // of the file may contain old bytes of the disk instead of zeros.
   bool stale_tail = false;
   // New bytes never replace old ones in place, so an overwrite needs free
   // space.

@@ -116,9 +116,9 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
 }
 
 // With `size_before_tail`, the part of an append that fills the last page is a
-// write of its own, and the new file size may become durable without it. This
-// holds for unsynced pages too, because a real system may write them back at
-// any time.
+// write of its own, and the new file size may become durable without it. The
+// append is split even if the last page is not synced yet, because a real
+// system may have written that page to disk at any time.
 void SimDisk::WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes) {
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t page_end = PagesFor(size) * kPageBytes;
@@ -164,8 +164,9 @@ void SimDisk::TouchWritten(Inode& file, std::uint64_t low, std::uint64_t high,
 void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   const std::uint64_t old_size = file.bytes.size();
   if (size == old_size) return;
-  // Evict the pages beyond the new size first, which undoes their lost writes.
-  // Undoing these writes after the truncation would be wrong.
+  // A write whose write-back failed is undone when its page leaves the cache.
+  // That must happen before the truncation, so evict the pages beyond the new
+  // size now.
   if (size < old_size && file.lost_units > 0) {
     EvictRange(file, size, old_size);
   }

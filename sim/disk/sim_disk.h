@@ -3,13 +3,14 @@
 // The disk survives restarts of the node; each incarnation accesses it through
 // its own SimFileSystem (a "view", sim_file_system.h). All changes that are not
 // durable yet are logged as persist units (inode.h). A crash keeps a subset of
-// them that the profile allows (README.md). Each random draw depends only on
-// the seed, the disk, the purpose of the draw and its number.
+// them that the rules of the file system allow (the "profile", profile.h and
+// README.md). Each random draw depends only on the seed, the disk, the purpose
+// of the draw and its number.
 //
 // Invariants:
 //   1. When a sync succeeds and the device has not ignored it, its units leave
 //      the log, so no crash can lose them. Only media faults can damage them.
-//   2. The page tables hold the newest bytes; units hold the replaced bytes.
+//   2. Each inode holds its newest bytes; units hold the replaced bytes.
 //   3. Effects of device requests are applied in order of completion, before
 //      anything can observe them (Settle).
 #ifndef WR_SIM_DISK_SIM_DISK_H_
@@ -70,7 +71,8 @@ struct DiskOptions {
   // the logical sector. 0: writes are never torn, and the writes of one file
   // persist in order.
   std::uint32_t tear_bytes = 512;
-  // Probability that a sector in flight at a power loss becomes garbage.
+  // Probability that a sector becomes garbage if the power fails while the
+  // device writes it (while it is "in flight").
   std::uint32_t torn_garbage_ppm = 0;
   // A sector in flight also damages the rest of its physical sector.
   bool neighbour_damage = false;
@@ -107,7 +109,8 @@ struct CrashReport {
 
 // Where a media fault hit.
 struct MediaReport {
-  bool effective = false;  // false: no target, or it is rewritten soon
+  // False if the bytes do not exist, or have changes that are not durable yet.
+  bool effective = false;
   std::string path;
   std::uint64_t offset = 0;
   std::uint64_t bits = 0;
@@ -204,7 +207,7 @@ class SimDisk {
   std::uint64_t dirty_pages() const { return dirty_pages_; }
   // Number of the current mount. It changes whenever views become invalid.
   std::uint64_t mount() const { return mount_; }
-  // True after a failed commit, until the file system is mounted again.
+  // True after a failed journal write, until the file system is mounted again.
   bool read_only() {
     Settle();
     return read_only_;
@@ -465,14 +468,14 @@ class SimDisk {
   std::vector<InodeId> dirty_;  // files with units; may contain freed ids
   std::vector<InFlight> in_flight_;
   std::uint64_t dirty_pages_ = 0;
-  std::uint64_t device_units_ = 0;  // kDevice, of all files
+  std::uint64_t device_units_ = 0;  // units in the device's write cache
   bool read_only_ = false;          // a journal write failed
   bool flusher_armed_ = false;
   std::uint64_t foreign_bytes_ = 0;
   std::uint64_t mount_ = 1;
   std::uint64_t crashes_ = 0;
   std::uint64_t completions_ = 0;  // completed write requests
-  std::uint64_t losses_ = 0;       // failed write-backs, for keyed draws
+  std::uint64_t losses_ = 0;       // failed or lost writes; input of draws
   std::uint64_t trace_hash_ = 0;
   std::map<std::uint64_t, std::uint64_t> damaged_reads_;
   std::map<std::uint64_t, WriteLosses> write_losses_;

@@ -1,10 +1,10 @@
 // One incarnation's view of a SimDisk: env::FileSystem with POSIX rules.
 //
-// A view is made at boot and becomes invalid at the crash. Once the incarnation
-// is fenced or the disk has another mount, file operations have no effect and
-// are recorded as defects. Cached reads, and most buffered writes, cost only
-// CPU time. A call that needs the device blocks the calling fiber until the
-// request completes.
+// A view is made at boot. It becomes invalid when the incarnation is fenced or
+// the disk is mounted again. File operations then have no effect and are
+// recorded as defects (bugs of the caller). Cached reads, and most buffered
+// writes, cost only CPU time. A call that needs the device blocks the calling
+// fiber until the request completes.
 #ifndef WR_SIM_DISK_SIM_FILE_SYSTEM_H_
 #define WR_SIM_DISK_SIM_FILE_SYSTEM_H_
 
@@ -83,8 +83,8 @@ class SimFileSystem final : public env::FileSystem {
   // replaces any file at `path`.
   absl::Status MoveIn(const SimFile& file, Slice path);
   // Sets owner, mode, times and so on; the disk does not interpret them.
-  // Changes are journaled like names. A file's first attributes are part of its
-  // creation.
+  // A change becomes durable in the same way as a change of a file name. A
+  // file's first attributes are part of its creation.
   absl::Status SetAttributes(Slice path, std::string attributes);
   // Like SyncDirectory, but syncs only the changes up to number `upto`.
   absl::Status SyncDirectoryUpTo(Slice path, UnitSeq upto);
@@ -130,7 +130,8 @@ class SimFile final : public env::File {
   void Advise(env::Advice advice) override;
 
   // Like Sync (if `full`) or DataSync, but only for bytes [low, high) and
-  // changes up to number `upto`. Later changes were made during the sync.
+  // persist units up to number `upto`. The recorded program made the later
+  // changes while its sync was running, so that sync does not cover them.
   absl::Status SyncUpTo(UnitSeq upto, bool full, std::uint64_t low = 0,
                         std::uint64_t high = ~std::uint64_t{0});
   // True if SyncUpTo with these arguments would also make bytes outside [low,

@@ -20,12 +20,13 @@ class UntimedDisk {
   ~UntimedDisk();
 
   SimDisk& disk() { return *disk_; }
-  // A view of the current mount; make a new one after each crash. It must not
-  // outlive this object.
+  // Returns a file system on this disk. A crash makes it invalid, so call Mount
+  // again after each crash. It must not outlive this object.
   std::unique_ptr<SimFileSystem> Mount();
 
   Nanos now() const;
-  // Advances the clock, and runs the flusher whenever it is due.
+  // Advances the clock. On the way, the disk writes unsynced changes in the
+  // background, as the kernel would.
   void AdvanceTo(Nanos at);
   // Number of waits so far, and CPU time charged.
   std::uint64_t waits() const;
@@ -33,7 +34,7 @@ class UntimedDisk {
   // Called at the start of every wait, before time passes: a test may crash
   // the disk in the middle of a request.
   void set_on_wait(void (*hook)(void* object), void* object);
-  // Calls on invalid views.
+  // The calls that were made on a file system after it had become invalid.
   const std::vector<std::string>& defects() const;
 
  private:

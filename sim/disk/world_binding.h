@@ -1,12 +1,13 @@
-// Connects a disk to a world: it takes the time from the world and makes fibers
-// of a node wait.
+// Connects a simulated disk to the simulator (World). The disk uses the
+// simulator's clock, and a fiber waits until its disk operation has ended.
 //
 //   std::unique_ptr<SimDisk> disk = MakeDisk(&world, options);   // per node
 //   auto files = MakeFileSystem(disk.get(), &runtime);           // every boot
 //   runtime.Fence();  disk->PowerLoss();  runtime.UnwindFibers();  ...
 //
-// The flusher's events belong to the world, not to the node, because the kernel
-// writes back even after the process has died.
+// The flusher is the kernel's task that writes unsynced changes to the disk. It
+// runs even after the process has died, so its events belong to the world, not
+// to the node.
 #ifndef WR_SIM_DISK_WORLD_BINDING_H_
 #define WR_SIM_DISK_WORLD_BINDING_H_
 
@@ -22,8 +23,8 @@ namespace wringer::sim {
 // REQUIRES: the world outlives the disk.
 std::unique_ptr<SimDisk> MakeDisk(World* world, const DiskOptions& options);
 
-// The view of the incarnation that is alive now. REQUIRES: runtime->alive();
-// disk and runtime outlive the view and its files.
+// Returns the file system for the node's current boot. REQUIRES:
+// runtime->alive(); `disk` and `runtime` outlive the result and its files.
 std::unique_ptr<env::FileSystem> MakeFileSystem(SimDisk* disk,
                                                 NodeRuntime* runtime);
 

@@ -56,7 +56,7 @@ struct CampaignOptions {
 class Campaign {
  public:
   // Executes and judges one run, in a worker. Fills in all fields except
-  // scenario, identity, seed, build and the environment.
+  // scenario, identity, seed, build, real_ns, cpu_ns and worker.
   using Judge = std::function<RunRecord(const PlannedScenario& scenario,
                                         std::uint64_t seed)>;
   // Called with every record. `new_kind`: the record shows a kind of failure
@@ -98,7 +98,8 @@ class Campaign {
 
  private:
   std::optional<std::uint64_t> Next();
-  // Like Next, but also returns nullopt while the guide waits for results.
+  // Returns the next job that the guide chooses. Returns nullopt at the end,
+  // and also while the guide waits for results.
   std::optional<std::uint64_t> NextGuided();
   bool Unfinished() const;
   bool InTime() const;

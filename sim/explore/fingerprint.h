@@ -1,10 +1,10 @@
 // A fingerprint identifies the kind of a failure. As far as possible, it is
 // equal for all runs that show the same bug and differs between bugs.
 //
-// The fingerprint is made of the violation, the rule that was broken first,
-// and the role and phase of the node that broke it. It never contains times,
-// node numbers, keys, seeds or line numbers, because these differ between runs
-// and between builds.
+// The fingerprint is made of the violation, the rule that was broken first, and
+// the role and phase (recovering or serving) of the node that broke it. It
+// never contains times, node numbers, keys, seeds or line numbers, because
+// these differ between runs and between builds.
 #ifndef WR_SIM_EXPLORE_FINGERPRINT_H_
 #define WR_SIM_EXPLORE_FINGERPRINT_H_
 

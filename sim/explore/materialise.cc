@@ -81,12 +81,13 @@ bool NeedsOldLeader(const FaultSpec& fault) {
 // Whether the scenario file may name the actual victims of the fault. It may
 // not if:
 // - the fault hit nothing ("n2 is already down");
-// - a role of the fault is still drawn at random, because the draw would then
-//   pick other nodes;
+// - one of its targets stays random. Naming the other targets would change
+//   which nodes are drawn for that one;
 // - the fault hits a config service other than raft, which has no named
 //   members;
-// - the fault waits for an election and hits "leader", because only then does
-//   it ignore the elections of other groups (FaultDriver::Occurred).
+// - there are several groups, and the fault waits for an election and hits
+//   "leader". It then ignores the elections of all groups but the first
+//   (FaultDriver::Occurred). With a node name it would not ignore them.
 bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
                  const LedgerEntry& entry) {
   const auto is_config = [](Role role) { return role == Role::kConfig; };

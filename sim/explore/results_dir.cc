@@ -93,9 +93,9 @@ bool HasUnreportedFailure(const fs::path& folder) {
   return false;
 }
 
-// Removes the records. If the folder has no findings, also removes the
-// summaries, and then the folder unless it contains files of the user. False if
-// nothing was left to remove.
+// Removes the records of the runs. If the folder has no findings, also removes
+// the summaries. Removes the folder itself if it is then empty. Returns true if
+// anything was removed.
 bool RemoveRecords(const fs::path& folder) {
   std::error_code error;
   const fs::path findings = folder / "findings";

@@ -105,11 +105,11 @@ class ResultsDir {
 
 // Removes the run records from the dated folders below `root` whose label
 // begins with `command`, except from the newest `keep` folders. Findings stay,
-// because users may have noted their paths. A folder without findings is
-// removed, except for files of the user. Never touches the target of `latest`,
-// a folder in use, a sweep with unreported failures, or `baseline` (a folder or
-// its findings.json). Returns the number of folders from which something was
-// removed.
+// because users may have noted their paths. If a folder has no findings,
+// removes all files that the campaign wrote, and then the folder if it is
+// empty. Never touches the target of `latest`, a folder in use, a sweep with
+// unreported failures, or `baseline` (a folder or its findings.json). Returns
+// the number of folders from which something was removed.
 std::size_t PruneResults(const std::string& root, Slice command,
                          std::size_t keep, const std::string& baseline = "");
 // Dated folders below `root`, newest first.

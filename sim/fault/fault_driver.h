@@ -1,10 +1,11 @@
 // Carries out the fault plan: fires faults at their time or when their trigger
 // occurs, ends them, and writes the ledger.
 //
-// A trigger (a mark, an event, a role) occurs in the middle of a node's step.
-// The fault then fires in an event of its own at the same simulated time (plus
-// `trigger.after`), when the node is between two steps. Roles are resolved when
-// a fault fires. Each fault fires at most once: when its trigger has occurred
+// A trigger (a mark, a FaultEvent, a change of role) occurs in the middle of a
+// node's step. The fault then fires in an event of its own at the same
+// simulated time (plus `trigger.after`), when the node is between two steps. A
+// target such as "leader" means the node that has this role when the fault
+// fires. Each fault fires at most once: when its trigger has occurred
 // `trigger.count` times.
 #ifndef WR_SIM_FAULT_FAULT_DRIVER_H_
 #define WR_SIM_FAULT_FAULT_DRIVER_H_
@@ -113,7 +114,7 @@ class FaultDriver {
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool healed_ = false;
-  // The node that was leader when a fault last named the leader.
+  // The last node that a fault targeted while it was the leader.
   NodeId leader_hit_;
 };
 

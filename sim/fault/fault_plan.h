@@ -1,7 +1,7 @@
 // The fault plan: all faults of a run as one explicit list with stable ids,
 // from the scenario's timeline and the nemesis. Durations are drawn here, so
-// the list says what will happen. Only roles are resolved later, when a fault
-// fires; the ledger then has the nodes that it hit.
+// the list says what will happen. Only a target such as "leader" becomes a node
+// later, when the fault fires. The ledger records that node.
 #ifndef WR_SIM_FAULT_FAULT_PLAN_H_
 #define WR_SIM_FAULT_FAULT_PLAN_H_
 

@@ -112,7 +112,8 @@ class FaultTarget {
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;
   // Call it when the disk of the node was wiped, or replaced by an old copy.
-  // Returns true if one of its groups can now continue only from old copies.
+  // Returns true if so many disks of one of the node's groups are replaced that
+  // the group must go back to an old copy (GroupWatch::OnDiskReplaced).
   virtual bool NoteDiskReplaced(NodeId, bool /*old_copy*/) { return false; }
 
   // ---- configuration ----

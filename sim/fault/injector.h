@@ -50,7 +50,7 @@ struct InjectorContext {
   NodeFaults& FaultsOn(NodeId node) const { return (*by_node)[node]; }
 };
 
-// Never null. REQUIRES: the kind is not kHeal, which the driver does itself.
+// Never null. REQUIRES: the kind is not kHeal; fault_driver.cc handles that.
 std::unique_ptr<Injector> NewInjector(const InjectorContext& context);
 
 std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context);

@@ -60,8 +60,8 @@ Nanos HealedEndOf(const FaultSpec& fault, const std::vector<FaultSpec>& heals) {
   return end;
 }
 
-// A fault takes `count` of a limit in `at_most` (for example, of the nodes that
-// may be down) from `begin` to `end`, both included.
+// How much one fault counts toward a limit in `at_most`. For example, it keeps
+// `count` nodes down from `begin` to `end`, both included.
 struct LimitUse {
   Nanos begin;
   Nanos end;
@@ -143,7 +143,9 @@ class Nemesis {
   }
 
  private:
-  // The kind with the least exponential(1) / weight at this slot.
+  // Chooses the kind of fault number `slot`, in proportion to the weights. Each
+  // kind draws an exponentially distributed `wait`; the least wait / weight
+  // wins.
   const Family* Winner(std::uint64_t slot) const {
     const Family* winner = nullptr;
     std::uint64_t best = 0;

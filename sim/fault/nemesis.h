@@ -32,8 +32,8 @@ struct NemesisInput {
   std::vector<NodeId> config_nodes{};
 };
 
-// Timed faults in order of time, ids "crash-r7": kind and slot. `timeline` has
-// each repetition as a separate fault.
+// Returns the drawn faults in order of time. Their ids name the kind and the
+// slot: "crash-r7". `timeline` must list each repetition as a separate fault.
 std::vector<FaultSpec> DrawFaults(const RandomFaultsSpec& spec,
                                   const NemesisInput& input,
                                   const std::vector<FaultSpec>& timeline = {});

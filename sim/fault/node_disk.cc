@@ -18,8 +18,8 @@ namespace {
 bool IsSilent(const SeenLoss& loss, const std::vector<std::string>& files) {
   const auto file = std::lower_bound(files.begin(), files.end(), loss.path);
   if (file == files.end() || *file != loss.path) return false;
-  // In SQLite's log, this proof is written only from time to time (log_seal.h),
-  // so any loss there may go unnoticed.
+  // In SQLite's log, the data that proves a record durable is written only from
+  // time to time (log_seal.h). So any loss there may go unnoticed.
   if (absl::EndsWith(loss.path, "-wal")) return true;
   constexpr Slice kSegment = "/wal-";
   const std::size_t name = Slice(loss.path).rfind(kSegment);
@@ -122,8 +122,8 @@ std::uint64_t NodeDisk::TakeDamagedEnds() {
 DiskLosses NodeDisk::TakeLosses() {
   DiskLosses taken;
   if (unsynced_ > unsynced_told_) {
-    // Each lost piece counts twice: it may hold a record and also the later
-    // record that proves the first one durable.
+    // Each loss counts as two damaged places. It may hit a record, and also the
+    // later record that proves the first one durable.
     taken.silent = unsynced_ - std::exchange(unsynced_told_, unsynced_);
     taken.places = 2 * taken.silent;
   }
@@ -150,8 +150,8 @@ DiskLosses NodeDisk::NoteMisread(const SeenLoss& place) {
   // Recovery and engines retry a bad read. If the fault hits only one read, the
   // retry succeeds.
   if (single_.contains(place.fault)) return {.places = 1};
-  // The page counts twice: it may hold a record and also the later record that
-  // proves the first one durable.
+  // The page counts as two damaged places. It may hold a record, and also the
+  // later record that proves the first one durable.
   DiskLosses losses{.places = 2};
   if (IsSilent(place, disk_->VisibleImage().Files())) {
     losses.silent = 1;

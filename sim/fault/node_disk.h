@@ -48,8 +48,8 @@ class NodeDisk {
   // Marks an image of this disk so that the node detects that its files were
   // restored from a backup. Empty if the node cannot detect that.
   std::function<void(DurableImage*)> mark_copy;
-  // Whether each replica of the node, whose files are `own`, would notice that
-  // `foreign` is the disk of another node.
+  // `own` is this node's disk, and `foreign` is another node's. Returns true if
+  // every replica of this node would notice that it got the wrong disk.
   std::function<bool(const DurableImage& own, const DurableImage& foreign)>
       refuses = [](const DurableImage&, const DurableImage&) { return true; };
 
@@ -75,8 +75,9 @@ class NodeDisk {
   // Passes the losses since the last call to `on_losses`. Call it when the node
   // is down.
   void TellLosses() { on_losses(TakeLosses()); }
-  // Like TellLosses, but only for writes that were lost or misdirected. Call it
-  // when recovery reads damage, which the boot's own writes may have caused.
+  // Like TellLosses, but only for writes that were lost or went to the wrong
+  // place. Call it when recovery reads damaged data: a write of the current
+  // boot may have been lost, and TellLosses has not reported that yet.
   void TellSeenLosses() { on_losses(WithSeenLosses({})); }
   // Whether the disk has lost synced bytes that TellLosses has not reported.
   bool HidesLosses() const {

@@ -10,8 +10,8 @@
 
 namespace wringer::sim {
 
-// Lists the faults of process.cc, cpu.cc and clock.cc, and foreign-disk. For
-// the other disk faults, see NodeDisk.
+// Lists the node's process, CPU and clock faults, and the disk fault
+// `foreign-disk`. For the other disk faults, see NodeDisk.
 class NodeFaults {
  public:
   // `fault` must stay valid until Remove.
@@ -32,8 +32,9 @@ class NodeFaults {
   // The drift of the node's clocks before the first clock-drift fault, in parts
   // per billion.
   std::int64_t own_drift = 0;
-  // Several faults may keep the node down at once; the one that began first is
-  // the oldest. This is the last time at which such an oldest fault ended.
+  // Several faults may keep the node down at once. Set to the current time
+  // whenever the oldest of them ends. It tells whether a later fault has kept
+  // the node down for longer.
   Nanos oldest_death_ended = 0;
 
  private:

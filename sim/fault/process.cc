@@ -153,7 +153,7 @@ class DeathInjector : public Injector {
   std::vector<NodeId> already_down_;  // those of them that had nothing to lose
   std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
   bool ended_process_ = false;        // this fault killed a running node
-  std::uint64_t silent_losses_ = 0;   // wipes that left only old copies
+  std::uint64_t silent_losses_ = 0;   // wipes that forced a group to old data
   DeathReport total_;
 };
 

@@ -192,8 +192,8 @@ void PartitionLinks(const PartitionParams& partition,
       }
       break;
     case PartitionShape::kIsolate: {
-      // Also cut the links to the config service: a primary that can still
-      // renew its epoch is not isolated.
+      // Also cut the links to the config service. Otherwise it would still get
+      // the heartbeats of an isolated primary, and see it as alive.
       Nodes rest = cluster.Replicas();
       rest.insert(rest.end(), cluster.ConfigNodes().begin(),
                   cluster.ConfigNodes().end());

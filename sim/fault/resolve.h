@@ -19,9 +19,11 @@ std::uint64_t FaultKey(std::uint64_t seed, const FaultSpec& fault);
 
 struct ResolvedFault {
   // The fault with its targets replaced by nodes, ascending, unique. Roles that
-  // no node has are dropped, unless a link fault would then have no ends. (A
-  // target in `link.between` that stands for several nodes keeps its name,
-  // because the format allows no list there.)
+  // no node has are dropped. There are two exceptions:
+  // - `link.from` and `link.to` keep their roles if both would become empty,
+  //   because two empty lists mean all links between replicas.
+  // - A target in `link.between` is replaced only if it stands for exactly one
+  //   node, because the format allows no list there.
   FaultSpec pinned;
   std::vector<NodeId> nodes;    // all nodes it names, ascending, unique
   std::vector<LinkEnds> links;  // affected links, ascending, unique

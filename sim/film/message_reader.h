@@ -19,8 +19,9 @@ class MessageReader {
   // `model` is the name of a replication model, as in scenarios.
   explicit MessageReader(Slice model);
 
-  // Sets kind, first and count. The kind is kOther for a damaged message, and
-  // for a replication message of a group other than `group`.
+  // Sets the fields `kind`, `first` and `count` of `*message`. The kind is
+  // kOther for a damaged message, and for a replication message of a group
+  // other than `group`.
   void Read(Slice frame, GroupId group, reports::SceneMessage* message);
 
  private:

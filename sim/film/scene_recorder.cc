@@ -149,8 +149,8 @@ void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
 }
 
 // Adds events that describe the state of the nodes when the film begins.
-// kAppend shows an entry as not yet on disk, so these events must come before
-// the node's last kDurable.
+// The film shows an entry as not yet on disk until a kDurable event follows its
+// kAppend event. So the kAppend events must come before those in `before.last`.
 void SceneRecorder::Begin() {
   const std::map<NodeId, Before> all = std::exchange(before_, {});
   for (const auto& [node, before] : all) {

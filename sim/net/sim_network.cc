@@ -1,5 +1,5 @@
-// Parties, links, and the sending and delivery of messages. Link faults are in
-// link_faults.cc.
+// Parties (servers and clients), links, and the sending and delivery of
+// messages. Link faults are in link_faults.cc.
 #include "sim/net/sim_network.h"
 
 #include <algorithm>
@@ -144,8 +144,9 @@ void SimNetwork::Attach(SimBus* bus) {
   WR_CHECK(bus->party_ != kNoIndex);
   WR_CHECK(parties_[bus->party_].bus == nullptr);
   parties_[bus->party_].bus = bus;
-  // Messages in flight were scheduled without a node. Schedule them again, so
-  // that they wait if the new incarnation is paused or busy.
+  // While the receiver was down, its arrival events belonged to no node (see
+  // ScheduleArrival). Schedule them again for the receiver, so that they wait
+  // if its new incarnation is paused or busy.
   for (std::uint32_t from = 0; from < parties_.size(); ++from) {
     const std::uint32_t index = LinkIndex(from, bus->party_);
     if (index == kNoIndex) continue;

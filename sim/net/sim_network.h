@@ -121,8 +121,8 @@ class SimNetwork {
  private:
   friend class SimBus;
 
-  // The kinds of random draws for a message. Each kind has its own key, so
-  // skipping one draw does not change the other draws.
+  // The kinds of random draws for a message. Each kind has its own seed (its
+  // "key", see DrawKey), so skipping one draw does not change the other draws.
   enum class Draw : std::uint64_t {
     kLatency,
     kLoss,

@@ -57,9 +57,9 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
 void ConfigOracle::CheckStep(NodeId node,
                              const replication::ClusterView& before,
                              const replication::ClusterView& view) {
-  // Epochs are divided into rounds of kEpochsPerRound. After an operator has
-  // promoted a node, or in the middle of a round, the config service may jump
-  // to the first epoch of the next round.
+  // Epochs are divided into rounds of kEpochsPerRound. The config service jumps
+  // to the first epoch of a new round after an operator has promoted a node, or
+  // when it has used up the first half of a round (config_state.h).
   const bool jumps = view.epoch > before.epoch &&
                      view.epoch.value() % replication::kEpochsPerRound == 0;
   if (view.epoch != before.epoch.next() && !jumps) {

@@ -2,10 +2,12 @@
 // decide independently. A view is one decision of the config service: an epoch,
 // its primary and its in-sync set.
 //
-//   view    all nodes install the same view for an epoch; each epoch is the
-//           previous one plus 1, or a multiple of kEpochsPerRound; the
-//           primary is in sync; a new primary comes from the previous in-sync
-//           set, and adds no node to that set
+//   view    all nodes install the same view for an epoch;
+//           each epoch is the previous one plus 1, or jumps ahead to a multiple
+//           of kEpochsPerRound (engine/replication/types.h explains why);
+//           the primary is in sync;
+//           a new primary comes from the previous in-sync set, and its view
+//           adds no node to that set
 //   quorum  when a leader changes the voters, every old majority overlaps
 //           every new one (by single-node steps or by joint quorums)
 #ifndef WR_SIM_ORACLE_CONFIG_ORACLE_H_

@@ -26,8 +26,9 @@ class DamageOracle final : public Oracle {
  public:
   // `nodes`: the nodes that may have a replica of the group.
   // `safe`: a power loss does not damage stored data.
-  // `hides_losses`: whether the disk of a node has lost writes that are still
-  // in the page cache. A scrub sees such a loss.
+  // `hides_losses`: whether a node's disk has lost writes and this oracle has
+  // not been told yet, for example because the page cache still has the data.
+  // A scrub may already find such a loss.
   DamageOracle(std::vector<NodeId> nodes, bool safe,
                std::function<bool(NodeId)> hides_losses, FindingLog* log)
       : nodes_(std::move(nodes)),

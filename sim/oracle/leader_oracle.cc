@@ -26,8 +26,8 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
   }
   replica.term = role.term;
   replica.meta = role.meta;
-  // Without `one_leader` a replica picks its own term. That term counts only
-  // after the replica's first promise as leader (see OnPromise).
+  // Without `one_leader` a replica picks its own term. Then OnPromise updates
+  // `greatest`, when the replica first makes a promise as leader.
   if (promises_.one_leader) {
     replica.greatest = std::max(replica.greatest, role.term);
   }

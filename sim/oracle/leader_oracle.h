@@ -28,7 +28,7 @@ class LeaderOracle final : public Oracle {
  private:
   struct Replica {
     Term greatest;     // highest term in which it acted as leader
-    Term promised;     // highest term with a promise made as leader
+    Term promised;     // highest term in which it led and sent a promise
     Term term;         // its current term; valid while `leads`
     MetaVersion meta;  // the hard state version that made it leader
     bool leads = false;

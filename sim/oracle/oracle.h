@@ -89,9 +89,10 @@ class ReplicaProbe {
   // holds none.
   virtual Nanos LeaseLeft(NodeId node) const = 0;
   // Runs recovery on a copy of the node's disk as a power loss would leave it
-  // now. Returns the error of recovery, or a text that names `log` or `meta` if
-  // it is missing. Empty if both are found, or if a fault has caused a loss
-  // that the node cannot detect yet. `known` lists entries that may be damaged.
+  // now. Returns "" if it finds the entries up to `log` and the hard state
+  // `meta`; the entries in `known` may be damaged. Otherwise returns what is
+  // missing, or the error of recovery. Also returns "" if a fault has caused a
+  // loss that the node cannot detect yet.
   virtual std::string MissingAfterPowerLoss(
       NodeId node, LogPosition log, MetaVersion meta,
       const std::vector<LogIndex>& known) const = 0;

@@ -36,7 +36,7 @@ class OwnerOracle final : public Oracle {
 
   void OnServed(const KeysServed& served) override;
   // A group that has lost entries may own a range again that it had given away.
-  // So all checks end if any range has begun to move.
+  // So the oracle stops checking, unless no range has been frozen yet.
   void OnEntriesLost(Term) override { holds_ &= frozen_.empty(); }
   // The replicas of a group may now disagree about what it owns.
   void OnTermReused(Term) override { holds_ = false; }

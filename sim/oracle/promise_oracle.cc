@@ -25,9 +25,9 @@ void PromiseOracle::OnInstalling(
   Ledger& ledger = ledgers_[installing.node];
   ledger.installing = installing.position;
   ledger.installing_term = ledger.term;
-  // After a disk has lost synced data without any sign, a primary may lead its
-  // term again with a shorter log. Its snapshot then replaces entries that were
-  // promised in the same term.
+  // If a disk has lost synced data and nobody noticed, a primary may restart
+  // with a shorter log but the same term. Its snapshot then replaces entries
+  // that were promised in this term. So cancel the promises after the snapshot.
   if (silent_loss_) {
     ledger.log = std::min(ledger.log, installing.position);
     ledger.written = std::min(ledger.written, installing.position);
@@ -218,9 +218,9 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
                            " and came back with ", PositionText(found)),
               ledger.log.index);
   }
-  // A damaged disk may lose entries, but the node must report that. It cannot
-  // if the loss looks like a torn tail: if no later record proves that the
-  // entries were durable, or if the design does not sync.
+  // A damaged disk may lose entries, but the node must report that. This is not
+  // required if the design does not sync, or if no later record proves that the
+  // entries were durable. The loss then looks like a torn write.
   const bool reports_loss =
       view.replication != nullptr && view.replication->forgot;
   const LogPosition owed = std::min(ledger.log, ledger.proven);
@@ -250,7 +250,7 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.written = std::min(ledger.written, left);
   ledger.meta = std::min(ledger.meta, view.durable.meta);
   // A bug in recovery would affect the first promise after the boot. So run
-  // check 2 on this promise.
+  // check 2 (see promise_oracle.h) on this promise.
   if (ledger.power_lost) ledger.suspect = std::max(ledger.suspect, 1u);
   ledger.power_lost = false;
   ledger.damaged = std::exchange(ledger.damaged_in_boot, false);

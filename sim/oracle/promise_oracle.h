@@ -18,16 +18,17 @@
 // Checks 2 and 3 are skipped if the design does not sync, or if the node's disk
 // is damaged.
 //
-// The oracle lowers the promised position if a new leader makes the node
-// truncate its log, or replaces the log by a snapshot, which may be shorter or
-// of an older term. It also does so if the node died after it stored the
-// snapshot and before it reported that.
+// A promise about log entries ends if a new leader makes the node remove them.
+// The leader may truncate the log, or replace it by a snapshot, which may end
+// earlier or in an older term. A snapshot counts even if the node stored it and
+// died before it could report that.
 //
-// A wiped disk cancels all promises. A damaged disk cancels them if the node
-// reports a loss, refuses to serve, or cannot detect the loss because no later
-// record proves that the entries existed (LogStore::proven). A damaged entry
-// may stay in the log if recovery has reported it and the state already
-// contains its effects.
+// A wiped disk cancels all promises. A damaged disk cancels them if the node:
+// - reports a loss or refuses to serve, or
+// - cannot detect the loss, because no later record proves that the entries
+//   existed (LogStore::proven).
+// A damaged entry may stay in the log if recovery has reported it and the
+// storage engine already contains its effects.
 //
 // Other checks seldom find such bugs: a replica that forgets an acknowledgement
 // is usually repaired before the replicas visibly differ

@@ -15,7 +15,8 @@ struct OraclePromises {
   // loss.
   bool synced = true;
   // An executed entry is final: nothing else is ever executed at its index.
-  // Without `synced`, this holds until Oracle::OnUnsyncedLoss.
+  // If `synced` is false, this holds only until a replica may have lost
+  // unsynced entries (Oracle::OnUnsyncedLoss).
   bool applied_is_final = true;
   // Each backup that counts as in sync holds every acknowledged write.
   bool in_sync_holds_all = false;

@@ -136,8 +136,8 @@ void CurveRecorder::LookAtLogs(Group* group) {
 
 void CurveRecorder::LookAtStores() {
   for (Node& node : nodes_) {
-    // While a node boots, the StoreMirror knows only some of its keys. So keep
-    // the previous lag.
+    // While a node boots, the simulator's record of its keys (StoreMirror) is
+    // incomplete. So keep the previous lag.
     if (node.node->up() && !node.node->serving()) continue;
     node.lag = cluster_->stores()->KeysBehind(node.node->id());
   }

@@ -10,8 +10,8 @@ namespace wringer::sim {
 DetectorAgreement::DetectorAgreement(const Scenario& scenario,
                                      const std::vector<const SimNode*>& core) {
   const DetectorOptions& spec = scenario.replication.detector;
-  // SWIM needs one period per node to probe all nodes, and some more periods to
-  // spread the result.
+  // The SWIM failure detector (swim_detector.h) probes one node per interval.
+  // After it has probed all nodes, it needs more time to spread the result.
   const auto round = static_cast<Nanos>(ReplicasOf(scenario).size() + 1);
   patience_ =
       std::max(scenario.run.settle, 2 * (round * spec.interval + spec.timeout));

@@ -4,9 +4,9 @@
 // A detector may be wrong at any single moment, and on a slow network its
 // result changes often. So the check does not demand that all detectors are
 // right at the same time. But each node must consider each other node alive at
-// least once during the check. For SWIM this is the convergence of membership
-// (DSN 2002, section 4.2). For example, the rule is broken if an old message
-// that a node is dead overrides all newer messages.
+// least once during the check. For example, the rule is broken if an old
+// message that a node is dead overrides all newer messages. For the SWIM
+// failure detector, see its paper (DSN 2002, section 4.2).
 #ifndef WR_SIM_RUN_DETECTOR_AGREEMENT_H_
 #define WR_SIM_RUN_DETECTOR_AGREEMENT_H_
 

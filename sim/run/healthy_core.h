@@ -1,6 +1,6 @@
-// Tests liveness when only a part of the cluster is healed. After the load, the
-// smallest core that the replication model allows stays healthy, and all other
-// nodes fail permanently. The core must agree and serve without them.
+// Tests that the cluster recovers when only a part of it is healed. After the
+// load, the smallest core that the replication model allows stays healthy, and
+// all other nodes fail permanently. The core must agree and serve without them.
 //
 // A cluster that recovers only once every node is healthy again is less
 // available than its design promises. TigerBeetle's simulator judges in the

@@ -66,10 +66,10 @@ bool WantsDiskEvents(const std::vector<FaultSpec>& plan) {
   });
 }
 
-// Measures how long the replicas need to agree after the load. The time that a
-// client waits for its timeout must not count. But its write may arrive late
-// and make equal replicas differ again. So the result is the longest period in
-// which they differed.
+// Measures how long the replicas need to agree after the load. They may agree
+// early and then differ again, because the write of a client that still waits
+// arrives late. The time between must not count. So the result is the longest
+// single period in which they differed.
 class AgreementTimer {
  public:
   explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
@@ -173,8 +173,8 @@ class Runner {
   void AwaitReady(Nanos deadline) {
     RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
-  // Runs the world until `done` returns true, for a script that visits all
-  // keys. Gives up after a `period` in which only few operations succeeded.
+  // Runs the world until `done` returns true, while a client reads or writes
+  // all keys. Gives up after a `period` in which only few operations succeeded.
   template <typename Done>
   bool RunScript(Nanos period, Done done) {
     constexpr std::uint64_t kMany = 500;
@@ -536,8 +536,9 @@ void Runner::FindWhyStuck() {
   for (const GroupId group : GroupsWithoutWrites(/*all=*/true)) {
     result_.dead.push_back({group, core_->WhyNot(group)});
   }
-  // Without a log, the replicas are compared later. So wait until the test
-  // write can have reached all of them.
+  // GroupsWithoutWrites has sent test writes. Without a log, the data of the
+  // replicas is compared later, so wait until these writes can have reached all
+  // replicas.
   if (!cluster_->capabilities().has_log) {
     RunTo(NotBeyondUntil(world_.now() + RepairTimeOf(scenario_)));
   }
@@ -659,18 +660,18 @@ void Runner::LastLook() {
   if (result_.converged_after) {
     result_.txn_versions = look.TxnVersions(&result_.txn_expired);
   }
-  // In a stuck run, differing dumps do not prove a loss of data in two cases:
-  // (1) with a log, because StateOracle has already compared the replicas entry
-  // by entry; (2) after a test write, which may be on only some replicas.
+  // In a stuck run, replicas with different data do not prove a loss:
+  // - With a log, StateOracle has already compared them entry by entry.
+  // - A test write may have reached only some of them.
   if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
 }
 
-// An unanswered write may still be in flight and be executed during the dumps,
-// so that the dumps differ. So the dumps are repeated until nothing was
-// executed during them. Without a log, the write may have reached only one
-// replica, and repair must first copy it to the others.
+// Reads all data of each replica (a "dump"). An unanswered write may be
+// executed meanwhile, so that the dumps differ. So they are repeated until
+// nothing was executed during them. Without a log, the write may have reached
+// only one replica, and repair must first copy it to the others.
 void Runner::ReadReplicas(FinalLook* look) {
   const Nanos deadline =
       world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));

@@ -3,10 +3,11 @@
 //   boot      every replica and config node starts; keys are preloaded if asked
 //   load      lasts run.length; faults are active, and clients start when the
 //             cluster is ready; times in scenarios and results count from here
-//   settle    faults are healed, dead and halted nodes restart (with run.core =
-//             "smallest": only nodes of the core), clients finish; ends when
-//             all replicas of the core agree, or when they make no progress
-//             for run.settle or longer (settling.h), or at a time limit
+//   settle    faults are healed, dead and halted nodes restart, and clients
+//             finish. With run.core = "smallest", only nodes of the core
+//             restart. The phase ends when all replicas of the core agree. It
+//             also ends at a time limit, or if they make no progress for at
+//             least run.settle (settling.h).
 //   last look every key is read once more (workload.final_reads), and the data
 //             of every replica in the core is dumped
 //
@@ -166,7 +167,9 @@ struct RunResult {
   // How long the replicas needed to become equal after load_ended, or after a
   // late write. Unset: they were never equal while the clients were idle.
   std::optional<Nanos> converged_after;
-  Nanos settled_at = 0;  // with converged_after: when the clients were idle too
+  // When the replicas were equal and the clients were idle. Valid only if
+  // `converged_after` is set.
+  Nanos settled_at = 0;
   // Nodes that failed permanently when the load ended; empty if all were
   // healed.
   std::vector<NodeId> lost;

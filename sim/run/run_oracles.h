@@ -1,5 +1,5 @@
 // Creates the oracles of one group of replicas and connects them with the
-// cluster. The promises of the design decide which oracles there are. Each
+// cluster. The guarantees of the design decide which oracles there are. Each
 // oracle is a file in sim/oracle. The oracles of the first data group also
 // watch the config service.
 #ifndef WR_SIM_RUN_RUN_ORACLES_H_
@@ -71,8 +71,9 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   // if this is not the first data group.
   void CheckShards();
 
-  // Leaderless models: checks every answer against the copies that existed at
-  // that time. Returns nullopt for other models.
+  // Leaderless models: checks every successful answer against the versions that
+  // the owners of its key stored at that time. Returns nullopt for other
+  // models.
   std::optional<CopyCoverage> CheckCopies(const reports::History& history);
 
   // The entries that replicas had executed and that none of `survivors` has.

@@ -28,14 +28,14 @@ Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed);
 // Counts of finished and pending work at one moment.
 struct Backlog {
   std::uint64_t executed = 0;  // log entries, by all replicas together
-  std::uint64_t logged = 0;    // log entries that all replicas hold
+  std::uint64_t logged = 0;    // last log indexes of all replicas, added up
   std::uint64_t received = 0;  // bytes of replica snapshots
   std::uint64_t repaired = 0;  // newer versions that owners of keys received
   std::uint64_t returned = 0;  // operations that ended, even by a timeout
   std::uint64_t waiting = 0;   // messages that wait for a busy node
   std::uint64_t open = 0;      // operations without an answer
-  // All operations have ended, but a client still ends a transaction or creates
-  // an index. It may pause for seconds between its attempts.
+  // All operations have ended, but a client is still finishing a transaction or
+  // creating an index. The client may pause for seconds between its attempts.
   bool finishing = false;
   Nanos at = 0;
   Nanos disk_time = 0;  // time that requests spent in all disk queues

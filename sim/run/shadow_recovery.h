@@ -15,9 +15,10 @@
 namespace wringer::sim {
 
 // Opens the log store of `node` on a copy of the durable contents of
-// `original`. Sectors that the node failed to read are also broken in the copy,
-// because the node may have written a new log to replace the damaged one.
-// Returns the result or the error of recovery. `stacks` may be null.
+// `original`. Returns the result or the error of recovery. `stacks` may be
+// null. Sectors that the node failed to read are also broken in the copy.
+// Otherwise recovery could read an old, damaged log that the node has already
+// replaced with a new one.
 absl::StatusOr<log_store::Recovery> RecoverShadow(
     NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
     fiber::StackReserve* stacks);

@@ -1,4 +1,4 @@
-// What a run must satisfy. Unset fields default to the promises of the design.
+// What a run must satisfy. Unset fields default to what the design guarantees.
 #ifndef WR_SIM_SCENARIO_EXPECT_SPEC_H_
 #define WR_SIM_SCENARIO_EXPECT_SPEC_H_
 

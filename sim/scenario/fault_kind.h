@@ -24,10 +24,10 @@ enum class FaultKind : std::uint8_t {
 // for each class, which promises a design keeps.
 enum class FaultClass : std::uint8_t {
   kNone,       // the normal losses and delays of the network
-  kCrash,      // process crashes, hanging file calls, foreign disks
+  kCrash,      // process crashes, hanging file calls, another node's disk
   kPowerLoss,  // also OS crashes; of one node or of all
   kPartition,  // cut, held and slowed links
-  kClocks,     // pauses, clock steps, drift, freezes, slow disks and CPUs
+  kClocks,     // pauses, wrong or stopped clocks, slow disks and CPUs
   kDamage,     // lost disks, damaged media, lost writes, I/O errors, full disks
   kConfig,     // an operator changes the primary, members or shards
 };

@@ -108,7 +108,7 @@ struct IoCalls {
   bool sync = false;
   bool names = false;       // changes of file names, and syncs of directories
   bool journal = false;     // journal commits; the file system turns read-only
-  bool write_back = false;  // of the page cache; the next sync reports it
+  bool write_back = false;  // background writes; the next sync then fails
   bool operator==(const IoCalls&) const = default;
 };
 
@@ -120,7 +120,7 @@ enum class MembershipAction : std::uint8_t {
   kAddLearner,
   kRemove,
   kTransferLeader,
-  kSetVoters,  // the voters become exactly `nodes`; may use a joint quorum
+  kSetVoters,  // the voters become exactly `nodes`
 };
 
 enum class ConfigAction : std::uint8_t {

@@ -13,10 +13,10 @@
 
 namespace wringer::sim {
 
-// All valid values of `violation`: "safety/lost-ack" and others.
+// The names of all violations, such as "safety/lost-ack".
 const std::vector<Slice>& KnownViolations();
-// True if an oracle finds this violation. Oracles watch the nodes, so they need
-// no answers to clients.
+// True if an oracle finds this violation. Oracles watch the nodes, so they can
+// find it even if no client gets an answer.
 bool IsFoundByOracle(Slice violation);
 
 // "n3", "zone:east", "leader": as scenario files write a target.

@@ -3,8 +3,8 @@
 //
 // A default-constructed Scenario is a valid one: three nodes, synchronous
 // primary-backup over the memory engine on a LAN, no faults. A scenario from
-// ParseScenario (file/scenario_file.h) has passed all checks, unless
-// ParseOptions::across was false.
+// ParseScenario (file/scenario_file.h) has passed all checks. If
+// ParseOptions::across was false, each setting was checked only by itself.
 #ifndef WR_SIM_SCENARIO_SCENARIO_H_
 #define WR_SIM_SCENARIO_SCENARIO_H_
 

@@ -182,8 +182,9 @@ struct WorkloadSpec {
   KeysSpec keys;
   SizeRange values{16, 128};  // bytes
   bool records = false;       // puts write records of fields, not strings
-  // When a client creates an index on the records' color field; 0: never. If
-  // not 0, half of the scans filter by color, even before the index exists.
+  // Records have a field `color`. At this time a client creates an index on it;
+  // 0: never. If not 0, half of the scans filter by color, even before the
+  // index exists.
   Nanos index_at = 0;
   std::uint32_t accounts = 16;  // number of accounts that transfers use
   // If true, locks use fencing tokens: after a client has written to the locked
@@ -212,8 +213,8 @@ struct WorkloadSpec {
   // If not empty: exactly these operations; mix, values and think time are
   // ignored.
   std::vector<ScriptedOp> script;
-  // If not 0, the script lists the operations of a run that had this number of
-  // clients. The script then writes the same bytes as that run.
+  // If not 0, the script was recorded from a run with this number of clients.
+  // The number is needed to draw the same values to write as in that run.
   std::uint32_t script_of = 0;
   bool operator==(const WorkloadSpec&) const = default;
 };

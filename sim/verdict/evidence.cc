@@ -245,7 +245,7 @@ void AddLostByLogs(const reports::History& history,
       AddLost(history, lost, &check);
     } else if (check.status == CheckStatus::kNotApplicable &&
                check.coverage > 0) {
-      // Clients read nothing, but the logs have all writes.
+      // No client read the writes, but the logs show that none was lost.
       check.status = CheckStatus::kHolds;
       check.summary =
           absl::StrCat(check.coverage, " acknowledged, by the logs");

@@ -69,7 +69,7 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<reports::CheckResult>* checks);
 
 // True if the replicas still differ only because the scenario turned off
-// anti-entropy. Such a cluster must serve like any other.
+// anti-entropy. This is no excuse for not answering clients.
 bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result);
 
 // True if at least one group that owns a shard still answers writes.

@@ -55,8 +55,8 @@ class Excuses {
     return repeated_.contains(op.op_id);
   }
 
-  // Whether a failover dropped the refusal of this operation, and the next
-  // leader executed another copy of the request with success.
+  // True if the operation was answered with "nothing changed", a failover
+  // dropped its log entry, and a retry then took effect under the next leader.
   bool SucceedsLater(const Operation& op) const {
     return op.WasRefused() && retried_.contains(op.op_id);
   }
@@ -76,7 +76,7 @@ class Excuses {
 
   // True if the node that answered led a term that left no entry in the final
   // log, or if another node had replaced it as leader. The second case counts
-  // only from `from_ns_` on; earlier, an old leader must not answer reads.
+  // only from `from_ns_` on, because no fault excuses an earlier read.
   bool Outdated(const Operation& read) const {
     for (auto leadership = leaderships_.rbegin();
          leadership != leaderships_.rend(); ++leadership) {

@@ -97,8 +97,9 @@ std::optional<Nanos> StalenessBound(const Scenario& scenario,
   return read.staleness + 2 * kRates * read.staleness / 1'000'000;
 }
 
-// The session guarantees that must hold. Reads of the level `session` promise
-// two of them, as long as no committed log entry can be lost or undone.
+// The guarantees about the order of one client's operations that must hold.
+// Reads of the level `session` promise two of them, as long as no committed log
+// entry can be lost or undone.
 SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
   SessionGuarantees sessions = scenario.expect.sessions;
   const WorkloadSpec& workload = scenario.workload;
@@ -279,8 +280,8 @@ class Judgement {
     if (result_.term_reused) ExcusePhantoms();
     if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
     JudgeEarlyStaleness(always);
-    // OverlapOracle has checked each answer of a leaderless group against the
-    // copies, even the answers that faults excuse. So use its counts.
+    // In a leaderless group, OverlapOracle has compared each answer with the
+    // values that the owners held, even if faults excuse it. So use its counts.
     const auto& copies = result_.copies;
     if (copies && coverage.judged < coverage.answers) {
       coverage = {.answers = copies->answers, .judged = copies->judged};
@@ -291,7 +292,8 @@ class Judgement {
   }
 
   // If a term began twice, replicas may have different entries at one position.
-  // One of them may then execute a write that the leader has refused.
+  // One replica may then execute a write that the leader has refused. So excuse
+  // phantoms: values that are seen although no accepted write produced them.
   void ExcusePhantoms() {
     for (CheckResult& check : verdict_.checks) {
       const bool violated = check.status == CheckStatus::kViolated;
@@ -534,8 +536,9 @@ class Judgement {
       fired |= entry.fired;
       effective |= entry.verdict() == FaultVerdict::kEffective;
     }
-    // Here it is enough that a fault fired. A random fault may find no target,
-    // and a scenario that expects a violation does not need an effective fault.
+    // Normally, at least one fault must be effective. It is enough that one
+    // fired if faults are random (they may find no target), or if the scenario
+    // expects a violation.
     const bool may_miss = scenario_.faults.random || scenario_.expect.violation;
     if (entries.empty() || effective || (fired && may_miss)) return;
     verdict_.untested = true;

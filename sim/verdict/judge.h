@@ -1,5 +1,5 @@
 // The verdict on a run. It combines the checks of the history, the findings of
-// the oracles, and the promises of the scenario or of the design.
+// the oracles, and what the scenario or the design guarantees.
 #ifndef WR_SIM_VERDICT_JUDGE_H_
 #define WR_SIM_VERDICT_JUDGE_H_
 
@@ -28,7 +28,7 @@ struct Verdict {
   // wrong result would have failed the run. Unset if the scenario sets
   // expect.violation, expect.consistency or expect.lost_acks.
   std::optional<Coverage> coverage;
-  // Why the other answers are not judged: "faults excuse the others".
+  // Why some answers were not judged, for example "faults excuse the others".
   std::string not_judged;
   std::vector<reports::VerdictLine> lines;
   // The violation that explains the others comes first, excused ones come last.

@@ -86,12 +86,14 @@ Successors SuccessorsOf(const History& history) {
   return successors;
 }
 
-// Returns the versions that lead to the final version of their key. The chain
-// of a key is complete if it contains kInitialTag.
+// Returns the final version of each key, the version that it replaced, and so
+// on, as far back as is known. The chain of a key is complete if it contains
+// kInitialTag.
 std::set<KeyVersion> KeptVersions(const Scenario& scenario,
                                   const RunResult& result) {
-  // Except at read committed, a write can replace only the version that its
-  // transaction read. This is known even if the outcome is not.
+  // At isolation levels other than "read committed", a write can replace only
+  // the version that its transaction read. So the replaced version is known
+  // even if the outcome of the transaction is unknown.
   const bool replaces_seen =
       scenario.workload.levels.isolation != txn::Isolation::kReadCommitted;
   std::map<KeyVersion, reports::Tag> previous;

@@ -19,8 +19,9 @@ bool TakesData(const LedgerEntry& entry);
 // Lists all faults that destroyed data: "wipe of n1 n2 at 1.000 s".
 std::string DamageText(const RunResult& result);
 
-// Counts the lost writes that a later strong read or compare-and-set should
-// have seen but did not. Several writes that one read missed count once.
+// Counts the lost writes that a later compare-and-set, or a read of the level
+// kLeader or stronger, should have seen but did not. Several writes that one
+// read missed count once.
 std::uint64_t CountNoticed(const reports::History& history,
                            const std::vector<reports::OpIndex>& lost);
 

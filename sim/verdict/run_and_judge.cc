@@ -45,7 +45,8 @@ void ListChecks(const Verdict& verdict, RunRecord* record) {
 
 void Conclude(const Verdict& verdict, RunRecord* record) {
   if (verdict.passed()) {
-    // Keep the warning that the violation of [regression] was excused.
+    // The violation that the scenario names in [regression] may have occurred
+    // and been excused. Keep the warning about that.
     for (const reports::VerdictLine& line : verdict.lines) {
       if (line.name == "regression") record->summary = line.text;
     }
@@ -116,7 +117,8 @@ RunRecord RunAndJudge(const OneRun& run) {
       return v.id == "expectation/marks";
     });
     Sign(*result, &verdict);  // another violation may be the first one now
-    // The campaign finds out whether any of its runs tested something.
+    // A run that tested nothing is only noted, not inconclusive, because other
+    // runs of the campaign may test something.
     if (verdict.undecided() && !verdict.inconclusive) {
       record.untested = WhyUndecided(verdict);
     }

@@ -10,7 +10,7 @@
 
 namespace wringer::sim {
 
-// The name of the remark about a replica that needs one snapshot after another.
+// Name of the verdict's line about replicas that need many snapshots.
 inline constexpr char kSnapshotLoop[] = "snapshots";
 
 // Checks the limits that the scenario sets in [expect]. For each expectation

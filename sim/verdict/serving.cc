@@ -265,7 +265,8 @@ class Serving {
     // (such as an operator's command) may have repaired the cluster.
     if (filled_up || quiet_.early || ServedLater() || OperatorActsLater()) {
       if (excused) return;
-      // The overload may be metastable, so the run must not pass.
+      // A long overload at the end might never stop by itself (it might be
+      // "metastable"), so the run must not pass.
       const bool suspect = why.kind == Reason::Kind::kOverload && !filled_up &&
                            !scenario_.expect.violation && EndsInLongOutage();
       verdict->inconclusive |= suspect;
@@ -309,7 +310,8 @@ class Serving {
     });
   }
 
-  // Whether the outage at the end would be long enough to judge without faults.
+  // Whether the load ends with an outage that is long enough to judge. Faults
+  // during the outage are ignored here.
   bool EndsInLongOutage() const {
     const Nanos repair = TimeToServe(scenario_, result_);
     return UnservedEnd(streams_, {0, result_.load_ended}, repair + kLongEnough)
@@ -475,9 +477,9 @@ void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
   JudgeFinalReads(scenario, result, verdict);
-  // First judge on trial without the slight faults, and keep that view only if
-  // it shows a violation. Otherwise the slight faults count, because one of
-  // them may have started a metastable overload.
+  // Ignore the slight faults only if a trial without them finds a violation.
+  // Otherwise count them as faults, because one of them may have started an
+  // overload that does not stop by itself.
   Verdict trial;
   if (HasSlightFaults(scenario, result)) {
     JudgeQuietTimes(scenario, result, streams, /*skips_slight=*/true, &trial);

@@ -34,16 +34,19 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 //   liveness/metastable  an overload that began with a fault
 //   liveness/unserved    another reason
 //
-// If a node was halted during the outage or in the repair time before it, or
-// the faults exceeded what the design survives, the function only reports the
-// outage. If the load was too high from the beginning, the run proves nothing
-// and is inconclusive. It only warns if an overload began later without a
-// fault, if the cluster served again after a later fault, or if the load ended
-// during a fault or within the repair time. But if such a load ends with a long
-// outage and an overload, the run is inconclusive.
+// In these cases the outage is not a violation:
+//  - It is only reported if the faults exceeded what the design survives, or if
+//    a node was halted during the outage or in the repair time before it.
+//  - The run is inconclusive if the load was too high from the beginning.
+//  - It is only a warning if an overload began later without a fault.
+//  - It is also only a warning if the cluster served again after a later fault,
+//    or if the load ended before the repair time had passed. But if the load
+//    then ends with a long outage caused by overload, the run is inconclusive.
 //
-// It also warns if final reads fail after the cluster has settled. If a restore
-// has left their keys without an owner, that is the violation liveness/dead.
+// The function also warns if final reads fail after the cluster has settled. If
+// they fail because disks lost data unnoticed, and the directory now names the
+// wrong group for a key, that is the violation liveness/dead (only with
+// expect.survives).
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

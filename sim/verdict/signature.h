@@ -10,8 +10,8 @@ namespace wringer::sim {
 
 // Sets the rule of the first violation of the verdict. If that violation is the
 // first finding of the oracles, also sets the role and the phase ("recovering"
-// or "serving") of its node. Checks see only the answers that clients got, so
-// they blame no node.
+// or "serving") of its node. Checkers see only the answers that clients got,
+// so they blame no node.
 void Sign(const RunResult& result, Verdict* verdict);
 
 }  // namespace wringer::sim

@@ -19,8 +19,8 @@ using reports::ServedStream;
 
 constexpr std::size_t kSpellsMost = 8;
 // A delay is one outage or one slow part of the load; a spell is made of delays
-// with the same cause. The cause is searched for at most this many delays,
-// because each search reads the whole history.
+// with the same cause. At most this many delays get an explanation, because
+// each search for a cause reads the whole history.
 constexpr std::size_t kExplainedMost = 100;
 // Delays with a longer gap between them are separate spells.
 constexpr Nanos kGapMost = kSecond;

@@ -1,10 +1,11 @@
 // A stream is all reads, or all writes, of one group. This class measures how
 // well each stream was served during the load.
 //
-// With several groups, all transactions are in the streams of group 0. In these
-// streams, the successes of healthy groups would hide a dead group. So each
-// group has one more stream: the writing transactions that use the group. An
-// outage in this stream may be due to another group that they use.
+// With several groups, all transactions are in two shared streams, which have
+// the group number 0. There, the successes of healthy groups would hide a dead
+// group. So each group has one more stream: the writing transactions that use
+// the group. Another group that these transactions use can also cause an outage
+// in this stream.
 #ifndef WR_SIM_VERDICT_STREAMS_H_
 #define WR_SIM_VERDICT_STREAMS_H_
 

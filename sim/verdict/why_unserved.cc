@@ -228,7 +228,9 @@ std::string SplitText(const LedgerEntry& partition) {
 // The partitions that stopped messages for more than half of an interval. Both
 // texts are like "the network was split, n1 | n2 | n3", or empty.
 struct Splits {
-  std::string major;  // a bridge, or it hit the leader or half the members
+  // A partition that hit the leader or at least half of the members, or that
+  // has the shape kBridge.
+  std::string major;
   std::string any;
 };
 
@@ -357,7 +359,8 @@ std::string TimeoutsText(const Scenario& scenario, const RunResult& result,
   std::set<std::string> down;
   Nanos explained = 0;
   for (const reports::NodeEvent& event : result.history.node_events()) {
-    // The outage begins with the first call after the node went down.
+    // The outage begins only with the first call after the node went down. So
+    // also accept a node that went down shortly before `time`.
     if (event.kind != NodeEventKind::kDown ||
         event.ns < time.from_ns - timeout / 2 ||
         event.ns >= time.to_ns - timeout / 2) {
@@ -524,8 +527,8 @@ Busy MostOf(const NodeCurves& curves, Amount NodeWork::* kind,
 }
 
 // Returns an empty text if writes did not wait long for a storage engine. The
-// threshold is low, because a second counts as slow if 1% of its operations are
-// slow.
+// threshold is low, because 1% of slow operations is enough for an interval of
+// one second to count as slow.
 std::string StallText(const NodeCurves& curves, const Interval& time) {
   const Busy busy = MostOf(curves, &NodeWork::stalled, time);
   const Nanos waited = busy.work.stalled;

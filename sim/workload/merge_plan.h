@@ -3,8 +3,9 @@
 //
 // Half of them add 1 to a counter. Most others insert a unique element into a
 // set, and some remove the element of an earlier operation. The id of an
-// operation determines all of this. So a script needs only the id, and the
-// expected final value of each counter and set is known.
+// operation determines all of this. So a scenario that lists its operations
+// needs only their ids, and the expected final value of each counter and set is
+// known.
 #ifndef WR_SIM_WORKLOAD_MERGE_PLAN_H_
 #define WR_SIM_WORKLOAD_MERGE_PLAN_H_
 

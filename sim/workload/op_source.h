@@ -2,15 +2,17 @@
 //
 // Operation n of client c is a pure function of (seed, c, n): its kind, key,
 // value and pause do not depend on earlier events, so removing a fault does not
-// change the workload. Exceptions: a compare-and-set expects the tag of the key
-// that was last returned to any client, so that it often succeeds; a `lock`
-// transaction depends on the lock that the client holds; and the load curve
-// stretches pauses. A scenario may also list the operations explicitly
-// (workload.script).
+// change the workload. Exceptions:
+// - A compare-and-set expects the tag of the key that was last returned to any
+//   client, so that it often succeeds.
+// - A `lock` transaction depends on the lock that the client holds.
+// - If the load varies over time (LoadCurve), a pause depends on when it
+//   begins.
+// A scenario may also list the operations explicitly (workload.script).
 //
 // The value of a put or compare-and-set starts with the id of the operation
 // that writes it ("v902:"), so values are unique and a person can read a dump
-// of a disk. Records store the id in their field `id`.
+// of a disk. A value that is a record of fields has the id in its field `id`.
 #ifndef WR_SIM_WORKLOAD_OP_SOURCE_H_
 #define WR_SIM_WORKLOAD_OP_SOURCE_H_
 

@@ -278,9 +278,9 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
       if (j < result.replaced.size()) {
         access.replaced = wire::TagBeforeExpiry(result.replaced[j]).value();
       }
-      // The answer may lack the result of a group, and so the version that the
-      // write replaced. Except under read committed, a write can replace only
-      // the version that its transaction has read.
+      // If the answer lacks the result of a group, it does not say which
+      // version the write replaced. Use the version that the transaction read:
+      // except under read committed, a write can replace no other.
       if (access.reads && access.replaced == reports::kInitialTag &&
           isolation != txn::Isolation::kReadCommitted) {
         access.replaced = access.seen;

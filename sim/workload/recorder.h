@@ -109,7 +109,8 @@ class Recorder {
   // Indexes into the history, by op id; also never iterated.
   absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
   absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
-  // Routing keys, by key. Only for scans with hash placement.
+  // Maps each key to its routing key: its hash slot, followed by the key. Used
+  // only for scans when keys are assigned to shards by their hash.
   StringMap<std::string> by_name_;
 };
 

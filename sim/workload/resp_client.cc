@@ -19,8 +19,9 @@ constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
 constexpr std::uint32_t kTransaction = 250'000;  // ppm: send as MULTI/EXEC
 constexpr std::uint32_t kWhole = 500'000;  // ppm: all bytes arrive at once
 constexpr Nanos kMostBetweenPieces = 300 * kMicrosecond;
-// The timeout of a command. The gateway executes commands one after the other,
-// so a command behind hundreds of others may wait for minutes.
+// The client disconnects if a command has waited this long. The gateway
+// executes commands one after the other, so without this limit a command behind
+// hundreds of others could wait for minutes.
 constexpr Nanos kPatience = 60 * kSecond;
 
 // Numbers for operations of the gateway. They are larger than every id of the
@@ -384,9 +385,9 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
   }
 }
 
-// Each key of a batch needs its own `since`, because the shards of the keys may
-// have moved to the group in different epochs. If a shard has moved after the
-// batch was routed, the old epoch is unknown, so the position is cleared.
+// Sets `reply->since` to the epoch in which the group became the owner of
+// `key`. It may differ between the keys of a batch. If the key has moved after
+// the batch was routed, that epoch is unknown, so the position is cleared.
 void RespClient::DateKey(Slice key, ShardEpoch routed,
                          wire::ClientReply* reply) {
   if (reply->position.index == LogIndex()) return;

@@ -103,8 +103,8 @@ class RespClient final : private gateway::Cluster,
   std::size_t Tag(client::Operation* operation) const;
   void OnCompleted(client::Completion& completion) override;
   void Note(const client::Completion& completion, std::size_t commands);
-  // Sets reply->since to the shard epoch since which the group has owned `key`.
-  // `routed`: the version of the shard table that was used to choose the group.
+  // Sets reply->since to the version of the shard table in which the group got
+  // `key`. `routed`: the version that was used to choose the group.
   void DateKey(Slice key, ShardEpoch routed, wire::ClientReply* reply);
 
   // gateway::GatewayHost. The workload does not send INFO.

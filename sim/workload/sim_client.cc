@@ -87,8 +87,9 @@ void SimClient::ArmNext() {
   if (options_.operations && next_ordinal_ >= *options_.operations) return;
   if (!source_->Has(options_.number, next_ordinal_)) return;
   const Nanos elapsed = env_->clock->Monotonic() - origin_;
-  // RESP operations that joined the last call were sent without their pauses.
-  // An open loop must keep its rate, so it waits for these pauses now.
+  // A Redis (RESP) client may send several operations at once, which skips the
+  // pauses between them. With an open pace, add these pauses now, so that the
+  // rate stays the same.
   std::uint64_t ordinal = next_ordinal_;
   while (resp_ != nullptr && options_.open_loop && ordinal > 1 &&
          source_->JoinsPrevious(options_.number, ordinal - 1)) {

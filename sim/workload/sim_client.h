@@ -9,8 +9,9 @@
 //
 // Scans are queries for a number of keys (engine/client/query_runner.h).
 //
-// A RESP client may call several operations at once, because Redis clients send
-// commands without waiting for earlier replies (pipelining).
+// A client that uses RESP, the Redis protocol, may call several operations at
+// once, because Redis clients send commands without waiting for earlier replies
+// (pipelining).
 #ifndef WR_SIM_WORKLOAD_SIM_CLIENT_H_
 #define WR_SIM_WORKLOAD_SIM_CLIENT_H_
 
@@ -130,7 +131,8 @@ class SimClient final : private client::CompletionSink,
   // Key of each call under way, by op id. Never iterated.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> key_of_;
   std::map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
-  // Merge operations that wait for their read, by the id of the read.
+  // Without `merges`: changes of counters and sets that wait for the read of
+  // the old value, by the id of that read.
   std::map<OpId, PlannedOp> changes_;
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction

@@ -19,8 +19,9 @@ constexpr std::uint64_t kLocks = 3;
 constexpr std::uint64_t kMostQueried = 1000;
 constexpr Nanos kLease = 20 * kMillisecond;
 
-// A lock is stored as "7 1200": token 7, held until 1200 ns. A resource stores
-// only the token.
+// A lock is stored as "7 1200": token 7, held until 1200 ns. The token counts
+// how often the lock was taken. The holder writes its token to the "resource",
+// the key that the lock protects.
 struct Lock {
   std::int64_t token = 0;
   Nanos until = 0;

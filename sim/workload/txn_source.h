@@ -17,7 +17,8 @@
 //
 // The rules about sums hold if transactions are serializable. The seed and the
 // id of an operation determine the transaction (`lock` also depends on the lock
-// that the client holds), so a script needs only the id. The keys, such as
+// that the client holds). So a scenario that lists its operations
+// (`workload.script`) need not list their keys and amounts. The keys, such as
 // "k12/account", sort between the keys of the other operations, so that they
 // are spread over all shards. Other operations never use them.
 #ifndef WR_SIM_WORKLOAD_TXN_SOURCE_H_

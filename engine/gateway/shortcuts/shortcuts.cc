@@ -24,7 +24,7 @@ constexpr std::size_t kMostValueBytes = 16 << 10;
 constexpr Nanos kWaitMost = 5 * kMillisecond;
 
 // Skips the two varint counts at the start of a batch (engine/txn/batch.h).
-// REQUIRES: the batch is valid and has no expectations.
+// REQUIRES: the batch is valid and has no conditions (txn::Expect).
 Slice OpsOf(Slice batch) {
   for (int counts = 0; counts < 2; batch.remove_prefix(1)) {
     counts += static_cast<signed char>(batch[0]) >= 0;  // a varint ends

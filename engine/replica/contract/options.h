@@ -26,7 +26,7 @@ namespace wringer::replica {
 struct CpuCosts {
   Nanos per_message = 2 * kMicrosecond;  // received or sent
   Nanos per_kib = 500;                   // of a message, or of an entry applied
-  Nanos per_apply = 2 * kMicrosecond;    // an entry, or a merge
+  Nanos per_apply = 2 * kMicrosecond;    // an entry, or a leaderless write
   Nanos per_read = 1 * kMicrosecond;
   Nanos per_scanned = 100;  // per key that a query examines
 };

@@ -49,8 +49,8 @@ Nanos ConfigLink::LeaseClock() const {
 void ConfigLink::SendRequest() {
   const replication::Status& status = replicator_->status();
   // Send nothing if the disk hangs or is full: the service then treats this
-  // node as down and can appoint another primary. With less free space than
-  // this limit, a primary refuses all writes (Replica::LacksSpace).
+  // node as down and can appoint another primary. The disk counts as full when
+  // a primary would refuse all writes (Replica::LacksSpace).
   const bool full = env_->files->FreeBytes() < options_.checkpoint_bytes;
   if (status.disk_hangs || full) return;
   ConfigRequest request;

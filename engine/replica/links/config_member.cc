@@ -18,7 +18,9 @@ using wire::Outcome;
 
 namespace {
 
-// Limit of open read rounds. Above it, replicas get the view without a lease.
+// Before it grants a lease, the leader confirms by a strong read (a "round")
+// that it still leads. While this many rounds are open, replicas get the view
+// without a lease.
 constexpr std::size_t kRoundsMax = 64;
 
 }  // namespace

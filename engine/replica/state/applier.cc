@@ -167,8 +167,9 @@ absl::Status Applier::ApplyEntry(const LogEntry& entry) {
   WR_RETURN_IF_ERROR(Execute(entry, &result));
   WR_RETURN_IF_ERROR(indexes_.Follow(engine_, &batch_));
   WR_RETURN_IF_ERROR(Write(entry));
-  // Report the expiry time only after its record is written. A scan of the
-  // expirer would not find the record earlier, and would forget the time.
+  // Report the expiry time only after its record is written. The Expirer clears
+  // `first_end_` and rebuilds it from the written records, so a time that is
+  // reported earlier could be lost.
   if (new_end_ != 0) FoundEnd(std::exchange(new_end_, 0));
   bytes_applied_ += entry.payload.size();
   host_->OnExecuted(entry, result);
@@ -252,8 +253,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
                          result->position, &batch_,
                          keeps_digest_ ? &delta_ : nullptr);
   }
-  // The leader proposed this step itself, so it has no session
-  // (engine/replica/index_builder.h).
+  // A step of building an index (engine/replica/index_builder.h). It comes from
+  // the leader and not from a client, so it has no session.
   if (format_ > kFirstFormat && command.client == ClientId{} &&
       command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
     return indexes_.Execute(command, engine_, result, &batch_);
@@ -458,9 +459,9 @@ absl::Status Applier::RunInstall(ArrivedSnapshot snapshot) {
   }
   absl::Status status = snapshot.contents->Prepare();
   if (status.ok()) host_->OnSnapshotInstalling(at);
-  // If the snapshot is not newer than the log's base, restart the log first.
-  // After a crash in between, the state is ahead of its log, and recovery can
-  // repair that.
+  // If the snapshot ends before the log's first entry, restart the log at `at`
+  // before replacing the state. A crash between the two steps then leaves the
+  // old state ahead of the log, which recovery can repair.
   const bool restarts = before_base && status.ok();
   if (restarts) RestartLog(at);
   if (stopped_) return absl::OkStatus();

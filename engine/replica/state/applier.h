@@ -91,7 +91,7 @@ class Applier {
   const shard::Change* owned_changed() const {
     return owned_changed_ ? &shards_.changed() : nullptr;
   }
-  // See replica::OwnershipChanged.
+  // See ShardState::held().
   const shard::Contents& held() const { return shards_.held(); }
   std::uint64_t bytes_applied() const { return bytes_applied_; }
   // Lower bound of all expiry times, in ms since 1970. 0: no value expires.

@@ -52,10 +52,10 @@ class IndexState {
   std::optional<Indexes> next_;  // becomes `indexes_` in Commit
 };
 
-// Uses an index to find the routing keys that may match `page`, ascending.
-// Returns nullopt if no index helps, or if it finds too many keys. `at` is the
-// log index of the state that is read. If it returns keys, it sets `*name` to
-// the index's name. May yield.
+// Uses an index to find the keys that may match `page`. Returns them as routing
+// keys (engine/shard/placement.h), ascending, and sets `*name` to the index's
+// name. Returns nullopt if no index helps, or if it finds too many keys. `at`
+// is the log index of the state that is read. May yield.
 absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
     const IndexState::Indexes& indexes, const query::Page& page, LogIndex at,
     storage::StorageEngine* engine, const storage::ReadView* view,

@@ -80,8 +80,9 @@ void KeyReader::Run() {
   }
 }
 
-// A measurement reads all data, so it must not occupy the fibers for reads. A
-// request that is repeated during the scan gets the result of that scan.
+// Measures the size and load of key ranges. This scans all data, so it has its
+// own fiber and does not block the fibers for reads. A request that is repeated
+// during the scan gets the result of that scan.
 void KeyReader::RunMeasures() {
   while (!stopped_ && !measures_.empty()) {
     const std::string ranges = measures_.front().read;
@@ -126,8 +127,9 @@ absl::Status NotOwned() {
 }  // namespace
 
 // The group may lose or gain a range while a read waits for the disk. So check
-// ownership before and after the read, with the epoch of the request. This is
-// enough: a range that left and came back would have a later epoch.
+// ownership before and after the read. This also detects a range that left and
+// came back: the group then owns it since a later version of the shard table
+// than the request used (`job.epoch`).
 absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
   txn::MultiRead many;
   if (job.kind == wire::OpKind::kRead) {

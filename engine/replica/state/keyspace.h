@@ -18,7 +18,7 @@
 //                           value is replaced, this record may stay until that
 //                           time
 //   \0 x length(1) name place    an entry of index `name`; `place` is the
-//                                key of a record in that index
+//                                indexed value, then the user key that has it
 //   \1 key                  user data
 //
 // The cursor sorts first, so a replica snapshot begins with it.

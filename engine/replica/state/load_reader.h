@@ -1,4 +1,5 @@
-// Measures the size and load of key ranges, for the balancer.
+// Measures the size and load of key ranges. The balancer uses these numbers to
+// decide which shards to split or move.
 #ifndef WR_ENGINE_REPLICA_STATE_LOAD_READER_H_
 #define WR_ENGINE_REPLICA_STATE_LOAD_READER_H_
 

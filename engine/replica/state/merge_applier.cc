@@ -21,8 +21,8 @@ using replication::Versioned;
 
 // A scan stops after this many bytes, so that its result fits the network's
 // limits. A page of data must fit in one message. A page of hints may be
-// larger: each hint is a message of its own, and only one page is sent per
-// `hint_replay`.
+// larger, because each hint is a message of its own. Only one such page is sent
+// in each interval of QuorumOptions::hint_replay.
 constexpr std::size_t kDataPageBytes = 1 << 20;
 constexpr std::size_t kHintPageBytes = 8 << 20;
 
@@ -131,8 +131,9 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
   return absl::OkStatus();
 }
 
-// Answers the waiting reads with the values of this group. If they were queued
-// again, each following group could delay them again, forever.
+// A "group" here is the merges that are written together. Reads that waited for
+// this group are answered directly with its values. If these reads were queued
+// again, each following group could delay them, forever.
 void MergeApplier::EndGroup(bool stored) {
   std::string key;
   // Iterate by index, because the reader may add to the list during a reply.

@@ -18,8 +18,9 @@ using txn::ReadItem;
 
 // How many stored keys one answer may read, deleted ones included.
 constexpr std::size_t kMostExamined = 10'000;
-// Time limit for reading one part of a moving range. The mover retries after a
-// timeout, so on a slow disk a large part would never arrive.
+// Time limit for reading one part of a range that moves to another group.
+// Without it, the request for a large part could time out again and again on a
+// slow disk.
 constexpr Nanos kMostPartTime = 100 * kMillisecond;
 
 absl::StatusOr<ReadItem> ItemOf(Slice stored) {

@@ -148,7 +148,7 @@ absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
                                query::PageResult* result) {
   query::PageScan scan(page);
   Progress progress{.scan = &scan, .end = std::numeric_limits<Nanos>::max()};
-  // A key takes longer if the query has many terms, so yield after fewer keys.
+  // A key takes longer in a complex query, so yield after fewer keys.
   constexpr std::size_t kUsualTerms = 16;
   const std::size_t terms =
       page.select.fields.size() + TermsOf(page.select.where);

@@ -31,10 +31,11 @@ class SnapshotReceiver {
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
   void Start();
-  // Does not yield. A part at offset 0 begins a new snapshot. The answer is
-  // Step(SnapshotStored), or after the last part Host::OnSnapshotInstalled. A
-  // part is refused if it is damaged, does not follow the part before it, or
-  // does not fit on the disk: Step(SnapshotInstalled) with ok = false.
+  // Does not yield. A part at offset 0 begins a new snapshot. Later, the
+  // replication model gets the input SnapshotStored; after the last part,
+  // Host::OnSnapshotInstalled is called instead. A part is refused if it is
+  // damaged, does not follow the part before it, or does not fit on the disk.
+  // Then the model gets SnapshotInstalled with ok = false.
   void Submit(replication::SnapshotWrite part);
   void Stop() { stopped_ = true; }
 

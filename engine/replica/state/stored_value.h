@@ -1,10 +1,10 @@
 // The bytes stored under a user key.
 //
-// Log models: flags u8 · tag varint · term varint · index varint · value (all
-// remaining bytes). A deletion stores a tombstone with its tag, so that a read
-// that finds nothing can still name the operation that removed the value.
-// Tombstones of log models stay as long as the group owns the key: each costs
-// its key and about ten bytes.
+// Replication models with a log ("log models"): flags u8 · tag varint · term
+// varint · index varint · value (all remaining bytes). A deletion stores a
+// tombstone with its tag, so that a read that finds nothing can still name the
+// operation that removed the value. Tombstones of log models stay as long as
+// the group owns the key: each costs its key and about ten bytes.
 //
 // Leaderless models: flags u8 · time varint · node varint · op varint · dots
 // bytes (engine/replication/dotted.h) · expiry time varint · value. Their flags

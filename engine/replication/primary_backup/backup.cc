@@ -1,5 +1,9 @@
 // The backup's side: matches its log with the primary's and acknowledges
 // entries.
+//
+// An entry is "safe" when reads may see it (primary_backup.h, rule 4). The
+// "base" of a log is the position just before its first entry. A backup has
+// "diverged" if it has executed entries that differ from the primary's log.
 #include <algorithm>
 
 #include "engine/base/check.h"
@@ -128,9 +132,9 @@ void PrimaryBackup::AdvanceBackup(Ready& ready) {
                          view_.primary != kNoNode &&
                          view_.primary != options_.self;
   if (chained() && may_lack_acked_) CompareAfterRestart(caught_up, ready);
-  // A restarted primary reports only its last checkpoint as `safe`, but later
-  // entries may be acknowledged too. So the backup has all acknowledged entries
-  // only if it holds an entry of the current epoch.
+  // Clear `forgot_` only if this backup has all acknowledged entries. Reaching
+  // `primary_safe_` does not prove that, because a restarted primary reports
+  // only its last checkpoint. The backup also needs an entry of this epoch.
   if (!forgot_ || !caught_up ||
       !log_.Holds({epoch(), std::min(agreed_, durable_)})) {
     return;

@@ -24,8 +24,8 @@ constexpr Nanos kHeartbeatsToAnswer = 8;
 void PrimaryBackup::SubmitBounded(Ticket ticket, wire::ReadLevel level,
                                   Ready& ready) {
   WR_CHECK(!leads());
-  // Lease reads of chain replication come here too. They must never rely on an
-  // earlier answer.
+  // Lease reads of chain replication (chain.cc) come here too. Only bounded
+  // reads may reuse the answer to an earlier question.
   const bool fresh = level.kind == wire::ReadLevelKind::kBounded &&
                      fresh_at_ >= 0 && !wants_snapshot_ &&
                      now_.monotonic - fresh_at_ <= level.bound;
@@ -88,8 +88,9 @@ void PrimaryBackup::OnFreshAnswer(const FreshAnswer& answer, Ready& ready) {
 }
 
 void PrimaryBackup::ReleaseBounded(Ready& ready) {
-  // The log that this backup has executed may differ from the primary's. Only
-  // the part that was matched in this epoch is the primary's state.
+  // The log that this backup has executed may differ from the primary's. So
+  // reads wait until the logs are known to agree up to the answered index
+  // (`agreed_`).
   if (wants_snapshot_) return;
   for (auto it = questions_.begin(); it != questions_.end();) {
     if (!it->answered || it->index > agreed_) {

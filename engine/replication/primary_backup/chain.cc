@@ -14,13 +14,13 @@
 // must execute before reading.
 //
 // Reconfiguration: a replica that left the chain would return old values. So
-// the config service grants each in-sync replica a lease, and does not remove
-// it from the set before the lease expires. A replica without a lease asks the
+// the config service grants each in-sync replica a lease: a time in which the
+// replica is not removed from the chain. A replica without a lease asks the
 // primary before each read. So does a replica that has restarted and may have
 // lost unsynced entries.
 //
 // A replica whose log position differs from that of the chain gets its entries
-// directly from the primary, as with kStar, and acknowledges them itself.
+// directly from the primary, and acknowledges them itself.
 #include <algorithm>
 #include <utility>
 
@@ -155,8 +155,9 @@ bool PrimaryBackup::IsDirty(const wire::Command& command) const {
 
 void PrimaryBackup::OnChainAnswer(const ChainAnswer& answer, Ready& ready) {
   for (Question& question : questions_) {
-    // Skip questions to the primary: an appointed primary that does not lead
-    // also sends a ChainAnswer.
+    // Accept this answer only for a question to the last replica. A primary
+    // that is appointed but does not lead also replies with a ChainAnswer, but
+    // that is not a leader's answer.
     if (question.id != answer.id || !question.to_chain_end) continue;
     question.answered = true;
     question.index = answer.index;

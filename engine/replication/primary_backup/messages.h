@@ -79,7 +79,7 @@ struct FreshAnswer {
   LogIndex index;
 };
 
-// An Append for the receiver and for the backups after it.
+// An Append that the receiver handles and then forwards to further backups.
 struct Relay {
   NodeId origin;             // the primary
   std::vector<NodeId> rest;  // the next receivers, in order

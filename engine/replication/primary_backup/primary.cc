@@ -1,4 +1,6 @@
-// The primary's side: orders writes, ships the log and applies the ack rule.
+// The primary's side: orders writes and sends the log to the backups. The "ack
+// rule" says which backups must acknowledge an entry before it is "safe", so
+// that reads may see it. primary_backup.h has the details.
 #include <algorithm>
 #include <utility>
 
@@ -71,8 +73,8 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
     return;
   }
   if (GetsEntriesFromChain(to, progress)) {
-    // The heartbeat must not refer to entries that are still in the chain: it
-    // may arrive before them, and the backup would reject it.
+    // Another backup forwards the entries, so a heartbeat may overtake them. It
+    // must not refer to them, or the backup would reject it.
     if (probe) SendEntries(to, progress.match, progress.match, ready);
     return;
   }
@@ -224,7 +226,7 @@ void PrimaryBackup::Advance(Ready& ready) {
   // Only durable entries can be safe. If durable means "in the page cache", the
   // epoch itself must be on disk as well. Otherwise a power loss could erase
   // both the entries and the epoch, and this node could write different content
-  // at the same (epoch, index) (rule 2).
+  // at the same (epoch, index). See rule 2 in primary_backup.h.
   const bool kept = options_.durable_means == WriteLevelKind::kLocal ||
                     status_.kept_epoch == view_.epoch;
   if (safe_ < durable_ && kept) RaiseSafe(ready);

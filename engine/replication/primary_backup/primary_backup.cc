@@ -219,8 +219,9 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   const bool first = options_.self == pb_.primary;
   switch (pb_.failover) {
     case FailoverRule::kNone:
-      // The primary takes a new epoch at every boot (rule 2). The primary is
-      // the configured node, or the node that an operator has promoted since.
+      // The primary takes a new epoch at every boot (rule 2 in the header). The
+      // primary is the configured node, or the node that an operator has
+      // promoted since.
       if (MayPromoteItself() && (view_.primary == options_.self ||
                                  (first && view_.primary == kNoNode))) {
         PromoteItself(ready);
@@ -405,8 +406,8 @@ void PrimaryBackup::OnView(const ClusterView& view, Ready& ready) {
   if (view.epoch < view_.epoch) return;
   if (view.epoch == view_.epoch) {
     // This node knew the epoch already, from a message or from before a
-    // restart. A primary that has restarted does not resume its epoch (rule
-    // 2): it waits for a new one.
+    // restart. A primary that has restarted does not resume its epoch (rule 2
+    // in the header): it waits for a new one.
     if (view_.primary == kNoNode && view.primary == options_.self) {
       AdoptView(view, ready);
     } else if (!leads()) {
@@ -453,12 +454,12 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
     if (node == options_.self) continue;
     Progress& progress = progress_[node];
     progress.next = log_.last().index.next();
-    // In a new epoch nothing counts as acknowledged until the backups confirm
-    // it again (rule 3).
+    // Keep only a running snapshot transfer. The backups must acknowledge their
+    // entries again in the new epoch (rule 3 in the header).
     if (led) progress.snapshotting = former[node].snapshotting;
   }
-  // The first entry of the epoch, like that of a Raft term: once it is safe,
-  // all entries before it are safe.
+  // Begin the epoch with an empty entry, as Raft begins a term. Once reads may
+  // see this entry (it is "safe"), they may see all earlier ones.
   AppendEntry(EntryKind::kNoop, {}, ready);
   epoch_start_ = log_.last().index;
   epoch_began_ = now_.monotonic;
@@ -496,7 +497,8 @@ void PrimaryBackup::PromoteItself(Ready& ready) {
   const std::uint64_t known =
       std::max(view_.epoch.value(), log_.last().term.value());
   const std::uint64_t round = known / kEpochsPerRound + 1;
-  // If there is a config service, it uses the first half of each round.
+  // A round is a block of kEpochsPerRound epoch numbers. If there is a config
+  // service, it uses the first half of each block, so take the second half.
   const bool shared = TakesEpochs(pb_);
   const std::uint64_t first = shared ? kEpochsPerRound / 2 : 0;
   const Epoch next(round * kEpochsPerRound + first + options_.self.value());
@@ -520,8 +522,8 @@ bool PrimaryBackup::MayPromoteItself() const {
   // A node is appointed because of its log. A snapshot that is being installed
   // replaces that log.
   if (latched_ || DiskHangs() || intake_.installing()) return false;
-  // An empty primary would make its backups delete their data when they
-  // resync, as the documentation of Redis warns.
+  // A primary that has lost its data would make its backups delete theirs when
+  // they copy from it, as the documentation of Redis warns.
   return !forgot_ || WR_MUTANT(kPbBlankPrimaryLeads);
 }
 

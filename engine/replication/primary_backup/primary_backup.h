@@ -13,9 +13,9 @@
 //     primary's log of that epoch: (epoch, index) of the entry before must
 //     match, as in Raft's log matching. Kafka does the same with leader epochs
 //     (KIP-101).
-//  4. Entries become visible (`safe`) when the ack rule (AckRule) is met. With
-//     kBeforeAck or kAsync they become visible when the primary has synced
-//     them.
+//  4. The ack rule (AckRule) says which backups must acknowledge an entry. When
+//     they have, the entry is "safe": reads may see it. With kBeforeAck or
+//     kAsync, an entry is safe as soon as the primary has synced it.
 //  5. A backup cannot undo executed entries. If they differ from the primary's
 //     log, the backup is rebuilt from a replica snapshot.
 //  6. A node with an empty disk, except at the first start of the cluster, may
@@ -140,8 +140,8 @@ class PrimaryBackup : public Replicator {
   void AdoptView(ClusterView view, Ready& ready);
   void BecomePrimary(Ready& ready);
   void BecomeBackup(Ready& ready);
-  // Makes this replica the primary of a new epoch, which no other replica takes
-  // and the config service never grants (kEpochsPerRound).
+  // Makes this replica the primary of a new epoch. Neither another replica nor
+  // the config service can choose the same number: see kEpochsPerRound.
   void PromoteItself(Ready& ready);
   void PersistView(Ready& ready);
   void SetForgot(bool forgot, Ready& ready);
@@ -154,8 +154,8 @@ class PrimaryBackup : public Replicator {
   void OnHeartbeat(Ready& ready);
   void OnDegradeTimer(Ready& ready);
   void MaybeOpenAlone(Ready& ready);
-  // Applies the degrade rule to entries up to `index` that the backups have
-  // not acknowledged.
+  // Handles backups that have not acknowledged `index` in time. Depending on
+  // DegradeRule, answers without them or asks to remove them from the view.
   void StopWaiting(LogIndex index, Ready& ready);
   void AppendEntry(EntryKind kind, SharedBytes payload, Ready& ready);
   void ShipAll(Ready& ready);
@@ -325,8 +325,8 @@ class PrimaryBackup : public Replicator {
   // clock.
   Nanos lease_until_ = 0;
   // An in-sync set that was proposed and not granted yet. The config service
-  // may use either set, so acknowledged writes satisfy the ack rule in both
-  // (like Kafka's maximal ISR).
+  // may use the old or the new set, so a write must satisfy the ack rule in
+  // both (like Kafka's "maximal ISR").
   std::vector<NodeId> proposed_in_sync_;
   // Chain replication: the last entry that the end of the chain may commit
   // before this primary learns of the commit. A replica that joins the chain
@@ -343,7 +343,8 @@ class PrimaryBackup : public Replicator {
   LogIndex primary_safe_;  // as last reported by the primary
   std::uint64_t round_seen_ = 0;
   std::set<NodeId> suspected_;  // by the failure detector
-  // How often the failure detector's advice has postponed a promotion.
+  // How often this backup has postponed its promotion because the failure
+  // detector did not suspect the primary.
   std::uint32_t patience_ = 0;
   const Relay* relayed_ = nullptr;  // chains: the message being handled
   std::deque<Question> questions_;

@@ -71,8 +71,9 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
   if (AnsweredRound() >= round_) StartRound(ready);
 }
 
-// The last replica of a chain commits entries, and may have served reads of
-// them before this primary learns of the commit.
+// In chain replication (chain.cc), entries pass from backup to backup, and the
+// last backup commits them. It may serve reads of these entries before this
+// primary learns of the commit.
 LogIndex PrimaryBackup::CommittedMost(const wire::Command* command) const {
   const bool chain = IsChain(pb_.ship) && ChainEnd() != options_.self &&
                      (command == nullptr || IsDirty(*command));

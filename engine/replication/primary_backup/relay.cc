@@ -5,9 +5,9 @@
 //
 // Chain replication sends entries the same way, but differs otherwise (see
 // chain.cc). With ship = "relay", each backup acknowledges directly to the
-// primary, as with kStar. So the primary knows which backup is late, and the
-// acknowledgement need not travel back along the chain. Failover and reads also
-// work as with kStar.
+// primary. So the primary knows which backup is late, and the acknowledgement
+// need not travel back along the chain. Failover and reads work as they do
+// without relaying (ShipRule::kStar).
 //
 // If a backup stops, the backups after it in the chain get nothing. After some
 // heartbeats without an answer the primary treats the entries as lost, and
@@ -64,10 +64,13 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
   Promise promise = MetaPromise();
   if (chained()) {
     promise.log = {log_.TermAt(upto), upto};
-    // Setting `needed` lets the end of the chain commit. Entries of earlier
-    // epochs are committed only together with an entry of this epoch. While a
-    // replica is joining, the end of the chain does not know all replicas that
-    // must hold an entry, so only the primary commits.
+    // If `needed` is set, the last backup of the chain commits the entries.
+    // Otherwise only the primary commits. Set it only if:
+    //  - the entries pass through all in-sync backups;
+    //  - the last entry is of this epoch, because entries of earlier epochs are
+    //    committed only together with an entry of this epoch;
+    //  - no replica is joining, because the last backup would not know that
+    //    the new replica must hold the entries too.
     const auto in_sync = std::size_t(
         std::count_if(progress_.begin(), progress_.end(),
                       [this](const auto& one) { return InSync(one.first); }));

@@ -42,7 +42,8 @@ void PrimaryBackup::OnSnapshotAck(NodeId from, const SnapshotAck& ack,
     return;
   }
   progress.diverged = false;
-  // The backup may have acknowledged entries beyond the end of the snapshot.
+  // Sending continues after the snapshot, or after the last entry that the
+  // backup has acknowledged if that is later.
   progress.EndSnapshot(std::min(ack.at.index, log_.last().index));
   Ship(from, progress, /*probe=*/true, ready);
 }

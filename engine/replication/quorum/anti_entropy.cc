@@ -6,10 +6,10 @@
 // items. Both merge what they receive.
 //
 // Flow control: after kWindowBytes, a node sends one item as a WriteRequest and
-// waits for the WriteAck. The peer merges in order, so it has then also stored
-// the items before it. Otherwise a large difference would overflow the queue of
-// the connection in every exchange. If the WriteAck is lost, the exchange
-// becomes stale, and a later one sends the items.
+// waits for the WriteAck. The receiver merges items in order, so the WriteAck
+// also confirms all earlier items. Without this wait, a large difference would
+// overflow the queue of the connection in every exchange. If the WriteAck is
+// lost, the exchange times out, and a later one sends the items.
 #include <algorithm>
 #include <utility>
 
@@ -175,8 +175,9 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
   Items items;
   for (const Item& item : done.items) {
     // Skip a tombstone that ScanTree() is removing. Otherwise this node could
-    // send its tombstone, remove it, and get the peer's older value. The two
-    // nodes would swap roles in each exchange, and never agree.
+    // send its tombstone, remove it, and get the peer's older value. Then the
+    // peer has the tombstone and this node has the value. They would swap these
+    // again in each exchange, and never agree.
     if (MayCollect(item)) continue;
     const bool wanted = exchange->leaves.contains(MerkleLeaf(item.first)) &&
                         ring_.Owns(options_.self, item.first) &&
@@ -245,10 +246,10 @@ void QuorumReplicator::OnItems(Items items, Ready& ready) {
 }
 
 bool QuorumReplicator::MayCollect(const Item& item) const {
-  // As in Cassandra, a tombstone is dropped once it is older than the grace
-  // period by the node's clock. An owner that was down for longer may bring the
-  // deleted value back. With gc_grace = 0 or versions = abd, tombstones are
-  // kept forever.
+  // As in Cassandra, a tombstone is dropped once it is older than gc_grace by
+  // the node's clock. An owner that was down for longer has missed the
+  // deletion, and may bring the deleted value back. With gc_grace = 0 or
+  // versions = abd, tombstones are kept forever.
   if (!item.second.tombstone || q_.gc_grace == 0 || abd()) return false;
   if (!OtherValues(item.second).empty()) return false;
   const auto written = static_cast<Nanos>(item.second.version.time);

@@ -11,9 +11,9 @@
 namespace wringer::replication::quorum {
 
 namespace {
-// How far the upper bound of the clock (rule 3 in quorum_replicator.h) is set
-// ahead. A write stores a new bound if the clock is within half a step of the
-// old one.
+// The node stores an upper bound of the clock on disk, so that the clock does
+// not go back after a restart. The bound is set this far ahead of the clock. A
+// write stores a new bound if the clock is within half a step of the old one.
 constexpr std::uint64_t kBoundStep = 1 * kSecond;
 }  // namespace
 

@@ -1,5 +1,5 @@
 // Coordinates the operations of clients: asks the owners, counts their answers
-// and repairs stale owners.
+// and repairs stale owners. quorum_replicator.h lists the numbered rules.
 #include <algorithm>
 #include <utility>
 
@@ -221,7 +221,7 @@ void QuorumReplicator::Collected(std::uint64_t id, Ready& ready) {
     return;
   }
   if (!op.read) {
-    // ABD, first phase of a write: use one more than the greatest time seen.
+    // The write must get a greater version than all that were read (rule 4).
     const std::uint64_t seen = newest == nullptr ? 0 : newest->version.time;
     op.value.version = {seen + 1, options_.self, op.command.op};
     StartStore(id, WriteNeed(op.write_level), ready);

@@ -31,7 +31,8 @@ class MerkleTree {
     h = Mix64(h ^ value.version.node.value());
     h = Mix64(h ^ value.version.op.value());
     h = Mix64(h ^ (value.tombstone ? 1u : 0u));
-    // Copies with equal versions may differ in their concurrent values.
+    // `dots` describes the concurrent writes that are kept (dotted.h). It can
+    // differ between two copies that have the same version.
     if (!value.dots.empty()) h = Mix64(h ^ Hash64(value.dots));
     leaves_[MerkleLeaf(key)] += h;  // the sum does not depend on the order
   }

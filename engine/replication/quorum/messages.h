@@ -39,14 +39,14 @@ struct ReadReply {
   std::optional<Versioned> held;
 };
 
-// Anti-entropy: the sender's checksums (merkle.h), over the keys that both
-// nodes own.
+// Anti-entropy: the keys that both nodes own are divided into sets. A "leaf" is
+// the sender's checksum of one set (merkle.h).
 struct TreeOffer {
   std::uint64_t id = 0;
   std::vector<std::uint64_t> leaves;
 };
-// The leaves that differ. Afterwards both nodes send their items of these
-// leaves.
+// The indexes of the leaves that differ. Afterwards both nodes send their items
+// of these sets.
 struct TreeDiff {
   std::uint64_t id = 0;
   std::vector<std::uint32_t> leaves;

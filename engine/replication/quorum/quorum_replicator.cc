@@ -109,7 +109,8 @@ void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
     bound_ = r.U64();
     const std::uint64_t rebuild_id = r.U64();
     WR_CHECK(r.done());
-    // Rule 3: no version up to the stored bound is issued again.
+    // Versions up to the stored bound may have been used before the restart,
+    // so continue above it (rule 3 in quorum_replicator.h).
     last_time_ = bound_;
     durable_bound_ = bound_;
     if (rebuild_id != 0) rebuild_.emplace().rebuild_id = rebuild_id;

@@ -107,8 +107,8 @@ class QuorumReplicator : public Replicator {
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
   };
-  // With dots (dotted.h): a key with writes in progress at this node. The local
-  // store may not have the newest value yet.
+  // A key with writes in progress at this node. The local store may not have
+  // the newest value yet. Only used if keeps_dots(): see rule 8.
   struct Writing {
     std::optional<Versioned> newest;
     std::size_t operations = 0;
@@ -132,7 +132,8 @@ class QuorumReplicator : public Replicator {
     NodeId peer;
     std::uint64_t id = 0;
   };
-  // One anti-entropy exchange, as initiator or as responder.
+  // One anti-entropy exchange, as initiator or as responder. Both nodes compute
+  // a checksum ("leaf") for each set of keys, and compare them (merkle.h).
   struct Exchange {
     NodeId peer;
     std::uint64_t id = 0;  // number given by the initiator
@@ -148,7 +149,7 @@ class QuorumReplicator : public Replicator {
     std::size_t unconfirmed = 0;  // bytes sent since the last confirmation
     std::optional<std::uint64_t> awaited;  // id of the awaited WriteAck
     std::string next;                      // key to continue at after the ack
-    bool confirmed = false;  // the peer has confirmed at least one window
+    bool confirmed = false;                // the peer has confirmed some data
   };
   // The scan of the hints for one owner.
   struct HintScan {
@@ -181,8 +182,8 @@ class QuorumReplicator : public Replicator {
   void OnReadReply(NodeId from, const ReadReply& reply, Ready& ready);
   bool HasCollected(const Operation& op) const;
   void Collected(std::uint64_t id, Ready& ready);
-  // With dots: builds the value to store. False if `op.change` cannot be
-  // applied to the current value.
+  // Builds the value to store if keeps_dots(). Returns false if `op.change`
+  // cannot be applied to the current value.
   bool PutOver(Operation& op);
   // True if `held`, an owner's copy, is missing or lacks an update of `value`.
   bool IsStale(const std::optional<Versioned>& held,

@@ -23,7 +23,8 @@ void QuorumReplicator::OnWriteRequest(NodeId from, WriteRequest request,
 
 void QuorumReplicator::OnReadRequest(NodeId from, const ReadRequest& request,
                                      Ready& ready) {
-  // Rule 7: this node has lost data, so the answer "no value" would be wrong.
+  // This node has lost data, so the answer "no value" could be wrong (rule 7 in
+  // quorum_replicator.h).
   if (rebuilding() && !WR_MUTANT(kQuorumBlankOwnerAnswers)) return;
   ReadStore({StoreWork::Kind::kPeerRead, from, request.id}, request.key, ready);
 }
@@ -169,7 +170,7 @@ void QuorumReplicator::MaybeRebuilt(Ready& ready) {
   WR_MARK(kQuorumRebuilt);
   rebuild_.reset();
   status_.forgot = false;
-  ExtendBound(ready);  // removes the rebuild mark from the meta cell
+  ExtendBound(ready);  // also stores in the meta cell that the rebuild is over
 }
 
 }  // namespace wringer::replication::quorum

@@ -17,7 +17,7 @@ using wire::WriteLevelKind;
 
 namespace {
 
-// A witness gets a command entry without its payload (rule 10).
+// A witness gets a command entry without its payload (raft.h, rule 10).
 LogEntry TermOf(const LogEntry& entry) {
   if (entry.kind != EntryKind::kCommand) return entry;
   return {.term = entry.term, .index = entry.index, .payload = {}};
@@ -103,8 +103,8 @@ void Raft::SendEntries(NodeId to, LogIndex before, LogIndex upto,
     Send(to, {term_, std::move(append)}, MetaPromise(), ready);
     return;
   }
-  // Leaders may ship entries that are not durable here yet (dissertation,
-  // 10.2.1), but the term itself must be durable.
+  // A leader may send entries that are not yet durable on its own disk
+  // (Ongaro's dissertation, 10.2.1), but its term must be durable.
   std::string* const body = broadcast_.Open(to, {before, upto, commit_, round_},
                                             MetaPromise(), ready);
   if (body == nullptr) return;
@@ -196,7 +196,7 @@ void Raft::NoteAnswer(const AppendReply& reply, Progress* sender) {
   }
   progress.forgot = reply.forgot != 0;
   progress.loss_id = reply.forgot;
-  // Rule 7: answers of a node that has lost its disk do not count.
+  // Answers of a node that has lost its disk do not count (raft.h, rule 7).
   if (!progress.forgot) progress.round = std::max(progress.round, reply.round);
 }
 
@@ -212,8 +212,8 @@ LogIndex Raft::MatchOf(NodeId node) const {
 void Raft::AdvanceCommit(Ready& ready) {
   const LogIndex agreed = AgreedIndex();
   if (agreed > commit_) {
-    // Only entries of the current term commit by counting copies; older ones
-    // commit with them (section 5.4.2, Figure 8).
+    // A majority of copies commits an entry only if it is of the current term.
+    // That also commits all entries before it (Raft paper, 5.4.2, Figure 8).
     if (log_.TermAt(agreed) == term_ || WR_MUTANT(kRaftCommitsOldTerm)) {
       SetCommit(agreed, ready);
       AfterCommit(ready);

@@ -1,4 +1,4 @@
-// Membership changes and leadership transfer.
+// Membership changes and leadership transfer. The numbered rules are in raft.h.
 #include <algorithm>
 #include <iterator>
 #include <tuple>
@@ -85,9 +85,9 @@ Membership Raft::Asked(const ChangeMembers& change) const {
       next.demoted.insert(*demoted);
       continue;
     }
-    // Also demote a new member without data instead of giving it a vote. As a
-    // voter it would raise the size of the majority, but its answers would not
-    // count yet (scenarios/regressions/empty-node-gets-a-vote.toml).
+    // A new member without data also stays a learner until it has caught up. As
+    // a voter it would raise the size of the majority, but its answers would
+    // not count yet (scenarios/regressions/empty-node-gets-a-vote.toml).
     const bool empty = progress != progress_.end() && progress->second.forgot;
     const bool behind = !leaving.empty() && HasAnswered(node) &&
                         progress->second.match < commit_;
@@ -181,11 +181,12 @@ void Raft::OnMembershipChanged(Ready& ready) {
                 [&](const auto& item) { return !Contains(all, item.first); });
 }
 
-// Rule 7: clears `forgot_` once the demotion that this node asked for is
-// committed. From then on the membership in the log decides when it may vote.
-// An uncommitted demotion does not count: a leader of a later term may know
-// neither the demotion nor the entries that this node had acknowledged before
-// it lost its disk (scenarios/regressions/demotion-not-committed.toml).
+// Rule 7: a node that has lost its disk (`forgot_`) asks to be demoted to a
+// learner. Clears `forgot_` once this demotion is committed. From then on the
+// membership in the log decides when the node may vote. An uncommitted demotion
+// does not count: a leader of a later term may know neither the demotion nor
+// the entries that this node had acknowledged before it lost its disk
+// (scenarios/regressions/demotion-not-committed.toml).
 void Raft::RememberDemotion(Ready& ready) {
   if (forgot_ == 0) return;
   for (const auto& [index, membership] : members_.changes()) {

@@ -1,5 +1,6 @@
-// Elections: PreVote, votes, and the checks that a leader still reaches a
-// quorum and executes entries.
+// Elections, and the checks that a leader still reaches a quorum and executes
+// entries. PreVote is a trial election that does not raise the term. The
+// numbered rules and the cited texts are listed in raft.h.
 #include <algorithm>
 
 #include "engine/base/check.h"
@@ -12,7 +13,7 @@ namespace {
 // A leader that executes or stores nothing for this many election timeouts (3 s
 // by default) assumes that its disk hangs, and steps down. The limit is high
 // because a healthy disk may need seconds for a sync or a compaction. If the
-// disk was only slow, the needless election adds about one timeout to the ten.
+// disk was only slow, the needless election costs about one more timeout.
 constexpr int kMostIdleChecks = 10;
 
 }  // namespace
@@ -126,12 +127,12 @@ void Raft::CountVotes(Ready& ready) {
   BecomeLeader(ready);
 }
 
-// Rule 9: whether every voter has voted for this node, including voters with an
-// old copy (marked votes).
+// Rule 9: whether every voter has voted for this node. This includes "marked"
+// votes, from voters whose disk was replaced by an old copy.
 bool Raft::AllVoted(const std::set<NodeId>& votes) const {
-  // An old copy does not know the voters that joined after it was made. Such
-  // nodes have greater ids. So if the operator's list has a greater id than all
-  // known voters, the vote of that node may be missing.
+  // A node with an old copy of its disk does not know the voters that joined
+  // later. Such voters have greater ids. So if the operator's list of members
+  // has a greater id than all known voters, that node's vote may be missing.
   if (options_.members_are_current && !marked_votes_.empty() &&
       !voters().Includes(options_.members.back()) &&
       options_.members.back() > voters().incoming.back()) {

@@ -34,8 +34,8 @@ void Raft::OnAppend(NodeId from, const Append& append, Ready& ready) {
   AdvanceFollower(ready);
   const bool new_round = append.round > round_seen_;
   round_seen_ = std::max(round_seen_, append.round);
-  // Reads at the leader wait for the answers to a new round (reads.cc). So
-  // answer it at once, without waiting for the disk.
+  // Reads at the leader wait for the answers to a new round of heartbeats
+  // (reads.cc). So answer at once, without waiting for the disk.
   if (append.entries.empty() || new_round) {
     const LogIndex held = WR_MUTANT(kRaftHeartbeatAcksUnsynced)
                               ? agreed_
@@ -72,8 +72,9 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
 bool Raft::Contradicts(const Append& append) const {
   const LogIndex executed = std::min(commit_, log_.last().index);
   const auto differs = [&](LogPosition at) {
-    // Terms never decrease along a log, so no entry before the base can have a
-    // greater term than the base.
+    // The base is the position just before the first entry that is still
+    // stored. Terms never decrease along a log, so no entry before the base can
+    // have a greater term than the base.
     if (at.index < log_.base().index) return at.term > log_.base().term;
     return at.index <= executed && log_.TermAt(at.index) != at.term;
   };

@@ -25,8 +25,9 @@ struct VoteRequest {
 struct VoteReply {
   bool pre = false;
   bool granted = false;
-  // Not 0 for a marked vote, from a voter whose disk is an old copy (rule 9 in
-  // raft.h).
+  // Not 0: the voter's disk is an old copy, and the number identifies this loss
+  // of data. Such a "marked" vote counts only if all voters elect the same
+  // candidate (rule 9 in raft.h).
   std::uint64_t forgot = 0;
 };
 
@@ -46,8 +47,8 @@ struct AppendReply {
   LogIndex rejected;  // if not ok: `Append.prev.index`
   LogPosition hint;   // if not ok: the logs may agree up to here
   std::uint64_t round = 0;
-  // Not 0: the sender may have lost acknowledged data, and asks to be demoted.
-  // The number identifies this loss (rules 7 and 9 in raft.h).
+  // Not 0: the sender may have lost acknowledged data, and asks to become a
+  // learner. The number identifies this loss (rules 7 and 9 in raft.h).
   std::uint64_t forgot = 0;
 };
 
@@ -70,7 +71,7 @@ struct TimeoutNow {};  // start an election at once
 // all voters elected the sender, so no disk had a newer log than the sender.
 // And the receiver now has the sender's log.
 struct Pardon {
-  std::uint64_t forgot = 0;  // the mark of the receiver's vote
+  std::uint64_t forgot = 0;  // copied from the receiver's VoteReply
 };
 
 // A follower asks the leader which index a read must wait for.

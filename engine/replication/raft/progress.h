@@ -14,7 +14,7 @@ struct Progress : Shipping {
   bool answered = false;    // has answered at least once
   bool forgot = false;      // lost its disk; its answers do not count
   bool spare = false;       // not needed for a quorum (raft.h, rule 11)
-  // Identifies the loss that the member reported.
+  // Identifies the loss of data that the member reported; 0 if not `forgot`.
   std::uint64_t loss_id = 0;
 };
 

@@ -1,3 +1,4 @@
+// The numbered rules in the comments are listed at the top of raft.h.
 #include "engine/replication/raft/raft.h"
 
 #include <algorithm>
@@ -171,9 +172,10 @@ void Raft::RecoverMeta(const Start& start) {
   vote_version_ = meta_version_;
 }
 
-// Rule 9: the disk is an old copy. Draws a new `forgot_` even if the copy has
-// one: the group may have seen that number before, and would ignore it. The
-// number is even (see IsOldCopy), unless the copy itself records a lost disk.
+// Rule 9: the disk is an old copy. Draws a new loss id (`forgot_`) even if the
+// copy has one, because the group ignores an id that it has seen before. An
+// even id means an old copy, an odd id an empty disk. The new id is odd if the
+// id in the copy was odd.
 void Raft::RecoverOldCopy(std::uint64_t entropy) {
   WR_MARK(kRaftForgot);
   const bool empty = forgot_ != 0 && !IsOldCopy(forgot_);
@@ -241,8 +243,9 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
   members_.TruncateAfter(good);
 }
 
-// Rule 6, for the whole log: the state before the log is lost, so this node
-// needs a replica snapshot. It keeps its vote and `promised_`.
+// The data of the storage engine is lost, so this node needs a replica
+// snapshot. It drops its whole log, as rule 6 does with damaged entries. It
+// keeps its vote and `promised_`.
 void Raft::RecoverLostState(const Start& start) {
   promised_ = std::max(promised_, LastHeld(start));
   cut_after_ = LogIndex{0};

@@ -34,12 +34,13 @@
 //     vote (with `joint_membership`, both happen in one change). Until then
 //     even an unreachable voter stays: it may return with data that another
 //     voter has lost meanwhile.
-//  9. Rule 7 also holds for a node whose disk is an old copy. But if most of
-//     the voters have old copies, no majority can demote them. So such a voter
-//     still votes, but marks its vote. Marked votes count only if all voters
-//     elect the same candidate: then no disk has a newer log. The new leader
-//     sends these voters a Pardon, and they vote normally again.
-//     If a node still leads, it steps down, so that this election can begin.
+//  9. A node whose disk is an old copy also asks to be demoted, as in rule 7.
+//     But if most of the voters have old copies, no majority can demote them.
+//     So such a voter still votes, but marks its vote. Marked votes count only
+//     if all voters elect the same candidate: then no disk has a newer log. The
+//     new leader sends these voters a Pardon message, and they vote normally
+//     again. A leader that cannot commit because too many voters have old
+//     copies steps down, so that this election can begin.
 // 10. A witness votes and keeps the terms of the log, not its contents (Paris:
 //     Voting with Witnesses, ICDCS 1986). It never leads. If it had an entry
 //     that no other voter has, it would refuse every candidate (tikv/rfcs#31).
@@ -311,8 +312,9 @@ class Raft : public Replicator {
   RandomStream election_stream_;
   Nanos heard_leader_at_ = -1;  // monotonic time; -1: never since the boot
   Nanos started_at_ = 0;
-  std::set<NodeId> votes_;  // votes granted in this campaign
-  // Rule 9: votes with a mark in this campaign, and their marks.
+  std::set<NodeId> votes_;  // votes granted in this election
+  // Rule 9: the voters that gave a marked vote in this election, each with its
+  // `forgot_`.
   std::map<NodeId, std::uint64_t> marked_votes_;
   std::uint64_t vote_replies_ = 0;
   bool pre_campaign_ = false;

@@ -1,5 +1,6 @@
-// Linearizable reads. The leader proves that it still leads by a round of
-// heartbeats or by a lease (rule 3 in raft.h). A follower asks the leader.
+// Linearizable reads. The leader proves that it still leads by a lease or by a
+// "round": it sends heartbeats and waits until a quorum has answered (rule 3 in
+// raft.h). A follower asks the leader.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,6 @@
-// The leader's side of rule 11 in raft.h: which voters get each entry at once.
+// A "thrifty" leader sends each entry at once only to the voters that it needs
+// for a quorum. The other voters are "spare": they get the new entries at the
+// end of a short period (rule 11 in raft.h).
 #include <algorithm>
 #include <set>
 #include <vector>

@@ -2,8 +2,8 @@
 //
 // A write is executed and answered when its entry is durable. At level `mem`
 // it is executed and answered at once, together with all writes before it.
-// Level `os` needs only the page cache, but the model learns only when an
-// entry is durable, so it waits for that.
+// For level `os` the page cache would be enough. But the model is not told when
+// an entry reaches the page cache, so it waits until the entry is durable.
 //
 // Every read is linearizable while the node is up: it waits for everything
 // that was committed when it arrived (at level `local` it does not wait).

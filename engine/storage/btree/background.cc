@@ -1,4 +1,5 @@
-// The background work of the B-tree engine: merging, checkpoints, vacuum.
+// The background work of the B-tree engine: merging recent writes into the
+// tree, checkpoints, and vacuum (moving pages so that the file can shrink).
 #include <algorithm>
 #include <utility>
 

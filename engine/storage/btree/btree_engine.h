@@ -130,9 +130,9 @@ class BtreeEngine : public StorageEngine {
   Tree tree_;
 
   env::Mutex work_mutex_;
-  // Held while the file is truncated, and while replacement contents allocate
-  // pages. Otherwise the truncation could remove pages that were allocated
-  // after it began.
+  // Held while the file is truncated, and while a Replacement (see Replace)
+  // allocates pages. Otherwise the truncation could remove pages that were
+  // allocated after it began.
   env::Mutex shrink_mutex_;
   MergeState merge_;
   std::vector<Pointer> removed_subtrees_;  // their pages are still to be freed

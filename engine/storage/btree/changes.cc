@@ -88,8 +88,9 @@ void Changes::AddKey(Slice key, Slice value, bool put) {
       former != nullptr && former->key() == key && Visible(*former);
   if (put && !lived) ++live_keys_;
   if (!put && lived) --live_keys_;
-  // One item in four reaches the next height. The height follows from the stamp
-  // and not from a random number, so that equal runs build equal lists.
+  // Each level of the skip list links a quarter of the items of the level
+  // below. The height is a hash of the write's number (`last_`) and not random,
+  // so that equal runs build equal lists.
   std::uint64_t chance =
       MulFold(last_ ^ 0x9e3779b97f4a7c15, 0xd1342543de82ef95 + key.size());
   std::uint32_t height = 1;

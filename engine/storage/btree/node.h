@@ -142,7 +142,8 @@ class Node {
   bool CheckCells(std::size_t used) const;
   bool CheckChildren() const;
 
-  // These fields are small, to fit into the first CPU cache line of a Frame.
+  // These fields are small, so that a Node fits into the first CPU cache line
+  // of its cache entry (Frame in node_cache.h).
   const char* image_ = nullptr;
   std::uint32_t size_ = 0;
   std::uint32_t prefix_bytes_ = 0;

@@ -1,12 +1,11 @@
-// Nodes in memory, up to a budget in bytes.
+// Keeps B-tree nodes in memory, up to a budget in bytes.
 //
 // Nodes never change, so the cache never writes them back. It first evicts
-// nodes that were not used recently (the CLOCK algorithm). A full cache keeps a
-// leaf that was read on demand only at its second read from disk, so that
-// leaves that are needed once do not evict other nodes. Leaves that were
-// written or read ahead are always inserted. A NodeRef keeps its node in memory
-// ("pins" it); without a NodeRef, a node is valid until the next call that may
-// yield.
+// nodes that were not used recently (the CLOCK algorithm). A full cache admits
+// a leaf only when it is read from disk a second time. So leaves that are
+// needed once do not evict other nodes. Leaves that were written or read ahead
+// are always admitted. A NodeRef keeps its node in memory ("pins" it); without
+// a NodeRef, a node is valid until the next call that may yield.
 #ifndef WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 #define WR_ENGINE_STORAGE_BTREE_NODE_CACHE_H_
 

@@ -193,7 +193,7 @@ bool PageMap::LoadChunk(Slice bytes) {
   }
   taken_ = tree_;
   taken_pages_ = tree_pages_;
-  // The pages of the head are never in the tree.
+  // The pages of the file header (before `first_`) are never in the tree.
   return first_ == 0 || (tree_[0] & ((std::uint64_t{1} << first_) - 1)) == 0;
 }
 

@@ -1,10 +1,11 @@
 // Tracks which pages of the B-tree file are free.
 //
 // A tree never changes a page. Every change makes a new version of the tree,
-// from new pages and from pages that the old version had. Read views and the
-// head on disk pin the version that they refer to. A page that the newest
-// version does not use is free as soon as no pinned version has it. The lowest
-// free page is used first, so that the end of the file becomes free.
+// from new pages and from pages that the old version had. A version is "pinned"
+// while a read view or the file header on disk (the "head") refers to it. A
+// page that the newest version does not use is free as soon as no pinned
+// version has it. The lowest free page is used first, so that the end of the
+// file becomes free.
 //
 // A page is in one of four states: free; in the newest tree; "left" (removed
 // from the tree, but still used by older versions); or taken for another use (a

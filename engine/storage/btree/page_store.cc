@@ -74,8 +74,9 @@ absl::Status PageStore::Open(Head* head) {
   return ReadMap(*head);
 }
 
-// The file gets its final name only after its head is synced, so a file with
-// that name and no head is damaged.
+// The "head" is the file header; it is stored twice, in two "slots". The file
+// gets its final name only after its head is synced, so a file with that name
+// and no head is damaged.
 absl::Status PageStore::Create() {
   const std::string temporary = directory_ + kFileName + ".tmp";
   WR_ASSIGN_OR_RETURN(
@@ -123,8 +124,8 @@ absl::Status PageStore::ReadHead(Head* head) {
   if (transaction_ == 0) {
     return absl::DataLossError("both heads of the B-tree file are damaged");
   }
-  // Equal slots need no repair: the copy is written only once the head is
-  // durable.
+  // Equal slots need no repair: the second slot is written only after the first
+  // is durable.
   if (heads[0] == heads[1]) return absl::OkStatus();
   const bool one_is_damaged =
       std::min(heads[0].transaction, heads[1].transaction) == 0;

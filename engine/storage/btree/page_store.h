@@ -76,7 +76,8 @@ class PageStore {
   // Records that the tree of `version` uses the pages that `edit` added, and no
   // longer uses the pages that it removed. Does not yield.
   void Install(class Edit* edit, std::uint64_t version);
-  // Frees pages that `version` lacks, once no older version needs them.
+  // Records that the tree no longer uses `extent` from `version` on. The pages
+  // become free when no older version needs them.
   void Leave(const Extent& extent, std::uint64_t version) {
     map_->Leave(extent, version);
   }
@@ -181,7 +182,7 @@ class Edit {
     return std::move(removed_subtrees_);
   }
 
-  std::int64_t live_bytes = 0;  // change of the tree's live bytes
+  std::int64_t live_bytes = 0;  // change in total size of keys and values
 
  private:
   friend class PageStore;

@@ -25,7 +25,8 @@ class ScrubStep {
   ScrubStep(const PageStore* store, DeviceFile* file, std::uint64_t budget)
       : store_(store), file_(file), budget_(budget) {}
 
-  // Begins at `from`. REQUIRES: the version of the tree is pinned. May yield.
+  // Begins at `from`. May yield. REQUIRES: PageStore::Pin was called for this
+  // version of the tree, so that its pages are not reused.
   absl::Status Run(const Pointer& root, Slice from) {
     return root.none() ? absl::OkStatus() : Visit(root, from);
   }

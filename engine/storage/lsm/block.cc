@@ -1,3 +1,4 @@
+// block.h explains the format, and the words "tail" and "restart".
 #include "engine/storage/lsm/block.h"
 
 #include <algorithm>

@@ -3,7 +3,8 @@
 // A memtable must record when each range was deleted, because read views may be
 // older than the deletion (OrderedRanges). A table holds one point in time, so
 // it needs only the set of deleted keys (KeyRanges). The entries of a table are
-// newer than its deleted ranges.
+// newer than its deleted ranges, so these ranges hide only keys of older
+// tables.
 #ifndef WR_ENGINE_STORAGE_LSM_KEY_RANGES_H_
 #define WR_ENGINE_STORAGE_LSM_KEY_RANGES_H_
 
@@ -42,7 +43,7 @@ class KeyRanges {
   std::vector<KeyRange> ranges_;
 };
 
-// Ranges with the ordinals of the writes that deleted them.
+// Ranges with the sequence numbers (ordinals) of the writes that deleted them.
 class OrderedRanges {
  public:
   // REQUIRES: calls come in ascending order of `ordinal`.

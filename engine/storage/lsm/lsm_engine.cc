@@ -79,9 +79,10 @@ absl::Status LsmEngine::LoadTables() {
         "the manifest is missing, but tables or a journal exist");
   }
   WR_RETURN_IF_ERROR(FindUnknownTables(names));
-  // A torn end of the manifest may really be damage that hides an edit. So
-  // change no file before the next edit, and an intact copy of the manifest can
-  // still repair the engine. The edits before the torn end are already durable.
+  // What looks like a torn write at the end of the manifest may be a damaged
+  // edit. So change no file until the next edit is written. Then it is still
+  // possible to repair the engine with an intact copy of the manifest. The
+  // edits before the torn write are already durable.
   if (manifest.has_value() && manifest->torn_bytes > 0) return absl::OkStatus();
   // The manifest that was read may be in the page cache only. Make it durable
   // before removing the files that it does not list.

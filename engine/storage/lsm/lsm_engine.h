@@ -127,7 +127,7 @@ class LsmEngine : public StorageEngine {
 
   StateRef state_;
   MemTable* memtable_ = nullptr;  // the first one of state_
-  Ordinal ordinal_;               // ordinal of the last write
+  Ordinal ordinal_;               // number of the last write since the boot
   SequenceNumber last_;
   std::deque<Frozen> frozen_;  // oldest first
   // Flushed memtables. They are kept until the next write, because a Slice that

@@ -36,7 +36,8 @@ std::string EncodeManifestHeader(std::uint64_t id) {
   return bytes;
 }
 
-// Encodes the record at file offset `offset`. An empty `edit` gives a seal.
+// Encodes the record at file offset `offset`. An empty `edit` gives a "seal": a
+// record which shows that everything before it has been synced.
 std::string EncodeRecord(std::uint64_t id, std::uint64_t offset, Slice edit) {
   std::string bytes;
   Writer w(&bytes);

@@ -4,10 +4,10 @@
 //   node   [tower: next pointers, highest first] key size, value size, ordinal,
 //          key bytes, value bytes
 //
-// The bytes that a search reads are adjacent in memory. Nodes are ordered by
-// key, and nodes with equal keys from the newest to the oldest. Nodes are never
-// changed or removed, so writes do not disturb a reader of an older point in
-// time.
+// The ordinal is the sequence number of the write. With this layout, the bytes
+// that a search reads are adjacent in memory. Nodes are ordered by key, and
+// nodes with equal keys from the newest to the oldest. Nodes are never changed
+// or removed, so writes do not disturb a reader of an older point in time.
 //
 // A write updates only the hash table, which serves reads of the newest value.
 // Nodes are added to the skip list in one batch when a reader needs key order

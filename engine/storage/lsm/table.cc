@@ -226,8 +226,8 @@ absl::Status Table::ReadContents(std::size_t block, ReadAhead* ahead,
 absl::Status Table::ReadSection(std::size_t block, ReadAhead* ahead,
                                 std::string* out) {
   const BlockPlace& place = index_.place(block);
-  // The page cache reads ahead by itself. For a scan with direct I/O, and for a
-  // merge, this function reads ahead.
+  // Read ahead only for a compaction (`fill_cache` is false) or for a scan with
+  // direct I/O. For other scans, the page cache of the OS reads ahead.
   if (ahead == nullptr || (ahead->fill_cache && !space_->options.direct_io)) {
     return ReadBytes(file_.get(), place.offset, place.bytes, out);
   }

@@ -48,7 +48,7 @@ class TableIterator : public Iterator {
   absl::Status status() const override { return absl::OkStatus(); }
 
  private:
-  const TableView view_;  // pins the point in time
+  const TableView view_;  // keeps the versions that cursor_ reads
   Table::Cursor cursor_;
 };
 

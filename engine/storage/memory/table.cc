@@ -130,7 +130,7 @@ void Table::Unpin(SequenceNumber at) {
   if (--pin->second > 0) return;
   pins_.erase(pin);
   if (!was_oldest) return;
-  // If no pin is left, only the newest versions must be kept.
+  // If no read view is left, only the newest versions must be kept.
   const SequenceNumber oldest =
       pins_.empty() ? SequenceNumber{~std::uint64_t{0}} : pins_.begin()->first;
   const StringSet untidy = std::exchange(untidy_, {});

@@ -14,7 +14,8 @@ namespace {
 
 // The first bytes of every database.
 constexpr Slice kDatabaseMagic("SQLite format 3", 16);
-// Seed of earlier versions, whose checksums did not include the path.
+// The CRC start value of earlier program versions, whose checksums did not
+// include the path of the file.
 constexpr FileSeed kNoFile{0};
 constexpr std::size_t kPageSizeInHeader = 16;  // u16, big-endian; 1: 64 KiB
 
@@ -82,8 +83,8 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes) {
 }
 
 // In a rollback journal, headers begin at sector boundaries, and a record is a
-// 4-byte number, the page, and a 4-byte checksum. So only a page begins at
-// offset % 8 == 4.
+// 4-byte number, the page, and a 4-byte checksum. So only pages and checksums
+// begin at offset % 8 == 4, and the size tells them apart.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes) {
   return offset % 8 == 4 && bytes >= kSmallestPage &&
          std::has_single_bit(bytes);

@@ -344,10 +344,10 @@ absl::Status SqliteEngine::EnsurePinned(Snapshot* snapshot) {
 }
 
 // True if the snapshot (the state of a read view) may be read through the
-// writer's connection. Later batches are executed only after Pin has given the
-// snapshot its own connection, so until then the writer is not ahead of it. A
-// snapshot after last_ is excluded: its last batch may still fail, and the
-// snapshot then shows the state before that batch.
+// writer's connection. The writer executes later batches only after Pin has
+// given the snapshot its own connection. Until then, the writer has no newer
+// data than the snapshot. False for a snapshot after last_: its last batch may
+// still fail, and the snapshot must then show the state before that batch.
 bool SqliteEngine::WriterShows(const Snapshot& snapshot) const {
   return snapshots_.copies() && snapshot.reader == nullptr &&
          snapshot.sequence <= last_;
@@ -480,7 +480,7 @@ absl::Status SqliteEngine::Stage(const WriteBatch& run) {
 
 absl::Status SqliteEngine::SwitchTo(SequenceNumber seq, std::uint64_t keys) {
   env::MutexLock lock(&writer_mutex_);
-  // Pin all views first, so that they keep the old contents.
+  // First give each read view a connection that keeps the old contents (Pin).
   while (const std::shared_ptr<Snapshot> next = snapshots_.NextToPin()) {
     WR_RETURN_IF_ERROR(ExecuteUpTo(next->sequence, /*synced=*/false));
     WR_RETURN_IF_ERROR(Pin(next.get()));

@@ -17,10 +17,10 @@
 // one only on committed state. So NewReadView only records the last pending
 // batch that the view must see. The next read or write that executes the
 // pending batches stops after that batch, commits, and begins the read
-// transaction. With a rollback journal a reader would block every commit, so in
-// those modes a view reads a copy of the database. The copy is made just before
-// the first later batch is executed. Until then the view reads through the
-// writer's connection.
+// transaction. If SQLite uses a rollback journal instead of a WAL, a reader
+// blocks every commit. So a view then reads a copy of the database. The copy is
+// made just before the first later batch is executed. Until then the view reads
+// through the writer's connection.
 //
 // SQLite has no page checksums, and it treats a damaged write-ahead log as a
 // shorter one. The Vfs adds these checks (vfs.h), so damage gives kDataLoss,
@@ -32,7 +32,8 @@
 // Invariants:
 //   1. pending_[0, executed_) is in the writer's open transaction. The rest of
 //      pending_ is only in memory. Committed batches are not in pending_.
-//   2. The state row holds the sequence number of the last batch committed.
+//   2. The SQL table `state` holds the sequence number of the last batch
+//      committed.
 //   3. A batch is committed only after the replicated log is durable up to that
 //      batch (LogBarrier).
 //   4. Destroying a read view or an iterator does not call SQLite. The engine's
@@ -159,7 +160,8 @@ class SqliteEngine final : public StorageEngine {
   SequenceNumber durable_;
   absl::Status latched_;
 
-  bool stage_ready_ = false;  // `staged` has only rows of this replacement
+  // True if the SQL table `staged` has only rows of the current Replacement.
+  bool stage_ready_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   std::uint64_t written_at_checkpoint_ = 0;  // VFS total at the last checkpoint
   std::uint64_t checkpoints_ = 0;

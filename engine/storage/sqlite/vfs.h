@@ -17,7 +17,8 @@
 // value. So every page of a database ends with a checksum, also in a rollback
 // journal (page_checksum.h). The frames of the write-ahead log have checksums,
 // which are also checked when a page is read from the log (log_frame.h). A seal
-// distinguishes damage in the log from its torn end (log_seal.h).
+// file records how much of the log was synced, so that damage is not mistaken
+// for a torn write at the end of the log (log_seal.h).
 //
 // Random numbers: SQLite has one generator for the whole process, which all
 // simulated nodes share. It is seeded anew, from the node's entropy and a

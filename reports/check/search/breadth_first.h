@@ -48,8 +48,8 @@ class BreadthFirst {
 
  private:
   // Replaces frontier_ with all configurations in which the returning operation
-  // has taken effect, and frees its slot. If there are none, frontier_ is
-  // unchanged.
+  // has taken effect, and clears its bit in Configuration::done. If there are
+  // no such configurations, frontier_ is unchanged.
   SearchVerdict Return() {
     const Timeline::Event& event = space_.cursor.Now();
     const std::uint32_t slot = space_.timeline.ops()[event.op].slot;

@@ -94,9 +94,10 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Like TakePending, for one more operation of the class `unknown` (see
-  // timeline.h). Also returns false if the operation would not change the
-  // state, because the search can still use the operation in a later step.
+  // Like TakePending, for one more operation of the class `unknown`. A class is
+  // all operations of unknown outcome that have the same action. Also returns
+  // false if the operation would not change the state: it is better to keep it
+  // for a later step.
   bool TakeUnknown(const Config& config, std::uint32_t unknown, Config* next) {
     if (cursor.Dead(unknown) ||
         counts.Count(config.counts, unknown) >= cursor.Available(unknown)) {
@@ -111,8 +112,9 @@ class SearchSpace {
     return !Doomed(config.state, *next);
   }
 
-  // Clears the count of each class (timeline.h) whose effect no operation can
-  // observe any more, since an event in (from, cursor.event()].
+  // Clears the count of each class that became dead at an event in (from,
+  // cursor.event()]. Dead means that no operation can observe its effect any
+  // more.
   void ForgetDead(std::uint32_t from, Config* config) {
     if (config->counts == 0) return;
     const auto& deaths = timeline.deaths();

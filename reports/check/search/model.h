@@ -54,7 +54,7 @@ class SequentialModel {
   virtual bool Appended(ActionId, StateId /*text*/) const { return false; }
 
   virtual std::string StateText(StateId state) const = 0;
-  // Memory held by interned states.
+  // Memory used by the states that have been numbered so far.
   virtual std::size_t bytes() const = 0;
 };
 

@@ -78,9 +78,10 @@ SearchResult Decide(SequentialModel* model, const std::vector<SearchOp>& ops,
   return result;
 }
 
-// The search with foresight may stop before the return that cannot be ordered.
-// This function finds that return: the first one whose prefix is illegal. An
-// undecided prefix counts as legal, so the prefix found is certainly illegal.
+// Finds the first return (the end of an operation) at which the history so far
+// has no legal order. The search that looks ahead (foresight.h) may report an
+// earlier place. If a prefix of the history cannot be decided, it counts as
+// legal. So the prefix that is found is certainly illegal.
 void Localize(SequentialModel* model, const std::vector<SearchOp>& ops,
               const std::vector<StateId>& initial, const SearchBudget& budget,
               SearchResult* result) {

@@ -1,5 +1,6 @@
-// Searches for an order of the operations that respects real time and the model
-// ("just-in-time linearization").
+// Searches for an order of the operations that agrees with their times of call
+// and return, and in which every answer is correct for the object (model.h).
+// The method is called "just-in-time linearization".
 //
 // Events are processed in time order. Between events the search keeps a set of
 // configurations: (state, which pending operations already took effect). When
@@ -65,7 +66,7 @@ enum class Refutation : std::uint8_t {
   kNone,
   kNeverMade,  // no write called before its return makes that state
   kOvertaken,  // its state was permanently replaced before its call
-  kMissing,    // a string read lacks a write acknowledged before it
+  kMissing,    // it read a string that lacks an acknowledged write
 };
 
 struct SearchResult {

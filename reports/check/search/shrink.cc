@@ -22,8 +22,9 @@ class Shrinker {
   Shrinker(SequentialModel* model, const SearchBudget& budget, Shrunk* shrunk)
       : model_(*model), budget_(budget), left_(budget.steps), out_(*shrunk) {}
 
-  // Keeps the operations called before the failing return. They are still
-  // illegal, because that return is the first one that cannot be ordered.
+  // Keeps the operations called before the failing return: the first answer
+  // that no order of the operations explains. So the kept operations are still
+  // illegal (not linearizable).
   void Truncate() {
     const std::uint64_t end = out_.failure.failed_time;
     std::vector<SearchOp> kept = PrefixOf(out_.ops, end);

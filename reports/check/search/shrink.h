@@ -1,4 +1,5 @@
-// Reduces the counterexample of a failed search to a few operations. Every
+// Reduces an illegal history to a few operations. A history is illegal if no
+// order of its operations explains some answer, the "failing return". Every
 // step is sound: if the operations that are left are illegal, so is the whole
 // history.
 //

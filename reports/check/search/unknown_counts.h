@@ -1,5 +1,6 @@
-// Counts how many operations of each class of unknown outcome (timeline.h) have
-// taken effect in a configuration.
+// Counts how many operations of unknown outcome have taken effect in one state
+// of the search (a "configuration", configuration.h). Operations with the same
+// action form a "class" and share one count.
 //
 // The vectors of counts are interned, so that a configuration holds one
 // number. Number 0 means that no such operation has taken effect.

@@ -25,9 +25,9 @@ class Usefulness {
   // observed; 0 if it never can, SearchOp::kNever if it always can.
   std::uint64_t Until(ActionId action) const;
 
-  // True if the operation of unknown outcome can matter at all. It matters even
-  // if it is called exactly when its observer returns, because the two
-  // operations are concurrent.
+  // True if the operation of unknown outcome can matter at all. It may be
+  // called exactly when its observer returns, because the two operations are
+  // then concurrent. Until() is one greater than that time, so `<` allows it.
   bool Matters(const SearchOp& op) const {
     return !model_.Pure(op.action) && op.call < Until(op.action);
   }

@@ -127,9 +127,9 @@ std::string ViolationOf(const sim::Scenario& scenario,
   return record.violation;
 }
 
-// True if the scenario expects the violation and shows it without planted bugs.
-// Running the regression file would not reveal this, because a violation that
-// the design allows does not fail the run.
+// True if the scenario expects the violation and still shows it without planted
+// bugs. This needs its own run: if the design allows the violation, the
+// regression file passes although the violation occurs.
 bool ShowsAsExpected(sim::Scenario scenario, std::uint64_t seed,
                      const std::string& violation) {
   if (scenario.expect.violation != violation) return false;

@@ -23,7 +23,7 @@ struct SweepOutcome {
   std::uint64_t torn = 0;
   // Runs without a record; see Campaign::lost.
   std::vector<sim::PlannedRun> lost;
-  // Shards that did not end.
+  // Parts of the campaign (shards) that did not finish their runs.
   std::vector<sim::Shard> missing;
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;

@@ -71,7 +71,7 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
   return true;
 }
 
-// Adds the swarm without a base scenario.
+// For --swarm without a scenario file: adds the default base scenario.
 bool AddBareSwarm(const CommonOptions& common, const SweepOptions& options,
                   std::vector<PlannedScenario>* scenarios) {
   auto base = LoadSwarmBase(common, "", options.settings);

@@ -134,8 +134,8 @@ std::string ResultsLine(const SweepOutcome& o) {
   return text;
 }
 
-// Returns one line with the rule, role and phase of the failure. Returns "" if
-// the rule is unknown, for example because the run hung.
+// Returns one line with the broken rule and what the node to blame was doing.
+// Returns "" if the rule is unknown, for example because the run hung.
 std::string SignatureText(const sim::FailureKind& kind) {
   if (kind.rule.empty()) return "";
   std::string text = absl::StrCat("rule: ", kind.rule);

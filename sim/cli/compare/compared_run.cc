@@ -36,8 +36,9 @@ using reports::GuaranteeState;
 using reports::kNoValue;
 using reports::Measure;
 
-// The number of values before the texts: seed, digest, three fault fields,
-// two flags, the lengths of the first two texts, guarantees and measures.
+// How many numbers EncodeComparedRun writes before the texts: seed, digest,
+// three fault fields, two flags, the lengths of the first two texts, guarantees
+// and measures.
 constexpr std::size_t kNumbers =
     9 + reports::kGuaranteeCount + reports::kMeasureCount;
 
@@ -91,7 +92,8 @@ void JudgeGuarantees(const sim::Scenario& scenario,
           static_cast<std::int64_t>(check.violations);
     }
   }
-  // A scan is a read too, as for `consistency = "linearizable"` in [expect].
+  // A scan is a read too, so a wrong scan violates linearizability. The setting
+  // `consistency = "linearizable"` in [expect] has the same rule.
   const auto state_of = [run](Slice id) -> GuaranteeState& {
     return run->guarantees[*reports::FindGuarantee(id)];
   };
@@ -168,8 +170,9 @@ std::string BrokenPromise(const sim::Scenario& scenario,
   judged.expect = {};
   const sim::Verdict verdict = Judge(judged, result);
   for (const reports::Violation& broken : verdict.violations) {
-    // These violations are not bugs. UnmetGuarantee, the condition "fencing"
-    // and DeadOf report them.
+    // These violations are not bugs, and are reported elsewhere: the first by
+    // UnmetGuarantee, the second as the guarantee "fencing", the third by
+    // DeadOf.
     const bool no_bug =
         broken.id == "safety/late-convergence" ||
         (broken.id == "safety/stale-holder" && !scenario.workload.fencing) ||

@@ -110,7 +110,8 @@ bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
 }  // namespace
 
 bool IsLoad(Slice key) {
-  // workload.through is load: Redis clients send several requests at once.
+  // These keys belong to the design. workload.through is not among them: it
+  // changes the load, because Redis clients send several requests at once.
   for (const char* design :
        {"workload.levels.", "workload.route", "workload.timeout",
         "workload.retries", "workload.backoff", "workload.fencing"}) {

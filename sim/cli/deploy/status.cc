@@ -37,7 +37,8 @@ Slice RoleOf(const DeployedNode& node, const NodeState& state,
   return role == "voter" || role == "next_voter" ? "follower" : "learner";
 }
 
-// A running node keeps its address until it is restarted.
+// The address for clients. A running node uses the address that it started
+// with, even if the configured address has changed since.
 Slice ClientsOf(const DeployedNode& node, const NodeState& state) {
   return state.pid == 0 ? node.options.listen.clients
                         : state.options.listen.clients;

@@ -16,7 +16,7 @@ namespace wringer::cli {
 std::string AnswerText(std::uint64_t seed, const query::Query& query,
                        const query::Answer& answer, std::int64_t took_ns);
 
-// One document, "wringer-query-1".
+// Returns one JSON object whose "format" is "wringer-query-1".
 std::string AnswerJson(const std::string& scenario, std::uint64_t seed,
                        const query::Query& query, const query::Answer& answer);
 

@@ -3,7 +3,7 @@
 //   OUT/2026-11-22-071502-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
 //     README.txt     what went wrong, and the commands that repeat it
 //     report.html    the run as a page with pictures
-//     capsule.toml   scenario, seed, verdict, digest chain
+//     capsule.toml   scenario, seed, verdict, digests
 //     history.jsonl  what the clients saw
 //     trace.txt      the trace of all nodes around the time of the violation
 //   OUT/latest -> the folder of the last run
@@ -35,7 +35,7 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
                                            const sim::RunResult& result,
                                            const sim::Verdict& verdict);
 
-// Saves a failing run in a dated folder below the results.
+// Saves a failing run in a dated subfolder of the results folder (OUT).
 // Sets `*replay` to the command that replays the saved run, and `*said` to
 // lines that name the folder. REQUIRES: the verdict has a failure.
 absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,

@@ -406,8 +406,8 @@ RunReport Reporter::Finish(bool repeated) {
   if (report_.what.empty()) report_.what = WhatWasDone(run_, report_);
   report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  // Suggest remedies only for violations that the design allows. A broken
-  // promise is a bug, and another design would only hide it.
+  // Suggest remedies only for violations that the design allows. Any other
+  // violation is a bug, and another design would only hide it.
   if (passed && !report_.stories.empty() && run_.scenario.mutants.empty()) {
     report_.remedies = RemediesFor(run_);
   }

@@ -130,9 +130,9 @@ void SecondLook::Append(GroupId group,
   }
 }
 
-// A snapshot has replaced the log up to `installed.position`. The snapshot
-// contains the write if entries of the snapshot's term followed the write in
-// some log.
+// A snapshot has replaced the log up to `installed.position`. It contains a
+// tracked entry if its last term is the term of that entry, or of an entry that
+// came after it in some log.
 void SecondLook::Install(GroupId group,
                          const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");

@@ -222,8 +222,9 @@ class ShrinkSession {
   sim::Failure failure_;
   // Starting points for shrinking, tried in this order: a scenario that lists
   // all operations and faults of the run, one that lists only the faults, and
-  // the original scenario. The first is left out if the failure is a missed
-  // limit of [expect], because the load must then stay as it is.
+  // the original scenario. The first is left out if the run broke a limit of
+  // [expect] (for example on latency), because such a limit is meant for the
+  // original load.
   std::vector<sim::Scenario> starts_;
   std::string digest_;
   std::vector<std::string> besides_;

@@ -1,6 +1,7 @@
-// On a busy machine, or while the process is stopped, real time passes but the
-// run makes no progress. So the error message blames the database only if an
-// event used much CPU time.
+// A timer ends the process if a run does not stop at its limit of real time.
+// The cause may be an endless event, but also a busy machine or a stopped
+// process. So the error message blames the database only if an event used much
+// CPU time.
 #include "sim/cli/run/wall_limit.h"
 
 #include <signal.h>

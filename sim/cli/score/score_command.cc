@@ -233,7 +233,8 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& excused) {
   if (interrupted != 0) {
     return {kInterrupted, "INTERRUPTED", "the table has the runs made so far"};
   }
-  // A check that fails without mutants would seem to detect all of them.
+  // False alarms fail the score, because a check that also fails without a
+  // mutant would seem to detect every mutant.
   const bool calm = board.FalseAlarms().empty();
   if (calm && all && board.clean_inconclusive() == board.clean_runs()) {
     return {kInconclusive, "INCONCLUSIVE",

@@ -52,8 +52,8 @@ class StateChecker {
   }
 
  private:
-  // The first check of state i has the id i. Its second check has the id
-  // crashes_.size() + i.
+  // A state that fails is checked again, because the check may be flaky. The
+  // first check of state i has the id i, the second crashes_.size() + i.
   absl::Status StartMore(const std::function<bool()>& is_over) {
     while (verifier_.running() < verifier_.limit()) {
       std::size_t id = next_;

@@ -20,8 +20,10 @@ namespace wringer::sim {
 std::string KindOfMessage(const std::string& message);
 
 struct FailedStates {
-  std::string message;               // from the first of `crashes`
-  std::vector<std::size_t> crashes;  // indexes; the fewest losses first
+  std::string message;  // from the first of `crashes`
+  // Indexes into the argument `crashes` of CheckStates. The crash that lost the
+  // fewest unsynced changes comes first.
+  std::vector<std::size_t> crashes;
 };
 
 struct StateVerdicts {

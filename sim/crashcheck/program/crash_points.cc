@@ -27,8 +27,9 @@ constexpr std::uint64_t kWorkOfFile = 16;
 constexpr std::uint64_t kPagesHeldMax = 100'000'000;
 // The maximum number of states per crash point when OverLimit() is true.
 constexpr std::size_t kStatesLeast = 4;
-// When OverLimit() is true, power fails only at promises, at the end, and after
-// every kStride operations.
+// When OverLimit() is true, power fails only at the end, after every kStride
+// operations, and when the program promises that data is safe (see
+// program_check.h).
 constexpr std::size_t kStride = 64;
 // Power also fails after the first operation of each kind on each file, at most
 // kFirstsMax times.
@@ -136,10 +137,10 @@ class Finder {
   }
 
   // On btrfs, a file's new name can become durable when another file is synced.
-  // But it stays unsynced if the periodic commit (every 30 s, at any moment)
-  // came just before the name was created. This function replays the program
-  // with a commit at this moment. It does nothing if the first promise after
-  // the new name comes before the sync of the other file.
+  // This does not happen if btrfs made everything durable (a "commit", every 30
+  // s) just before the name was created. This function replays the program with
+  // such a commit, and cuts the power at the first promise after the new name.
+  // It does nothing if that promise comes before the sync of the other file.
   absl::Status LookAfterCommit(std::size_t file_system,
                                const Replay::LoggedName& name) {
     const auto& all = recording_.operations;
@@ -233,9 +234,13 @@ class Finder {
     return all;
   }
 
-  // The kind of a state, for RankOf. 2: nothing is lost; 3: one piece is lost;
-  // 4: a prefix of the pieces is kept; 5: any other. The caller uses 0 (right
-  // after a promise) and 1 for states in which no unsynced data survives.
+  // The kind of a state, for RankOf, by what happens to the unsynced changes:
+  // - 0: all are lost, right after a promise (set by the caller)
+  // - 1: all are lost, at another moment (set by the caller)
+  // - 2: none is lost
+  // - 3: one is lost
+  // - 4: all from some point on are lost
+  // - 5: any other
   static int KindOf(const ProgramCrash& crash) {
     if (crash.lost <= 1) return 2 + int(crash.lost);
     return IsPrefix(crash.kept) ? 4 : 5;

@@ -19,7 +19,8 @@ struct LostBytes {
   std::uint64_t low = ~std::uint64_t{0};
   std::uint64_t high = 0;
   std::size_t operation = 0;  // the first operation that wrote these bytes
-  bool all = true;            // no later write was kept, or the file is empty
+  // True if no later write to the file survived, or the crash left it empty.
+  bool all = true;
 };
 
 // True if several commands changed the folder; messages then name the command.

@@ -1,6 +1,6 @@
 // The temporary folder in which a program is tested:
 //   folder/  is what the commands see as $WRINGER_DIR
-//   acks     is $WRINGER_ACKS
+//   acks     is $WRINGER_ACKS, where the program lists what it has saved
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_HOME_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_HOME_H_
 

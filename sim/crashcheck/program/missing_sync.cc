@@ -63,7 +63,7 @@ class SyncWriter {
  private:
   // If the file of operation `lost` is renamed later, adds a sync before every
   // similar rename. Otherwise syncs the changed files with similar names before
-  // each promise.
+  // each promise (a line in which the program says that its data is durable).
   std::string SyncContents(std::size_t lost) {
     const auto& all = recording_.operations;
     const Op& write = all[lost];

@@ -57,8 +57,8 @@ constexpr std::size_t kStepsShown = 12;
 // A check may take this many times as long as the check of the undamaged
 // folder.
 constexpr int kSlower = 10;
-// A folder with more pages than this is written only once: see
-// VerifierOptions::base_folder.
+// A folder with more pages than this is written once, and each check writes
+// only its differences: see VerifierOptions::base_folder.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
 // The target number of states per file system if time is limited.
 constexpr std::size_t kStatesWanted = 6000;
@@ -116,7 +116,8 @@ struct TestedRun {
   std::string advice;  // ProgramFinding::advice
 };
 
-// Returns the contents of $WRINGER_ACKS after each promise. If `ended_well` is
+// A promise is a line that the program appends to the file $WRINGER_ACKS.
+// Returns the contents of this file after each promise. If `ended_well` is
 // true, first adds the program's exit to `recording` as the promise "done".
 Promises PromisesOf(bool ended_well, Recording* recording,
                     Promises promises = Promises()) {
@@ -140,7 +141,7 @@ std::vector<ProgramStep> StepsBefore(const Recording& recording,
   for (std::size_t i = loss.operation;
        i > recording.setup && shown.size() < kStepsShown;) {
     const FileOperation& op = recording.operations[--i];
-    // Skip the creation: a new file is shown when it gets its name.
+    // Skip kCreate: the file has no name yet. A later operation names it.
     if (op.kind != FileOperation::Kind::kCreate) shown.insert(i);
   }
   std::vector<ProgramStep> steps;
@@ -667,7 +668,7 @@ class ProgramCheck {
         all.begin() + std::ptrdiff_t((full ? recording.space_calls
                                            : recording.sync_calls)[from]),
         all.end(), [full](const FileOperation& op) {
-          // Skip the creation: a new file is shown when it gets its name.
+          // Skip kCreate: the file has no name yet. A later operation names it.
           return full ? op.kind != FileOperation::Kind::kCreate : op.is_sync();
         });
     return found == all.end() ? nullptr : &*found;

@@ -17,7 +17,8 @@
 //   1. the replay must equal the real folder, byte for byte;
 //   2. the check must succeed twice on the undamaged folder, and a state that
 //      fails must fail twice;
-//   3. lost pieces are restored for as long as the check still fails;
+//   3. lost pieces are put back while the check still fails, so that only
+//      those that cause the failure are reported;
 //   4. a sync is called missing only if the failures vanish with it;
 //   5. on request, power is cut on real file systems as well.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_PROGRAM_CHECK_H_

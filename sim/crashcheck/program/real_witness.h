@@ -1,9 +1,10 @@
 // Runs a program on a real file system and cuts the power there: nothing is
 // simulated. It shows that a finding is not a mistake of our model.
 //
-// The file system is stored in an image file, which is copied after each
-// promise. The copy equals the disk after a power loss. Then an unrelated file
-// is synced, which makes the journal commit, and the image is copied again.
+// The file system is stored in an image file. The image is copied after each
+// "promise": a line in which the program says that some data is durable. The
+// copy equals the disk after a power loss. Then an unrelated file is synced,
+// which makes the journal commit, and the image is copied again.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
 

@@ -55,9 +55,10 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   options.profile.expire = options.profile.flusher_wake =
       365 * 24 * 3600 * kSecond;
   std::unique_ptr<Replay> replay(new Replay(recording, options, commit));
-  // Apply the `early` operations now, so that the sync at the end of the setup
-  // covers them. Syncing them at their position in the recording would also
-  // commit names that the program did not sync.
+  // `early` operations fill a file that the program synced elsewhere and then
+  // moved into the folder. Apply them now, so that the sync at the end of the
+  // setup makes them durable. A sync at their position in the recording would
+  // also make file names durable that the program did not sync.
   for (const FileOperation& op : recording.operations) {
     if (op.early) WR_RETURN_IF_ERROR(replay->Apply(op));
   }

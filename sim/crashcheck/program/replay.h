@@ -44,8 +44,9 @@ class Replay {
     std::size_t named = 0;    // the new name
     std::size_t written = 0;  // the sync of the other file
   };
-  // Returns these names in the order in which they became durable. With a btrfs
-  // commit between `synced` and `named`, the name would have stayed unsynced.
+  // Returns these names in the order in which they became durable. A program
+  // cannot rely on them: if btrfs had made everything durable (a commit)
+  // between `synced` and `named`, the name would have stayed unsynced.
   const std::vector<LoggedName>& written_names() const {
     return written_names_;
   }

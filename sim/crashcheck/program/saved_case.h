@@ -1,9 +1,9 @@
 // One power loss that a program does not survive, saved for people:
 //
 //   state/      the folder as the power loss left it
-//   acks        what had been promised until then
+//   acks        what the program had reported as durable until then
 //   verify      the command that fails
-//   from        where the user called wringer
+//   from        the directory in which the user started wringer
 //   limit       the timeout of the command, in seconds
 //   network     "host" if the command used the network of this machine
 //   README.txt  what went wrong

@@ -21,7 +21,7 @@ bool IsSize(const CrashUnit& unit) {
          unit.kind == CrashUnit::Kind::kTruncate;
 }
 
-// Removes the pieces that were lost only because an earlier piece was lost.
+// Removes the changes that were lost only because an earlier change was lost.
 // Exception: a lost size change stays if data of the same file was lost,
 // because the size shows how many bytes were lost.
 void DropConsequences(const DiskProfile& profile,
@@ -131,7 +131,7 @@ bool LossReducer::IsOver() const {
   return checks_ >= kChecksMax || (is_over_ && is_over_());
 }
 
-// Restores lost pieces for as long as the check still fails: first in large
+// Restores lost changes for as long as the check still fails: first in large
 // groups, then in smaller ones.
 absl::Status LossReducer::GiveBack(Lost* lost) {
   std::size_t step = std::max<std::size_t>(1, lost->size() / 2);
@@ -145,7 +145,7 @@ absl::Status LossReducer::GiveBack(Lost* lost) {
       }
       if (less.size() == lost->size() || IsOver()) continue;
       const std::vector<CrashUnit> units = Without(less);
-      Lost closed;  // also has the pieces that depend on a lost one
+      Lost closed;  // also has the changes that depend on a lost one
       for (const CrashUnit& unit : units) {
         if (!unit.kept) closed.insert(unit.seq);
       }

@@ -23,7 +23,7 @@ namespace wringer::sim {
 
 struct SmallestLoss {
   std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t promises = 0;   // made until then
+  std::size_t promises = 0;   // lines written to $WRINGER_ACKS until then
   std::string message;
   LossStory story;
   // The operations whose changes were lost, in order. Omits an operation that
@@ -46,8 +46,8 @@ class LossReducer {
         verifier_(*verifier),
         is_over_(std::move(is_over)) {}
 
-  // First restores lost pieces, then moves the power loss to an earlier moment,
-  // for as long as the check fails with the same kind of `message`.
+  // First restores lost changes, then moves the power loss to an earlier
+  // moment, for as long as the check fails with the same kind of `message`.
   absl::StatusOr<SmallestLoss> Reduce(const ProgramCrash& crash,
                                       const std::string& profile,
                                       const std::string& message);

@@ -1,4 +1,5 @@
-// Runs the user's check on states of the folder, several at a time.
+// Runs the user's check command on the states in which a crash may leave the
+// folder of the tested program. Several checks may run at a time.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_VERIFIER_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_VERIFIER_H_
 
@@ -18,7 +19,8 @@
 
 namespace wringer::sim {
 
-// The contents of $WRINGER_ACKS at each moment of a run.
+// The contents of the file $WRINGER_ACKS at each moment of a run. The tested
+// program appends a line (a "promise") to it to say that some data is durable.
 class Promises {
  public:
   explicit Promises(std::string before = "")

@@ -141,8 +141,9 @@ void CallReader::ReadAcks() {
   if (promises_ > before + 1) buffered_ = true;
 }
 
-// After a truncation (">" instead of ">>"), the next promise is written at the
-// new end of the file.
+// The program writes a line (a "promise") to $WRINGER_ACKS to say that its data
+// is durable. If it truncates that file (">" instead of ">>"), reading must
+// continue at the new end.
 void CallReader::NoteSizeOfAcks() {
   if (printed_ != nullptr) printed_->NoteSize();
   struct stat stat;

@@ -1,5 +1,8 @@
 // Finds out what one system call of the traced program changed. It asks the
 // kernel, through /proc/PID, and never keeps tables of descriptors or paths.
+//
+// A "promise" here is a line that the program appends to the acks file, to say
+// that some data is now durable.
 #ifndef WR_SIM_CRASHCHECK_TRACER_CALL_READER_H_
 #define WR_SIM_CRASHCHECK_TRACER_CALL_READER_H_
 

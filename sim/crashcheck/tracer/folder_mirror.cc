@@ -23,7 +23,7 @@ using Type = FileAttributes::Type;
 constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
 // A file above this size is compared with its recorded copy only after the
 // program has ended. Mapped files above this size are compared only at syncs,
-// promises, renames and links.
+// renames and links, and when the program writes a line to $WRINGER_ACKS.
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
 constexpr std::size_t kOutsideMax = 100;

@@ -3,9 +3,9 @@
 //
 // After a call that may have changed a file, the mirror reads the state of the
 // real file. Files are identified by device and inode number, not by path, and
-// the bytes of a write are read back from the file. The mirror keeps every file
-// that it knows open, so the kernel cannot reuse its inode number. If more than
-// 500 files were removed, it forgets the oldest of them.
+// the bytes of a write are read back from the file. The mirror holds an open
+// descriptor for each known file, so the kernel cannot reuse its inode number.
+// If more than 500 files were removed, the mirror forgets the oldest of them.
 //
 // A difference that no recorded call explains is a mistake of the tracer. It is
 // reported (`mismatch`), because results after it would be wrong.

@@ -1,4 +1,6 @@
-// Promises of a program that prints them instead of writing to $WRINGER_ACKS.
+// A promise is a line in which the tested program says what must not be lost.
+// This class collects the promises of a program that prints them instead of
+// writing them to the file $WRINGER_ACKS.
 #ifndef WR_SIM_CRASHCHECK_TRACER_PRINTED_ACKS_H_
 #define WR_SIM_CRASHCHECK_TRACER_PRINTED_ACKS_H_
 
@@ -38,8 +40,9 @@ class PrintedAcks {
     return !line_.empty() &&
            ::regexec(&pattern_, line_.c_str(), 0, nullptr, 0) == 0;
   }
-  // True if one write had several promises, or a promise in what looks like a
-  // full buffer. In both cases the tracer saw a promise too late.
+  // True if the program seems to buffer its output, so that the tracer sees
+  // promises too late. The signs are several promises in one write, or one
+  // promise in a large write that ends in the middle of a line.
   bool buffered() const { return buffered_; }
 
  private:

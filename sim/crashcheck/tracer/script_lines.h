@@ -4,8 +4,11 @@
 // Each interpreter loads a small module before the program. The module calls
 // write() with a descriptor that cannot exist, so the call has no effect. The
 // tracer still sees the text: a path, a zero byte, and the source line, such as
-// "save.py:9 in save". The Python module also makes open() flush each line of
-// $WRINGER_ACKS.
+// "save.py:9 in save".
+//
+// The Python module also makes the file $WRINGER_ACKS line-buffered, so that
+// the tracer sees each line at once. In this file the program lists what must
+// not be lost.
 #ifndef WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 #define WR_SIM_CRASHCHECK_TRACER_SCRIPT_LINES_H_
 

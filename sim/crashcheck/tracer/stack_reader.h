@@ -22,9 +22,10 @@ namespace wringer::sim {
 std::vector<CodeAddress> ReadStack(pid_t thread, std::uint64_t stack_pointer,
                                    Recording* recording);
 
-// Replaces the callers of each operation by a line, such as "save.c:5 in
-// save_state". It calls addr2line, which takes up to a second for each large
-// program. Without debug information, or without addr2line, there are no lines.
+// Replaces the return addresses of each recorded operation by one source line,
+// such as "save.c:5 in save_state". It calls addr2line, which takes up to a
+// second for each large program. Without debug information, or without
+// addr2line, there are no lines.
 void FindSourceLines(Recording* recording);
 
 }  // namespace wringer::sim

@@ -177,7 +177,8 @@ class Tracer {
       return absl::InternalError(absl::StrCat("pipe: ", std::strerror(errno)));
     }
     SandboxOptions sandbox{options_};
-    // Promises must be seen when they are printed, not when a buffer is full.
+    // The tracer must see each acknowledgement when the program prints it, not
+    // later when a buffer is full.
     if (printed_ != nullptr) {
       sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
     }
@@ -204,8 +205,8 @@ class Tracer {
     return absl::OkStatus();
   }
 
-  // Kills each process, because without namespaces the others do not end with
-  // the first one.
+  // Kills every traced process. Killing the first one would end the others only
+  // if the sandbox has its own PID namespace.
   void KillAll() {
     recording_.timed_out = true;
     const auto kill = [](pid_t process) {

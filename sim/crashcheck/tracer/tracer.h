@@ -18,8 +18,12 @@ namespace wringer::sim {
 
 // The tracer records the changes in the folder of the command.
 struct TraceOptions : ShellCommand {
-  std::string acks{};  // each line that is written to this file is a promise
-  std::string printed_acks{};  // PrintedAcks::Make; empty: none. Needs `output`
+  // Each line that the program writes to this file is a "promise": it claims
+  // that some data is now durable.
+  std::string acks{};
+  // A regular expression; empty: none. Lines of `output` that match it are
+  // promises too (see PrintedAcks::Make). Needs `output`.
+  std::string printed_acks{};
   int output = -1;  // descriptor for stdout and stderr of the command
   FailingCalls failing{};
   int seconds_max = 0;  // timeout for the command; 0: none

@@ -147,9 +147,9 @@ std::vector<Shard> ShardRunner::All() const {
   return all;
 }
 
-// Removes the end files so that every shard runs again: this campaign may have
-// a larger budget than an earlier one. A shard with no missing runs ends at
-// once.
+// Removes the files that say that a shard is complete, so that every shard runs
+// again: this campaign may have a larger budget than an earlier one. A shard
+// with no missing runs ends at once.
 absl::Status ShardRunner::Prepare() const {
   std::error_code error;
   for (const Shard& shard : All()) {

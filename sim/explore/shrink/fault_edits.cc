@@ -93,8 +93,9 @@ void MoveUp(Target* target, NodeId gone) {
 }
 
 // Removes the node from the fault's targets and renumbers the higher nodes.
-// False if the fault needs the node: it was the last one in a list of targets,
-// or is the bridge, the node of the trigger or the source of a foreign disk.
+// Returns false if the fault needs the node. That is so if the node was the
+// last one in a list of targets, or if `partition.bridge`, `trigger.node` or
+// `disk_of` names it.
 bool TakeFrom(FaultSpec* fault, NodeId gone) {
   std::size_t emptied = 0;
   VisitTargets(fault, [&](std::vector<Target>* targets) {

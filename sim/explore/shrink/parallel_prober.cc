@@ -128,7 +128,8 @@ std::vector<std::optional<Sight>> ParallelProber::Ask(
   pool.Run([&] { return queue.Next(); },
            [&](const JobResult& result) {
              ++runs_;
-             // The proposal is not to blame, so it does not count as failing.
+             // If another process killed the worker, the proposal did not cause
+             // that. So it does not count as failing.
              if (KilledFromOutside(result)) return queue.Put(result.job, {});
              const Sight sight = result.fate == JobFate::kAnswered
                                      ? DecodeSight(result.output)

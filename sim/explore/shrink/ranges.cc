@@ -93,7 +93,8 @@ void ProbeEngines(const Scenario& scenario, Prober* prober, Tolerance* out) {
 
 }  // namespace
 
-// If the prober stops, the measurement in progress is dropped.
+// If the time is up or the user stops the search, the measurement in progress
+// is dropped.
 Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober) {
   Tolerance out;
   const auto add = [prober](std::vector<TimeRange>* ranges, TimeRange range) {

@@ -30,9 +30,9 @@ struct Tolerance {
   std::vector<std::string> engines;
 };
 
-// Runs about twenty proposals for each fault and operation; they move its time
-// by up to one second, or to the end of the run. If the prober stops, returns
-// what is known so far.
+// For each fault and operation, runs about twenty variants of the scenario.
+// They move its time by up to one second, or to the end of the run. If `prober`
+// stops, returns what is known so far.
 Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober);
 
 // Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".

@@ -48,8 +48,8 @@ bool HasSecondUse(const Scenario& scenario, std::string_view path) {
   const ConfigServiceKind config = scenario.cluster.config_service;
   if (config != ConfigServiceKind::kNone &&
       DesignOf(scenario).TakesEpochsOf(scenario)) {
-    // The config service takes its timeouts from the detector's options. Its
-    // members replicate its state by raft.
+    // The config service takes its timeouts from the options of the failure
+    // detector. If it uses Raft, it also reads the options of Raft.
     if (path.starts_with("replication.detector.")) return true;
     if (path.starts_with("replication.raft.")) {
       return config == ConfigServiceKind::kRaft;

@@ -15,9 +15,10 @@
 // random and cannot be removed one by one. The shrinker then tries fewer
 // clients instead.
 //
-// Deterministic: with the same answers of the prober the result is the same,
-// however many proposals run in parallel. If the search stops early, the
-// result is the smallest scenario so far.
+// The shrinker proposes smaller scenarios, and the Prober runs them. With the
+// same answers of the Prober the result is the same, however many proposals run
+// in parallel. If the search stops early, the result is the smallest scenario
+// so far.
 #ifndef WR_SIM_EXPLORE_SHRINK_SHRINKER_H_
 #define WR_SIM_EXPLORE_SHRINK_SHRINKER_H_
 

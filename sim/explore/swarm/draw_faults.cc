@@ -222,8 +222,8 @@ void DrawDamage(std::uint64_t seed, Scenario* s) {
   }
 }
 
-// The disk of one node loses writes. The page cache hides the loss, so a later
-// power loss empties the cache.
+// The disk of one node loses writes. The page cache would hide this, so the
+// function also adds a later power loss, which empties the cache.
 void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 100;
   Draw draw(seed, SwarmGroup::kDamage, kStream);

@@ -126,8 +126,8 @@ void DrawGroups(std::uint64_t seed, ClusterSpec* cluster) {
   balancer.split_above = draw.Doubling(1 * kKiB, 64 * kKiB);
   balancer.hot = draw.Count(10, 300);
   const Nanos silence = draw.Between(2, 12) * 100 * kMillisecond;
-  // replace_after is shorter than many failures, so that some nodes return
-  // after they were replaced.
+  // The balancer replaces a node that is silent for replace_after. Many faults
+  // last longer than this, so some nodes return after they were replaced.
   balancer.replace_after = draw.Percent(60) ? silence : 0;
   cluster->balancer = balancer;
   const bool hashed = draw.Percent(35);

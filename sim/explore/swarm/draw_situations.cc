@@ -35,7 +35,8 @@
 //             node never stops.
 //   suspect   A node pauses until a failure detector suspects it. It resumes,
 //             shows that it is alive, and then restarts.
-//   left-out  Only clients can reach one replica of a chain, until the other
+//   left-out  The replicas form a chain: each forwards entries to the next. One
+//             of them is cut off from all but the clients, until the other
 //             replicas continue without it.
 #include <string>
 #include <utility>

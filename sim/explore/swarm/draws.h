@@ -76,7 +76,8 @@ void DrawFaults(std::uint64_t seed, const SwarmOptions& options,
 void DrawShards(std::uint64_t seed, Scenario* scenario);
 // The part of DrawFaults that draws faults which wait for an event.
 void DrawMoments(std::uint64_t seed, Scenario* scenario);
-// The part of DrawFaults that draws situations of several faults.
+// The part of DrawFaults that draws combinations of faults, such as nodes that
+// fail one after another.
 void DrawSituations(std::uint64_t seed, Scenario* scenario);
 // Draws a failure of the leader or another node that follows right after the
 // fault `id`.

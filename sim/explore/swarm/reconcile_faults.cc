@@ -1,5 +1,5 @@
-// Removes faults that cannot happen in the drawn design. Without --beyond, also
-// removes faults that the design does not promise to survive.
+// Removes faults that cannot happen in the drawn design. Also removes faults
+// that the design does not promise to survive, unless the user gave --beyond.
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -68,8 +68,9 @@ void FitOneNode(std::vector<FaultSpec>* timeline) {
   DropDependents(timeline);
 }
 
-// For an operator command: true if the design supports it. Any other `change`
-// targets the config service: true if this service is a Raft group.
+// True if the fault `change` is possible in the scenario. A change of shards
+// needs several groups. A change of config or membership must be supported by
+// the design. Any other fault hits the config service, which must use Raft.
 bool CanChange(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
     return s.cluster.groups > 1 && change.group <= s.cluster.groups + 1;
@@ -183,8 +184,8 @@ void WidenDriftBound(Scenario* s) {
   }
 }
 
-// Removes the situation "rolling" (draw_situations.cc) if a node loses its
-// disk. The two could overlap, but only one node at a time may be down.
+// The faults "rolling" (draw_situations.cc) stop one node after another. If a
+// node loses its disk, removes them, because only one node may be down at once.
 void OneNodeDown(std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, LosesDisk)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -193,7 +194,7 @@ void OneNodeDown(std::vector<FaultSpec>* timeline) {
 }
 
 // Partitions at fixed times may overlap, but the limits allow only one at a
-// time. If there are several, removes the situations "return" and "left-out"
+// time. If there are several, removes the faults "return" and "left-out"
 // (draw_situations.cc).
 void OnePartition(std::vector<FaultSpec>* timeline) {
   const auto cuts = absl::c_count_if(*timeline, [](const FaultSpec& fault) {
@@ -247,7 +248,8 @@ void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
 }
 
 // If a node loses writes, it later loses power at a fixed time. Only one node
-// at a time may be down, so remove the long and the rolling node failures.
+// at a time may be down. So this removes the faults that stop a node for long,
+// and those that stop one node after another.
 void FailAlone(std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, IsLostWrite)) return;
   std::erase_if(*timeline, [](const FaultSpec& fault) {
@@ -286,7 +288,7 @@ void LetMarkersBeWritten(Scenario* s) {
 // Leaves out faults after which a correct design can end in a state that the
 // checks report as a bug. Only --beyond draws these faults.
 void LeaveOutRefusals(Scenario* s) {
-  // Without syncs, recovery cannot distinguish damage from a torn tail.
+  // Without syncs, recovery cannot distinguish damage from a torn write.
   if (!SyncsBeforeAck(s->wal)) {
     std::erase_if(s->faults.timeline, [](const FaultSpec& fault) {
       return IsDamage(fault) && !LosesDisk(fault);

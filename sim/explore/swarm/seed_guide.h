@@ -3,10 +3,11 @@
 //
 // Some designs are drawn rarely, and after a few thousand runs most seeds reach
 // nothing new. Drawing the scenario of a seed is much cheaper than running it.
-// So of kCandidates consecutive seeds only one is run. The guide picks the seed
-// with the trait (a model, an engine, a situation) whose recent runs reached
-// the most new pairs of marks. Every fourth run ignores the traits, so that all
-// designs still run.
+// So of kCandidates consecutive seeds only one is run. Each scenario has
+// "traits", such as its model and its engine. The guide picks the seed with the
+// trait whose recent runs found the most new pairs of marks: two marks that no
+// earlier run had reached together. Every fourth run ignores the traits, so
+// that all designs still run.
 // Fuzzers choose their inputs in this way (Böhme, Pham, Roychoudhury:
 // Coverage-based Greybox Fuzzing as Markov Chain, CCS 2016).
 //

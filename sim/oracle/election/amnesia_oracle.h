@@ -13,7 +13,8 @@
 // the bug even if no harmful election happens in the run; other checks would
 // need that election.
 //
-// promise_oracle.h cannot check this, because a wiped disk voids all promises.
+// promise_oracle.h cannot check this, because it does not expect a node to keep
+// its promises after a wipe.
 #ifndef WR_SIM_ORACLE_ELECTION_AMNESIA_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_AMNESIA_ORACLE_H_
 

@@ -48,9 +48,10 @@ void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
   changed_ = false;
 }
 
-// After a silent loss, a leader may have been elected without the last
-// committed entry. Once this leader has committed an entry of its own term, the
-// old entry is lost for good.
+// If a damaged disk lost entries and its node could not notice (a "silent
+// loss"), a leader may have been elected without the last committed entry. Once
+// this leader has committed an entry of its own term, the old entry is lost
+// forever.
 bool CommitOracle::WasLost(NodeId node,
                            const replication::Status& status) const {
   if (status.term <= committed_.term || status.commit >= committed_.index) {

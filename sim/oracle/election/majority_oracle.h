@@ -13,8 +13,8 @@
 //
 // A witness stores no data. So a leader may count it only after detecting that
 // too few other voters keep up (Mark::kRaftWitnessNeeded). The oracle checks
-// this only if the leader cannot consider any voter late. That is the case if
-// the entry is recent, and every voter holds all entries committed before it.
+// this rule only when all voters clearly keep up: the entry is recent, and
+// every voter with data holds all entries that were committed before it.
 #ifndef WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 #define WR_SIM_ORACLE_ELECTION_MAJORITY_ORACLE_H_
 

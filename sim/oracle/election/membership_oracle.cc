@@ -66,9 +66,9 @@ auto MembershipOracle::VotersBy(const replication::LogView& log) const
   return first_;
 }
 
-// True if the node is certainly a voter: in the last executed change, and in
-// all later changes up to the commit index. It is not known which of these
-// later changes were committed and which were truncated.
+// True if the node is certainly a voter. It must be a voter in the last
+// executed membership change, and in all later ones up to the commit index,
+// because the oracle does not know which of the later ones were committed.
 bool MembershipOracle::CountsOn(NodeId node) const {
   const auto votes = [node](const Voters& voters) {
     const auto in = [node](const std::vector<NodeId>& nodes) {

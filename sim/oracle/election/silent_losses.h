@@ -8,10 +8,12 @@
 // with such a log can prevent this, so the commit oracle does not count these
 // votes.
 //
-// A loss counts as silent if a fault damaged the disk, and no entry up to
-// LogStore::proven is missing. It also counts if OnSilentLoss was called, and
-// the node restarts with a shorter log without knowing it. Every other loss is
-// a bug, and the oracles report it.
+// A loss counts as silent in two cases:
+//  - A fault damaged the disk, and only entries after LogStore::proven are
+//    missing.
+//  - A fault removed synced data and left no sign of it (OnSilentLoss), and the
+//    node restarts with a shorter log without noticing the loss.
+// Every other loss is a bug, and the oracles report it.
 #ifndef WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 #define WR_SIM_ORACLE_ELECTION_SILENT_LOSSES_H_
 

@@ -1,7 +1,8 @@
 // Checks that a new leader was elected by votes that are on disk.
 //
-//   election  a majority of each voter set of a new leader has stored the term
-//             and its vote for that leader, so it cannot vote again in the term
+//   election  a majority of the voters has stored the term and a vote for the
+//             new leader, so these nodes cannot vote again in that term. In a
+//             joint configuration, this holds for the old and the new voters
 //   election  no node votes for two candidates in one term
 //
 // Breaking these rules leads to two leaders in one term only if a node crashes

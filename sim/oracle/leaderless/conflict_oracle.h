@@ -16,8 +16,9 @@
 // have dots, they must not come back. Exception: after a tombstone has expired
 // and was removed, a node that was down may bring the deleted value back.
 //
-// Counters and sets ("counter/0") are not judged by versions. CompareMerges in
-// sim/workload compares their values at the end with what clients did.
+// Counters and sets (keys such as "counter/0") are not judged by versions.
+// CompareMerges in sim/workload compares their final values with what clients
+// did.
 //
 // This oracle applies to designs in which each coordinator stores every key.
 #ifndef WR_SIM_ORACLE_LEADERLESS_CONFLICT_ORACLE_H_

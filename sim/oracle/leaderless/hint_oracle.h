@@ -1,12 +1,13 @@
 // Checks that acknowledged writes of a leaderless group have enough durable
 // copies, and that durable copies are not lost. The owners of a key are the
 // nodes that must store it; the owner of a hint is the node it is kept for.
+// The rules, each with the name under which a violation is reported:
 //
 //   hint   when a write is acknowledged, as many owners as its level requires
 //          hold its version or a newer one. Hints count as copies if the level
 //          or the design allows that
-//   hint   a reply claims the level `any` only if the client asked for it, or
-//          if the design counts hints
+//   hint   a reply claims the level `any` (hints count as copies) only if the
+//          client asked for it, or if the design counts hints
 //   hint   a hint is dropped only when its owner has the version, or when the
 //          hint is too old
 //   store  a boot finds every version that was durable before, or a newer one,
@@ -43,9 +44,9 @@ class HintOracle final : public Oracle {
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
   void OnDeath(const DeathNotice& death) override;
-  // A node that finds damage in its store does not serve. Without syncs it
-  // cannot tell damage from a torn tail, so the store may come back
-  // incomplete.
+  // A node with a damaged disk may lose data only if it reports the loss. But a
+  // node that does not sync may mistake the damage for a torn write, so it may
+  // lose data without a report.
   void OnDiskDamaged(NodeId node) override {
     lives_[node].damaged |= !promises_.synced;
     lives_[node].may_forget = true;

@@ -1,6 +1,6 @@
 // Checks reads of leaderless groups against the copies that the owners of a key
-// really held. This rule holds for all sizes of quorums, wrong clocks and
-// faults.
+// really held. The two rules below hold for any quorum sizes, even with wrong
+// clocks and other faults.
 //
 //   overlap  if n - r + 1 of the n owners held a version throughout a read, the
 //            read returns that version or a newer one, because it asks r
@@ -13,10 +13,11 @@
 // Together, the two oracles ensure that an acknowledged write is lost only if
 // its owners lose their disks.
 //
-// The copies of a node that is down still count. They are dropped if the disk
-// loses data: at a wipe and, without syncs, at a power loss or by damage. With
-// syncs, a node with a damaged or restored disk reports its remaining data at
-// the next boot; HintOracle checks whether it may serve with that data.
+// The copies of a node that is down still count. The oracle forgets them at a
+// wipe. If the design does not sync, it also forgets them at a power loss or
+// when the disk is damaged. If the design syncs, a node with a damaged or
+// restored disk reports its remaining data at the next boot; HintOracle checks
+// whether it may serve with that data.
 #ifndef WR_SIM_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
 #define WR_SIM_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
 

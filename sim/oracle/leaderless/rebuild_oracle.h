@@ -1,13 +1,15 @@
-// An owner of a leaderless group that has lost its disk does not answer reads
-// before its data is rebuilt.
+// Checks that a leaderless node that has lost its disk answers no reads before
+// it has copied its data back from other nodes (the "rebuild").
 //
 // When a node loses its disk, the oracle remembers the versions that it held,
 // provided that enough other nodes hold them for the rebuild to find them. A
 // later read from the node must return these versions or newer ones. An older
-// answer would count toward a read quorum, so read and write quorums would no
-// longer overlap. A key is no longer checked once the node has stored and
-// garbage collected a tombstone for it, because other nodes may still hold the
-// deleted value.
+// answer would count toward a read quorum, so the read could miss an
+// acknowledged write.
+//
+// A key is no longer checked once the node has stored and garbage collected a
+// tombstone for it. The node then correctly returns nothing, although other
+// nodes may still hold the deleted value.
 //
 // Only one lost disk is tracked at a time: if a second disk is lost or
 // damaged, the rebuild of the first may no longer find its data, so nothing is

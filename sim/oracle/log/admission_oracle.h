@@ -25,8 +25,8 @@ class AdmissionOracle final : public HeldLogs {
       : HeldLogs(std::move(replicas), probe), log_(log) {}
 
   void OnWriteAnswered(const replica::WriteAnswered& answer) override;
-  // After a silent loss (oracle.h), even the primary may lack the writes that
-  // were acknowledged until now. So the oracle forgets them.
+  // A node has lost synced data and cannot notice it. Now even the primary may
+  // lack the writes that were acknowledged so far. So the oracle forgets them.
   void OnSilentLoss(NodeId) override { acknowledged_ = {}; }
   void OnView(const replica::ViewInstalled& installed) override;
 

@@ -10,7 +10,8 @@ namespace wringer::sim {
 namespace {
 
 // A pin (engine/txn/pin.h) writes nothing. If a group misses the release of a
-// pin, a leader later ends the pin as an aborted transaction.
+// pin, a leader later ends the pin as an aborted transaction. So groups may
+// decide differently about a pin, and that is no violation.
 bool IsPin(const txn::Step& step) {
   const auto& expects = step.part.expects;
   return absl::c_any_of(expects, [](const txn::Expect& expect) {
@@ -41,7 +42,7 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       step.kind == txn::Step::Kind::kDecide &&
       !pins_.contains(step.txn().value()) && applied.result != nullptr &&
       txn::DecodeStepResult(applied.result->value, &result).ok();
-  // Only a decision with the result kYes has an effect: it is the first one.
+  // Only a group's first decision has an effect; its result is kYes.
   // Skip the check after a loss of data (`final_` is false). A group may then
   // have forgotten its vote, and abort what the other groups commit.
   if (!final_ || !decides || result.vote != txn::StepResult::Vote::kYes) return;
@@ -60,7 +61,8 @@ void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
                                const wire::CommandView& command) {
   using wire::OpKind;
   const session::Result* const result = applied.result;
-  // A retry gets the result of the first attempt, with its position.
+  // A retry is not executed again. Its result has the position of the first
+  // attempt, so the two positions differ.
   const bool executed = final_ && result != nullptr &&
                         result->outcome == wire::Outcome::kOk &&
                         result->position == applied.position;

@@ -48,8 +48,8 @@ class DecisionOracle final : public Oracle {
   // For each transaction, whether it was committed. Never iterated.
   absl::flat_hash_map<std::uint64_t, bool> decisions_;
   absl::flat_hash_set<std::uint64_t> pins_;
-  // Keyed by operation id, because a request has a different number in each
-  // group. Never iterated.
+  // Keyed by operation id, which stays the same when a request is retried in
+  // another group; its request number does not. Never iterated.
   absl::flat_hash_map<std::uint64_t, Effect> effects_;
 };
 

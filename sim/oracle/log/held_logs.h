@@ -1,9 +1,9 @@
 // Which log entries each replica ever held durably, as far as is known.
 //
-// An entry is identified by term and index: a replica that holds another entry
-// at the index has no copy. Entries appended after a truncation count only once
-// they are durable. A copy counts even if a fault has destroyed it since,
-// because the leader was right to count it.
+// Oracles use this to count the copies of an entry. A copy must have the same
+// term and index. Entries appended after a truncation count only once they are
+// durable. A copy counts even if a fault destroyed it later, because a leader
+// that relied on this copy made no mistake.
 #ifndef WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 #define WR_SIM_ORACLE_LOG_HELD_LOGS_H_
 

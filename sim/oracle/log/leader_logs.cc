@@ -4,8 +4,10 @@ namespace wringer::sim {
 
 void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
   Log& log = logs_[appended.node];
-  // A leader may append while it boots. The recovered log ends before the first
-  // appended entry. After a loss, a node may also have cut off damaged entries.
+  // The node's log may be shorter than our copy of it, so cut the copy before
+  // the first appended entry. This happens if a leader appends while it boots,
+  // before OnServing reports the recovered log. It also happens if a node has
+  // removed damaged entries after a loss of data.
   if (log.boots || log.lost_silently) {
     log.entries.TruncateAfter(appended.entries->front().index.prev());
   }
@@ -26,7 +28,8 @@ void LeaderLogs::OnServing(const replica::ReplicaView& view) {
   log.entries.TruncateAfter(view.log_last.index);
 }
 
-// A replica reports that it leads after it has appended the first entry.
+// A new leader has already appended the first entry of its term when it reports
+// its role. So its log at the election is `before_newest`.
 void LeaderLogs::OnRole(const replica::RoleChanged& role) {
   const Log& log = logs_[role.node];
   const bool begins =

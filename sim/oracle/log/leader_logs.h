@@ -6,9 +6,9 @@
 //
 // The first replica that appends an entry of a term leads that term, because a
 // leader appends before it sends. A power loss may erase both that entry and
-// the term from its disk; the replica may then begin the same term again with
-// another log. Receiving old entries of the term from another leader does not
-// count as beginning the term again.
+// the term from its disk. If the replica then becomes leader of the same term
+// again, its new log replaces the recorded one. If it only receives entries of
+// that term from another leader, the recorded log stays.
 #ifndef WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 #define WR_SIM_ORACLE_LOG_LEADER_LOGS_H_
 

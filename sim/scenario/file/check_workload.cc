@@ -384,7 +384,6 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
                              DesignOf(s).CheckReadLevel(s));
 }
 
-// A page of the disk must consist of whole blocks.
 void CheckSector(Slice path, std::uint64_t bytes,
                  DiagnosticsByPath* diagnostics) {
   constexpr std::uint64_t kPage = 4096;

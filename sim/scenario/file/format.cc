@@ -167,7 +167,7 @@ std::string Joined(const std::vector<Line>& lines) {
 absl::StatusOr<std::string> FormatScenario(Slice text) {
   DocValue before;
   if (auto error = ParseToml(text, 0, &before)) {
-    // The text of the error may quote a password.
+    // Leave out the parser's message, because it may quote a password.
     return absl::InvalidArgumentError(
         absl::StrCat("line ", error->span.line, " is not valid TOML"));
   }

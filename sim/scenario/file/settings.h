@@ -1,4 +1,5 @@
-// --set KEY=VALUE: changes a document before it is read.
+// --set KEY=VALUE: changes the parsed TOML file (the "document") before it is
+// converted to a scenario.
 #ifndef WR_SIM_SCENARIO_FILE_SETTINGS_H_
 #define WR_SIM_SCENARIO_FILE_SETTINGS_H_
 

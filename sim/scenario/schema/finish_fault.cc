@@ -1,4 +1,4 @@
-// Checks across the keys of one fault.
+// Checks that the TOML keys of one fault are complete and fit together.
 #include "absl/strings/str_cat.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
