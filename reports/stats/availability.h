@@ -133,9 +133,9 @@ struct ServedStream {
   std::uint32_t group = 0;  // replica group; for 0, see MeasureService
   bool reads = false;       // false: writes
   Service service;
-  // True for the writing transactions that use `group`. MeasureService does not
-  // return such streams; sim/verdict/streams.h adds them.
-  bool transactions = false;
+  // True for the transactions and scans that use `group`, and may span others.
+  // MeasureService does not return such streams; sim/verdict/streams.h does.
+  bool spanning = false;
 };
 
 // The group that owns a key at a time.

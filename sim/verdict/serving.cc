@@ -193,9 +193,9 @@ std::vector<Quiet> QuietTimes(const Scenario& scenario, const RunResult& result,
 }
 
 bool HardlyAny(const ServedStream& stream, const Tally& tally) {
-  // A transaction may also fail because of another group that it uses. So one
+  // A transaction or scan may also fail because of another group. So one
   // success is enough to show that this group serves.
-  if (stream.transactions) return tally.ok == 0 && tally.all >= kEnoughIfSome;
+  if (stream.spanning) return tally.ok == 0 && tally.all >= kEnoughIfSome;
   if (tally.ok == 0) return tally.all >= kEnoughIfNone;
   return tally.all >= kEnoughIfSome && tally.ok * 10 <= tally.all;
 }

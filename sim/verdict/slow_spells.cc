@@ -50,13 +50,13 @@ bool Overlaps(const Interval& a, const Interval& b) {
 }
 
 // If reads and writes of a group stop together, only the writes are listed.
-// The transactions of a group are listed only if no other stream stops then.
+// A spanning stream is listed only if no other stream stops then.
 void AddOutages(const Streams& streams, std::vector<Found>* found) {
   for (const ServedStream& stream : streams.all()) {  // writes come first
     for (const Interval& outage : stream.service.outages()) {
       const auto same = [&](const Found& other) {
         return (other.stream->group == stream.group ||
-                (stream.transactions && !other.stream->transactions)) &&
+                (stream.spanning && !other.stream->spanning)) &&
                Overlaps(other.time, outage) &&
                2 * other.time.length() > outage.length();
       };

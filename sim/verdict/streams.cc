@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/workload/load_curve.h"
 
@@ -15,8 +16,8 @@ Streams::Streams(const RunResult& result) {
     all_ = reports::MeasureService(result.history, load);
     return;
   }
-  for (const DatedTable& one : result.shards) {
-    since_.push_back(one.since);
+  tables_ = result.shards;
+  for (const DatedTable& one : tables_) {
     std::vector<std::uint32_t>& groups = groups_.emplace_back();
     for (std::size_t i = 0; i < result.history.key_count(); ++i) {
       const Slice name =
@@ -27,18 +28,27 @@ Streams::Streams(const RunResult& result) {
   all_ = reports::MeasureService(
       result.history, load,
       [this](reports::KeyId key, std::int64_t ns) { return GroupOf(key, ns); });
-  std::map<std::uint32_t, std::vector<reports::ClientCall>> by_group;
+  // The key is (reads, group).
+  std::map<std::pair<bool, std::uint32_t>, std::vector<reports::ClientCall>>
+      spanning;
+  const auto add = [&](const auto& call, bool reads, std::uint32_t group) {
+    if (group == 0 || !load.Holds(call.call_ns)) return;
+    spanning[{reads, group}].push_back(
+        {call.call_ns, call.return_ns, call.outcome, call.client});
+  };
   for (const reports::Transaction& txn : result.history.transactions()) {
-    if (!load.Holds(txn.call_ns)) continue;
     for (const std::uint32_t group : GroupsUsedBy(result.history, txn)) {
-      by_group[group].push_back(
-          {txn.call_ns, txn.return_ns, txn.outcome, txn.client});
+      add(txn, txn.ReadsOnly(), group);
     }
   }
-  for (auto& [group, calls] : by_group) {
-    all_.push_back({.group = group,
+  for (const reports::Scan& scan : result.history.scans()) {
+    add(scan, /*reads=*/true, FirstGroupOf(scan));
+  }
+  for (auto& [key, calls] : spanning) {
+    all_.push_back({.group = key.second,
+                    .reads = key.first,
                     .service = reports::Service(std::move(calls), load),
-                    .transactions = true});
+                    .spanning = true});
   }
 }
 
@@ -49,7 +59,13 @@ std::set<std::uint32_t> Streams::GroupsUsedBy(
   const Slice error = history.name(txn.error);
   const bool conflict = txn.outcome == reports::Outcome::kFail &&
                         (error.empty() || error == "locked");
-  if (conflict || txn.ReadsOnly()) return {};
+  // A transfer may end without a write after it has waited for conflicts. In
+  // the few read-only transactions of a group, that would look like an outage.
+  if (txn.ReadsOnly() && txn.attempts > 1 &&
+      txn.outcome == reports::Outcome::kOk)
+    return {};
+  // A sum of all accounts uses all groups, so it does not show which is dead.
+  if (conflict || txn.expected_sum) return {};
   std::set<std::uint32_t> groups;
   for (const reports::TxnAccess& access : txn.accesses) {
     groups.insert(GroupOf(access.key, txn.call_ns));
@@ -58,30 +74,50 @@ std::set<std::uint32_t> Streams::GroupsUsedBy(
   return groups;
 }
 
+// The history has the whole range only for scans that failed. If each group of
+// the range counted, the failures would seem more frequent than they are.
+std::uint32_t Streams::FirstGroupOf(const reports::Scan& scan) const {
+  if (tables_.empty() || !scan.request) return 0;
+  const shard::Table& table = tables_[TableAt(scan.call_ns)].table;
+  if (table.placement() == shard::Placement::kHash) return 0;
+  const reports::ScanRequest& keys = *scan.request;
+  return table.Find(keys.descending ? keys.end : keys.begin).group.value();
+}
+
+std::size_t Streams::TableAt(Nanos ns) const {
+  const auto next = absl::c_partition_point(
+      tables_, [ns](const DatedTable& one) { return one.since <= ns; });
+  return std::size_t(std::max<std::ptrdiff_t>(1, next - tables_.begin()) - 1);
+}
+
 std::uint32_t Streams::GroupOf(reports::KeyId key, Nanos ns) const {
-  if (groups_.empty()) return 0;
-  const auto next = std::upper_bound(since_.begin(), since_.end(), ns);
-  const auto place = std::max<std::ptrdiff_t>(1, next - since_.begin()) - 1;
-  return groups_[static_cast<std::size_t>(place)][key];
+  return groups_.empty() ? 0 : groups_[TableAt(ns)][key];
 }
 
 bool Streams::IsOf(const reports::Operation& op,
                    const reports::ServedStream& stream) const {
-  return !stream.transactions && reports::IsRead(op) == stream.reads &&
+  return !stream.spanning && reports::IsRead(op) == stream.reads &&
          GroupOf(op.key, op.call_ns) == stream.group;
 }
 
 bool Streams::IsOf(const reports::History& history,
                    const reports::Transaction& txn,
                    const reports::ServedStream& stream) const {
-  return stream.transactions
-             ? GroupsUsedBy(history, txn).contains(stream.group)
-             : stream.group == 0 && txn.ReadsOnly() == stream.reads;
+  return txn.ReadsOnly() == stream.reads &&
+         (stream.spanning ? GroupsUsedBy(history, txn).contains(stream.group)
+                          : stream.group == 0);
+}
+
+bool Streams::IsOf(const reports::Scan& scan,
+                   const reports::ServedStream& stream) const {
+  return stream.reads &&
+         stream.group == (stream.spanning ? FirstGroupOf(scan) : 0);
 }
 
 std::string Streams::NameOf(const reports::ServedStream& stream) const {
-  if (stream.transactions) {
-    return absl::StrCat("transactions that use group ", stream.group);
+  if (stream.spanning) {
+    return absl::StrCat(stream.reads ? "scans or read-only " : "",
+                        "transactions that use group ", stream.group);
   }
   std::string name = stream.reads ? "reads" : "writes";
   if (stream.group != 0) {

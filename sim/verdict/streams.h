@@ -1,11 +1,11 @@
 // A stream is all reads, or all writes, of one group. This class measures how
 // well each stream was served during the load.
 //
-// With several groups, all transactions are in two shared streams, which have
-// the group number 0. There, the successes of healthy groups would hide a dead
-// group. So each group has one more stream: the writing transactions that use
-// the group. Another group that these transactions use can also cause an outage
-// in this stream.
+// With several groups, all transactions and scans are in two shared streams,
+// which have the group number 0. There, the successes of healthy groups would
+// hide a dead group. So each group has two "spanning" streams: the writing
+// transactions that use the group, and the scans and read-only transactions
+// that use it. Another group that they use can also cause an outage in them.
 #ifndef WR_SIM_VERDICT_STREAMS_H_
 #define WR_SIM_VERDICT_STREAMS_H_
 
@@ -32,6 +32,8 @@ class Streams {
             const reports::ServedStream& stream) const;
   bool IsOf(const reports::History& history, const reports::Transaction& txn,
             const reports::ServedStream& stream) const;
+  bool IsOf(const reports::Scan& scan,
+            const reports::ServedStream& stream) const;
   // "writes", "writes of group 2", "writes over several groups", "transactions
   // that use group 2".
   std::string NameOf(const reports::ServedStream& stream) const;
@@ -42,9 +44,12 @@ class Streams {
   // The groups in whose streams of transactions `txn` counts.
   std::set<std::uint32_t> GroupsUsedBy(const reports::History& history,
                                        const reports::Transaction& txn) const;
+  // The group at which a scan begins; 0 if every scan uses all groups.
+  std::uint32_t FirstGroupOf(const reports::Scan& scan) const;
+  // The index of the shard table that was valid at `ns`.
+  std::size_t TableAt(Nanos ns) const;
 
-  // When each shard table became valid. Empty if there is one group.
-  std::vector<Nanos> since_;
+  std::vector<DatedTable> tables_;  // empty if there is one group
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;
 };

@@ -332,7 +332,7 @@ void AddConditions(const Scenario& scenario, const RunResult& result,
   const auto restarted = [&](const reports::Transaction& txn) {
     return txn.attempts > 1 && wait.MayBeDueTo({txn.call_ns, txn.return_ns});
   };
-  if ((stream.group == 0 || stream.transactions) &&
+  if ((stream.group == 0 || stream.spanning) &&
       absl::c_any_of(result.history.transactions(), restarted)) {
     suspects->push_back({"transactions conflicted and restarted", span});
   }
@@ -730,9 +730,8 @@ std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
     if (!streams.IsOf(result.history, txn, stream)) continue;
     add(txn, txn.error, txn.attempts);
   }
-  if (stream.group != 0) return calls;
   for (const reports::Scan& scan : result.history.scans()) {
-    if (stream.reads) add(scan, /*error=*/0, /*attempts=*/1);
+    if (streams.IsOf(scan, stream)) add(scan, /*error=*/0, /*attempts=*/1);
   }
   return calls;
 }

@@ -295,11 +295,12 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
       op.txn.kind == ScriptKind::kMulti
           ? op.txn.writes != 0
           : op.txn.amount != 0 || op.txn.kind == ScriptKind::kLock;
-  if (result.fate == client::Fate::kFailed && updates && txn.ReadsOnly()) {
+  if (result.fate == client::Fate::kFailed && txn.ReadsOnly()) {
+    // The first key tells the verdict a group that the transaction needed.
     if (txn.accesses.empty()) {
       txn.accesses.push_back({.key = history_->InternKey(op.txn.keys.front())});
     }
-    txn.accesses.front().writes = true;
+    txn.accesses.front().writes = updates;
   }
   const reports::Outcome outcome = OutcomeOf(result.fate);
   history_->CompleteTxn(index, outcome, Now());
