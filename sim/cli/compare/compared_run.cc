@@ -1,7 +1,6 @@
 #include "sim/cli/compare/compared_run.h"
 
 #include <algorithm>
-#include <set>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -15,7 +14,7 @@
 #include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
-#include "sim/design/spare.h"
+#include "sim/explore/materialise.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/synced_store.h"
 #include "sim/verdict/evidence.h"
@@ -183,40 +182,36 @@ std::string BrokenPromise(const sim::Scenario& scenario,
   return "";
 }
 
+bool IsPermanent(const sim::LedgerEntry& entry, const sim::RunResult& result) {
+  return entry.verdict() == sim::FaultVerdict::kEffective &&
+         !entry.fault.duration &&
+         (entry.ended_at < 0 || entry.ended_at >= result.load_ended);
+}
+
+Nanos RepairTimeOf(const sim::Scenario& scenario) {
+  return sim::DesignOf(scenario).RepairTime(scenario) +
+         scenario.workload.timeout;
+}
+
 // How long an outage at the end of the load must be to rule out a design.
 Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
   // A shorter outage may be only a failover.
   constexpr Nanos kFailover = 2 * kSecond;
-  // Replaces kFailover if the design cannot survive the permanent node
-  // failures.
-  constexpr Nanos kNoSpare = 200 * kMillisecond;
   const Nanos end = result.load_ended;
   Nanos last_change = 0;
-  std::set<NodeId> lost;
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != sim::FaultVerdict::kEffective) continue;
-    const bool ended = entry.ended_at >= 0 && entry.ended_at < end;
-    if (!ended && !entry.fault.duration) {
+    if (IsPermanent(entry, result)) {
       last_change = std::max(last_change, entry.fired_at);
-      if (InfoOf(entry.fault.kind).causes != sim::NodeState::kRunning) {
-        lost.insert(entry.nodes.begin(), entry.nodes.end());
-      }
     } else if (entry.ended_at <= end - kFailover) {
       last_change = std::max(last_change, entry.ended_at);
     }
   }
-  const Nanos repair =
-      sim::DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
   // The outage cannot be longer than the time since its fault. Take only 3/4 of
   // this time, because the first calls after a fault may still succeed.
   const Nanos since_fault = (end - last_change) * 3 / 4;
-  // With several groups, the lost nodes may belong to different groups.
-  const bool no_spare = scenario.cluster.groups <= 1 &&
-                        lost.size() > sim::NodesItCanLose(scenario);
-  const Nanos patience = sim::DesignOf(scenario).PatienceOf(scenario).wait;
-  const Nanos least =
-      no_spare ? std::clamp(2 * patience, kNoSpare, kFailover) : kFailover;
-  return std::max(least, std::min({end / 2, repair, since_fault}));
+  return std::max(kFailover,
+                  std::min({end / 2, RepairTimeOf(scenario), since_fault}));
 }
 
 // A stream is the reads or the writes of one group. Describes a stream that got
@@ -255,6 +250,37 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
     }
   }
   return "";
+}
+
+// If the load ends in a short outage during a permanent fault, the run does not
+// show whether a failover would follow. So this repeats the run with a longer
+// load, and returns UnservedAtTheEnd of that run.
+std::string UnservedLater(const sim::Scenario& scenario,
+                          const sim::RunResult& result,
+                          const sim::Streams& streams,
+                          const sim::RunOptions& options) {
+  const auto permanent = [&](const sim::LedgerEntry& entry) {
+    return IsPermanent(entry, result);
+  };
+  const auto waits = [&](const reports::ServedStream& stream) {
+    return sim::OutageUntil(stream.service, result.load_ended).has_value();
+  };
+  if (absl::c_none_of(result.ledger.entries(), permanent) ||
+      absl::c_none_of(streams.all(), waits)) {
+    return "";
+  }
+  sim::Scenario longer = sim::WithPlannedFaults(scenario, result.seed);
+  std::erase_if(longer.faults.timeline, [&](const sim::FaultSpec& fault) {
+    return !result.ledger.Find(fault.id)->fired;
+  });
+  longer.run.length +=
+      std::clamp(RepairTimeOf(scenario), 4 * kSecond, 10 * kSecond);
+  const auto more = sim::Run(longer, options);
+  if (!more.ok() || more->load_ended <= result.load_ended) return "";
+  const std::string text = UnservedAtTheEnd(longer, *more, sim::Streams(*more));
+  if (text.empty()) return "";
+  return absl::StrCat(text, ", which was extended to ",
+                      reports::ShortDuration(more->load_ended));
 }
 
 // Describes a stream that is not served at the end of the load because the data
@@ -400,6 +426,9 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   JudgeGuarantees(scenario, *result, &run);
   const sim::Streams streams(*result);
   run.dead = DeadOf(scenario, *result, streams);
+  if (run.dead.empty()) {
+    run.dead = UnservedLater(scenario, *result, streams, options);
+  }
   if (run.defect.empty()) {
     run.defect = BrokenPromise(scenario, *result, !run.dead.empty());
   }

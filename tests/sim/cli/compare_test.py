@@ -229,13 +229,15 @@ class Cases(house.InScratch):
         self.assertIn("no writes succeeded in the last 2.5", data["refused"][0])
         self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
 
-    def test_a_primary_that_dies_late_and_is_not_replaced_is_out(self):
-        for length, at in (("10s", "7s"), ("2s", "1500ms")):
+    def test_a_primary_that_fails_late_and_is_not_replaced_is_out(self):
+        crash, cut = 'do="crash",node="n1"', 'do="partition",isolate="n1"'
+        for length, at, fault in (("10s", "7s", crash), ("2s", "1500ms", crash),
+                                  ("2s", "1700ms", cut)):
             _, data = compare(
                 self.tiny, "--seeds", "1", "--set", f"run.length={length}",
                 "--set", "replication.primary_backup.ack=semi-sync",
                 "--set", "workload.levels.read=leader",
-                "--set", f'faults.timeline.a={{at="{at}",do="crash",node="n1"}}',
+                "--set", f'faults.timeline.a={{at="{at}",{fault}}}',
                 "--axis", "replication.primary_backup.failover=none,fenced")
             self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
             self.assertIn("none: did not serve again", data["refused"][0])
