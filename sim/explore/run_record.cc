@@ -159,6 +159,7 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Field("simulated_ns", r.simulated_ns).Key("faults");
   WriteFaults(r, &json);
   if (!r.untested.empty()) json.Field("untested", r.untested);
+  if (!r.not_judged.empty()) json.Field("not_judged", r.not_judged);
   json.Key("checks");
   WriteCounts(r.checks, &json);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);
@@ -210,6 +211,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.simulated_ns = in.Number("simulated_ns");
   ReadFaults(json->Find("faults"), &r);
   if (json->Find("untested") != nullptr) r.untested = in.Text("untested");
+  if (json->Find("not_judged") != nullptr) r.not_judged = in.Text("not_judged");
   r.checks = ReadCounts(json->Find("checks"));
   if (const Json* unfired = json->Find("unfired")) {
     for (const Json& id : unfired->items) r.unfired.push_back(id.text);

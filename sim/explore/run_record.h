@@ -73,6 +73,8 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
+  // An outage that got only a warning; see kNotJudged in sim/verdict/serving.h.
+  std::string not_judged;
   // The checks that the run had to pass, by name. The count is 1 if the run
   // gave the check something to test, and 0 otherwise.
   NamedCounts checks;

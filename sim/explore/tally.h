@@ -87,6 +87,9 @@ class Tally {
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
+  // Passed runs with RunRecord::not_judged; the first one by scenario and seed.
+  std::uint64_t not_judged = 0;
+  UndecidedRun first_not_judged;
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
   std::int64_t simulated_ns = 0;

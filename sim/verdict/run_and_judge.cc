@@ -124,6 +124,9 @@ RunRecord RunAndJudge(const OneRun& run) {
     }
     verdict.untested = false;
   }
+  for (const reports::VerdictLine& line : verdict.lines) {
+    if (line.word == kNotJudged) record.not_judged = line.text;
+  }
   record.model = std::string(settings::NameOf(run.scenario.replication.model));
   // If no check had anything to check, no answer was judged.
   const bool tested =

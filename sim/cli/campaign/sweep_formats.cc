@@ -180,7 +180,7 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Field("exit_code", std::int64_t{o.exit_code()});
   json.Field("runs", t.runs).Field("resumed", o.resumed);
   json.Field("failed", t.failed).Field("inconclusive", t.inconclusive);
-  json.Field("untested", t.untested);
+  json.Field("untested", t.untested).Field("not_judged", t.not_judged);
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);
   WriteKinds(o, &json);

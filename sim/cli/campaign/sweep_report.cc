@@ -199,6 +199,14 @@ std::string UndecidedText(const SweepOutcome& o, const Style& style) {
     absl::StrAppend(&text, "      and ",
                     CountText(o.tally->inconclusive - runs.size()), " more\n");
   }
+  if (o.tally->not_judged == 0) return text;
+  const sim::UndecidedRun& outage = o.tally->first_not_judged;
+  absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"),
+                  " not judged  seed ", SeedText(outage.seed), "   ",
+                  outage.summary, "\n");
+  if (!o.not_judged_replay.empty()) {
+    absl::StrAppend(&text, "      ", o.not_judged_replay, "\n");
+  }
   return text;
 }
 
@@ -259,6 +267,10 @@ std::string SweepCounts(const SweepOutcome& o) {
   absl::StrAppend(&text, ", ", CountText(t.inconclusive), " inconclusive");
   if (t.untested > 0) {
     absl::StrAppend(&text, ", ", CountText(t.untested), " untested");
+  }
+  if (t.not_judged > 0) {
+    absl::StrAppend(&text, "; ", CountText(t.not_judged),
+                    " passed with an outage that was not judged");
   }
   return text;
 }
