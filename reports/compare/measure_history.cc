@@ -47,15 +47,17 @@ void FillStaleness(const History& history, std::int64_t from_ns,
   std::int64_t reads = 0;
   std::int64_t stale = 0;
   std::int64_t oldest = 0;
-  for (const ReadAge& age : MeasureAges(index)) {
-    const std::int64_t call = history.op(age.read).call_ns;
+  for (const ReadAge& age : MeasureAgesWithScans(index)) {
+    const std::int64_t call =
+        age.scan != nullptr ? age.scan->call_ns : history.op(age.read).call_ns;
     if (call < from_ns || call >= to_ns) continue;
     ++reads;
     stale += age.versions > 0;
     oldest = std::max(oldest, age.ns);
   }
+  // Round up, so that one stale read among millions is not 0.
   (*values)[std::size_t(Measure::kStaleReads)] =
-      reads == 0 ? kNoValue : stale * kAll / reads;
+      reads == 0 ? kNoValue : (stale * kAll + reads - 1) / reads;
   (*values)[std::size_t(Measure::kStaleAge)] = reads == 0 ? kNoValue : oldest;
 }
 

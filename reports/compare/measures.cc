@@ -85,7 +85,7 @@ constexpr MeasureInfo kMeasures[] = {
     {"scan_p99", "scan, p99", "from call to answer", Unit::kTime, kLess,
      kRelative, kMedian, kTail},
     {"stale_reads", "stale reads",
-     "share of reads that missed a write acknowledged before them",
+     "share of reads and scans that missed a write acknowledged before them",
      Unit::kShare, kLess, kAbsolute, kWorst, 0},
     {"stale_age", "oldest stale read",
      "time since the first write that a read should have seen", Unit::kTime,

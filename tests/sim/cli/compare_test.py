@@ -248,13 +248,14 @@ class Cases(house.InScratch):
         self.assertRegex(data["head"], "^Take group")
         self.assertRegex(data["riskier"][0], "^none .* a power loss")
 
-    def test_stale_scans_are_not_linearizable(self):
-        _, data = compare(
-            self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=raft",
-            "--set", "workload.route=random", "--set", "workload.keys.count=4",
-            "--set", "workload.mix.get=0", "--set", "workload.mix.scan=50", "--where", "linearizable",
-            "--axis", "workload.levels.read=local,strong")
-        self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
+    def test_stale_scans_are_stale_reads(self):
+        for need in ("linearizable", "stale_reads==0"):
+            _, data = compare(
+                self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=raft",
+                "--set", "workload.route=random", "--set", "workload.keys.count=4",
+                "--set", "workload.mix.get=0", "--set", "workload.mix.scan=50", "--where", need,
+                "--axis", "workload.levels.read=local,strong")
+            self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
 
     def test_refused_writes_count_although_other_writes_succeed(self):
         _, data = compare(
