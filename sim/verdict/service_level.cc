@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -146,8 +147,43 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   AddLine("availability", std::move(text), held, verdict);
 }
 
-void JudgeLatency(const LatencySpec& spec, const RunResult& result,
-                  Verdict* verdict) {
+// Like WhyUnserved, but for clients that may have been served as usual.
+std::string WhySlow(const Scenario& scenario, const RunResult& result,
+                    const Streams& streams, const reports::ServedStream& stream,
+                    const reports::Interval& time) {
+  const Reason why = WhyUnserved(scenario, result, streams, stream, time);
+  return why.text == kNoReason ? "no fault, election or long queue explains it"
+                               : why.text;
+}
+
+// Explains the judged call whose latency is closest to `measured`. The slowest
+// call may have another cause than the many that decide a median.
+std::string WhyLatency(const Scenario& scenario, const RunResult& result,
+                       const Streams& streams, Nanos measured) {
+  const auto without = scenario.expect.latency.outside_faults
+                           ? reports::FaultTimes(result.history)
+                           : std::vector<reports::Interval>{};
+  const reports::ServedStream* its_stream = nullptr;
+  reports::Interval time;
+  for (const reports::ServedStream& stream : streams.all()) {
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      const bool closer =
+          its_stream == nullptr || std::abs(call.time.length() - measured) <
+                                       std::abs(time.length() - measured);
+      if (!closer || reports::Touches(without, call.time)) continue;
+      its_stream = &stream;
+      time = call.time;
+    }
+  }
+  if (its_stream == nullptr) return "";
+  return absl::StrCat("; one of these ", streams.NameOf(*its_stream),
+                      " began at ", reports::ShortDuration(time.from_ns), ": ",
+                      WhySlow(scenario, result, streams, *its_stream, time));
+}
+
+void JudgeLatency(const Scenario& scenario, const RunResult& result,
+                  const Streams& streams, Verdict* verdict) {
+  const LatencySpec& spec = scenario.expect.latency;
   if (!spec.p50 && !spec.p99 && !spec.max) return;
   const reports::Histogram latency =
       reports::MeasureLatency(result.history, spec.outside_faults,
@@ -155,12 +191,12 @@ void JudgeLatency(const LatencySpec& spec, const RunResult& result,
   if (latency.count() == 0) {
     return AddUnmeasured("latency", spec.outside_faults, verdict);
   }
-  bool held = true;
+  std::optional<Nanos> missed;  // the first figure that is above its limit
   std::string text;
   const auto judge = [&](const char* name, std::int64_t measured,
                          const std::optional<Nanos>& limit) {
     if (!limit) return;
-    held &= measured <= *limit;
+    if (!missed && measured > *limit) missed = measured;
     absl::StrAppend(&text, text.empty() ? "" : ", ", name, " ",
                     reports::ShortDuration(measured), " of ",
                     reports::ShortDuration(*limit));
@@ -169,7 +205,8 @@ void JudgeLatency(const LatencySpec& spec, const RunResult& result,
   judge("p99", latency.Quantile(990'000), spec.p99);
   judge("max", latency.max(), spec.max);
   absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
-  AddLine("latency", std::move(text), held, verdict);
+  if (missed) text += WhyLatency(scenario, result, streams, *missed);
+  AddLine("latency", std::move(text), !missed, verdict);
 }
 
 // From the first call of the load to the last return; empty without calls.
@@ -225,6 +262,7 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
 }
 
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,
+                     const Streams& streams,
                      const std::vector<reports::Interval>& faults,
                      Verdict* verdict) {
   const ThroughputSpec& spec = scenario.expect.throughput;
@@ -238,16 +276,24 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
     return AddUnmeasured("throughput", spec.outside_faults, verdict);
   }
   const bool held = worst->per_second >= *spec.min;
-  AddLine(
-      "throughput",
+  std::string text =
       absl::StrCat(reports::CountText(worst->per_second), "/s in the worst ",
                    reports::ShortDuration(spec.window),
                    JudgedText(spec.outside_faults, result, spec.window),
-                   "   (floor ", reports::CountText(*spec.min), "/s)",
-                   held ? ""
-                        : absl::StrCat("; worst at ",
-                                       reports::ShortDuration(worst->from_ns))),
-      held, verdict);
+                   "   (floor ", reports::CountText(*spec.min), "/s)");
+  if (!held && !streams.all().empty()) {
+    const reports::Interval window{worst->from_ns,
+                                   worst->from_ns + spec.window};
+    const reports::ServedStream& stream =
+        *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
+          return a.service.TimeServed(window) < b.service.TimeServed(window);
+        });
+    absl::StrAppend(&text, "; worst at ",
+                    reports::ShortDuration(window.from_ns), ": ",
+                    WhySlow(scenario, result, streams, stream,
+                            LongestOutage(stream.service, window)));
+  }
+  AddLine("throughput", std::move(text), held, verdict);
 }
 
 // A spell is a period in which a replica's lag exceeds the limit. The replica
@@ -408,11 +454,11 @@ void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
   JudgeAvailability(scenario, result, streams, verdict);
   const std::vector<reports::Interval> faults =
       reports::FaultTimes(result.history);
-  JudgeThroughput(scenario, result, faults, verdict);
+  JudgeThroughput(scenario, result, streams, faults, verdict);
   JudgeLag(scenario, result, faults, verdict);
   TellSnapshotLoop(result, verdict);
   JudgeDisks(scenario, result, verdict);
-  JudgeLatency(scenario.expect.latency, result, verdict);
+  JudgeLatency(scenario, result, streams, verdict);
 }
 
 }  // namespace wringer::sim

@@ -683,7 +683,7 @@ Symptom WeakSymptom(const NodeCurves& curves, const std::string& error,
   std::string snapshot = SnapshotText(curves, time);
   if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
   if (disk_busy) return {Reason::Kind::kBusyDisk, busy, /*vague=*/true};
-  return {Reason::Kind::kNoAnswer, "no answer came in time", /*vague=*/true};
+  return {Reason::Kind::kNoAnswer, kNoReason, /*vague=*/true};
 }
 
 // Lists the `causes` that are not empty, the suspects, and the symptom. A

@@ -14,6 +14,9 @@
 
 namespace wringer::sim {
 
+// The text of a Reason if neither a cause nor another symptom is known.
+inline constexpr char kNoReason[] = "no answer came in time";
+
 struct Reason {
   enum class Kind : std::uint8_t {
     kNoSpace,
