@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "reports/check/facts/index.h"
 #include "reports/check/staleness.h"
-#include "reports/stats/histogram.h"
+#include "reports/stats/availability.h"
 
 namespace wringer::reports {
 namespace {
@@ -16,21 +16,20 @@ constexpr std::int64_t kAll = 1'000'000;
 
 // The answers to one kind of operation: reads, writes or scans.
 struct Stream {
-  Histogram latency;
+  Latency latency;
   std::int64_t answers = 0;  // answers before the load ended
 
   // `op` is an operation, a scan or a transaction.
   template <typename Op>
   void Add(const Op& op, std::int64_t to_ns) {
-    if (op.outcome != Outcome::kOk) return;
-    latency.Add(op.return_ns - op.call_ns);
-    answers += op.return_ns < to_ns;
+    latency.Add({op.call_ns, op.return_ns, op.outcome}, to_ns);
+    answers += op.outcome == Outcome::kOk && op.return_ns < to_ns;
   }
 };
 
 // Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
 // Returns the new value.
-std::int64_t Fill(Measure measure, const Histogram& latency,
+std::int64_t Fill(Measure measure, const Latency& latency,
                   std::uint32_t per_million, MeasuredValues* values) {
   return (*values)[std::size_t(measure)] =
              latency.count() > 0 ? latency.Quantile(per_million) : kNoValue;
@@ -67,7 +66,7 @@ void FillRegions(const History& history, std::int64_t from_ns,
                  std::int64_t to_ns, std::size_t regions,
                  MeasuredValues* values) {
   constexpr std::size_t kMost = 3;
-  Histogram latency[2][kMost];  // writes, reads
+  Latency latency[2][kMost];  // writes, reads
   bool wrote[kMost] = {};
   for (const Operation& op : history.ops()) {
     const bool counts =
@@ -75,12 +74,12 @@ void FillRegions(const History& history, std::int64_t from_ns,
     if (!counts || regions == 0 || regions > kMost) continue;
     const std::size_t region = (op.client - 1) % regions;
     wrote[region] |= !IsRead(op);
-    if (op.outcome != Outcome::kOk) continue;
-    latency[IsRead(op)][region].Add(op.return_ns - op.call_ns);
+    latency[IsRead(op)][region].Add({op.call_ns, op.return_ns, op.outcome},
+                                    to_ns);
   }
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMost; ++i) {
-    const auto fill = [&](Measure first, const Histogram& one) {
+    const auto fill = [&](Measure first, const Latency& one) {
       return Fill(Measure(std::size_t(first) + i), one, 500'000, values);
     };
     slowest = std::max(slowest, fill(Measure::kWriteRegion1, latency[0][i]));

@@ -296,19 +296,33 @@ std::vector<Interval> FaultTimes(const History& history) {
   return joined;
 }
 
-Histogram MeasureLatency(const History& history, bool outside_faults,
-                         const LoadSpan& load) {
+void Latency::Add(const ClientCall& call, std::int64_t end_ns) {
+  const std::int64_t to = call.return_ns == kNeverNs ? end_ns : call.return_ns;
+  if (to == kNeverNs) return;
+  all_.Add(to - call.call_ns);
+  if (call.outcome == Outcome::kOk) ok_.Add(to - call.call_ns);
+}
+
+std::int64_t Latency::Quantile(std::uint32_t per_million) const {
+  return std::max(ok_.Quantile(per_million), all_.Quantile(per_million));
+}
+
+Latency MeasureLatency(const History& history, bool outside_faults,
+                       const LoadSpan& load) {
   const std::vector<Interval> faults =
       outside_faults ? FaultTimes(history) : std::vector<Interval>{};
-  Histogram latency;
-  const auto add = [&](const auto& call) {  // Operation, Scan or Transaction
-    if (!load.Holds(call.call_ns) || call.outcome != Outcome::kOk) return;
-    if (Touches(faults, {call.call_ns, call.return_ns + 1})) return;
-    latency.Add(call.return_ns - call.call_ns);
+  Latency latency;
+  const auto add = [&](const auto& calls) {
+    for (const auto& call : calls) {
+      const std::int64_t to = std::min(call.return_ns, kNeverNs - 1) + 1;
+      if (load.Holds(call.call_ns) && !Touches(faults, {call.call_ns, to})) {
+        latency.Add({call.call_ns, call.return_ns, call.outcome}, load.to);
+      }
+    }
   };
-  for (const Operation& op : history.ops()) add(op);
-  for (const Scan& scan : history.scans()) add(scan);
-  for (const Transaction& txn : history.transactions()) add(txn);
+  add(history.ops());
+  add(history.scans());
+  add(history.transactions());
   return latency;
 }
 

@@ -153,10 +153,28 @@ std::vector<ServedStream> MeasureService(const History& history,
 // sorted.
 std::vector<Interval> FaultTimes(const History& history);
 
-// The latencies of all calls that were answered ok. `outside_faults` leaves out
-// the calls that overlapped an effective fault.
-Histogram MeasureLatency(const History& history, bool outside_faults,
-                         const LoadSpan& load = {});
+// How long clients waited. Calls that did not succeed can only raise a figure.
+// So timeouts count as slow calls, but quick refusals do not count as fast
+// ones.
+class Latency {
+ public:
+  // A call that never returned has waited until `end_ns`.
+  void Add(const ClientCall& call, std::int64_t end_ns);
+
+  // The number of calls that succeeded.
+  std::uint64_t count() const { return ok_.count(); }
+  std::int64_t max() const { return all_.max(); }
+  // See Histogram::Quantile.
+  std::int64_t Quantile(std::uint32_t per_million) const;
+
+ private:
+  Histogram ok_;
+  Histogram all_;
+};
+
+// `outside_faults` leaves out the calls that overlapped an effective fault.
+Latency MeasureLatency(const History& history, bool outside_faults,
+                       const LoadSpan& load = {});
 
 }  // namespace wringer::reports
 

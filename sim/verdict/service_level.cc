@@ -185,7 +185,7 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
   const LatencySpec& spec = scenario.expect.latency;
   if (!spec.p50 && !spec.p99 && !spec.max) return;
-  const reports::Histogram latency =
+  const reports::Latency latency =
       reports::MeasureLatency(result.history, spec.outside_faults,
                               {.from = 0, .to = result.load_ended});
   if (latency.count() == 0) {

@@ -29,8 +29,9 @@ inline constexpr char kSnapshotLoop[] = "snapshots";
 //                 if there is no log), but not for longer than `catch_up`.
 //                 A short dip below `max` does not count as catching up.
 //   space         At least the share `disk_free` of each disk is always free.
-//   latency       Half of the successful operations take at most `p50`, 99%
-//                 take at most `p99`, and all take at most `max`.
+//   latency       Half of the operations take at most `p50`, 99% take at most
+//                 `p99`, and all take at most `max`. Operations that fail can
+//                 only raise these figures.
 //
 // By default, all checks except "space" skip the windows, times and operations
 // that overlap an effective fault. If nothing is left to measure, the run is

@@ -105,7 +105,7 @@ const Table& AvailabilityTable() {
 const Table& LatencyTable() {
   using S = LatencySpec;
   static const Table kTable = InlineTable<S>(
-      "Greatest latency of answered operations.",
+      "Greatest latency. Failed operations count if they raise a figure.",
       {Value<Maybe<DurationCodec>, &S::p50>("p50", "median", "\"2ms\""),
        Value<Maybe<DurationCodec>, &S::p99>("p99", "99th percentile",
                                             "\"60ms\""),

@@ -265,6 +265,14 @@ class Cases(house.InScratch):
             "--where", "can_write>=70%", "--axis", "replication.quorum.w=2,3")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
 
+    def test_a_design_is_not_fast_because_its_slow_writes_time_out(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=raft",
+            "--set", "workload.retries=0", "--set", "workload.timeout=100ms",
+            "--set", 'faults.timeline.f={at="500ms",do="link",from="clients",to="all",loss="10%"}',
+            "--where", "write_p99<50ms", "--axis", "storage.engine=memory")
+        self.assertIn("write_p99<50ms failed", "".join(data["refused"]))
+
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=3s", "--set", "replication.model=raft",
