@@ -35,12 +35,12 @@ constexpr MeasureInfo kMeasures[] = {
      "acknowledged, and replaced by a write that did not know them",
      Unit::kCount, kLess, kAbsolute, kWorst, 0},
     {"can_write", "time able to write",
-     "share of the time outside outages, or of the operations that succeeded "
-     "if that is less; of the worst group",
+     "share of the time outside outages, of the clients' time, or of the "
+     "operations that succeeded, whichever is least; of the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
     {"can_read", "time able to read",
-     "share of the time outside outages, or of the operations that succeeded "
-     "if that is less; of the worst group",
+     "share of the time outside outages, of the clients' time, or of the "
+     "operations that succeeded, whichever is least; of the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
     {"write_outage", "longest write outage",
      "longest time in which clients wait and no write succeeds", Unit::kTime,

@@ -44,6 +44,17 @@ std::int64_t PatienceOf(const std::vector<ClientCall>& calls) {
                     kPatienceMost);
 }
 
+// The share of `interval` that is left without `unserved` ns.
+std::uint32_t ShareServed(const Interval& interval, std::int64_t unserved) {
+  if (interval.length() <= 0) return 1000000u;
+  // In microseconds, so that the product fits 64 bits.
+  const std::int64_t length =
+      std::max<std::int64_t>(1, interval.length() / 1000);
+  const std::int64_t served =
+      std::max<std::int64_t>(0, length - unserved / 1000);
+  return static_cast<std::uint32_t>(served * 1000000 / length);
+}
+
 }  // namespace
 
 bool Touches(const std::vector<Interval>& times, const Interval& interval) {
@@ -78,6 +89,46 @@ Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
     ok_before_.push_back(ok_before_.back() + (call.outcome == Outcome::kOk));
   }
   FindOutages(calls_);
+  FindUnservedClients();
+}
+
+// A client is unserved from a bad call until its last bad call has returned.
+// With an open pace, it may begin a good call earlier, which ends that time.
+void Service::FindUnservedClients() {
+  std::map<std::uint32_t, std::optional<Interval>> unserved;  // by client
+  std::map<std::int64_t, std::int64_t> changes;               // by time
+  const auto end = [&](std::optional<Interval>& time, std::int64_t latest) {
+    if (!time) return;
+    ++changes[time->from_ns];
+    --changes[std::min(time->to_ns, latest)];
+    time.reset();
+  };
+  for (const ClientCall& call : calls_) {
+    std::optional<Interval>& time = unserved[call.client];
+    if (call.outcome == Outcome::kOk &&
+        call.return_ns - call.call_ns < 10 * patience_) {
+      end(time, call.call_ns);
+      continue;
+    }
+    if (!time) time = {call.call_ns, call.return_ns};
+    time->to_ns = std::max(time->to_ns, call.return_ns);
+  }
+  for (auto& [client, time] : unserved) end(time, asked_.to_ns);
+  clients_ = std::ssize(unserved);
+  Step step;
+  for (const auto& [ns, change] : changes) {
+    step = {ns, step.unserved + change,
+            step.before + step.unserved * (ns - step.ns)};
+    steps_.push_back(step);
+  }
+}
+
+std::int64_t Service::ClientUnservedUntil(std::int64_t ns) const {
+  const auto next = absl::c_partition_point(
+      steps_, [ns](const Step& step) { return step.ns < ns; });
+  if (next == steps_.begin()) return 0;
+  const Step& step = *(next - 1);
+  return (step.before + step.unserved * (ns - step.ns)) / clients_;
 }
 
 void Service::AddOutagesOf(const Service& reads) {
@@ -189,36 +240,36 @@ Tally Service::Open(const Interval& interval) const {
 }
 
 std::uint32_t Service::TimeServed(const Interval& interval) const {
-  if (interval.length() <= 0) return 1000000u;
-  const std::int64_t unserved =
-      UnservedUntil(interval.to_ns) - UnservedUntil(interval.from_ns);
-  // In microseconds, so that the product fits 64 bits.
-  const std::int64_t length =
-      std::max<std::int64_t>(1, interval.length() / 1000);
-  const std::int64_t served =
-      std::max<std::int64_t>(0, length - unserved / 1000);
-  return static_cast<std::uint32_t>(served * 1000000 / length);
+  return ShareServed(interval, UnservedUntil(interval.to_ns) -
+                                   UnservedUntil(interval.from_ns));
 }
 
-std::optional<std::uint32_t> Service::Available(
-    const Interval& interval) const {
+std::optional<std::uint32_t> Service::Available(const Interval& interval,
+                                                bool by_client) const {
   const Tally calls = Calls(interval);
-  const std::uint32_t time = TimeServed(interval);
+  std::uint32_t time = TimeServed(interval);
+  if (by_client) {
+    const std::int64_t unserved = ClientUnservedUntil(interval.to_ns) -
+                                  ClientUnservedUntil(interval.from_ns);
+    time = std::min(time, ShareServed(interval, unserved));
+  }
   if (calls.all == 0 && time == 1000000u) return std::nullopt;
   return std::min(time, calls.OkPerMillion());
 }
 
 // Only a few windows need testing: the worst one begins or ends at the edge of
-// an outage, of a series of failed operations, of a fault, or of the load.
+// an outage, of a client's wait, of a series of failed operations, of a fault,
+// or of the load.
 std::optional<Service::Window> Service::Worst(
-    std::int64_t length, const std::vector<Interval>& without) const {
+    std::int64_t length, const std::vector<Interval>& without,
+    bool by_client) const {
   std::optional<Window> worst;
   length = std::min(length, asked_.length());
   const auto look = [&](std::int64_t from) {
     from = std::clamp(from, asked_.from_ns, asked_.to_ns - length);
     const Interval window{from, from + length};
     if (Touches(without, window)) return;
-    const std::optional<std::uint32_t> available = Available(window);
+    const std::optional<std::uint32_t> available = Available(window, by_client);
     if (available && (!worst || *available < worst->available)) {
       worst = {from, *available};
     }
@@ -234,6 +285,7 @@ std::optional<Service::Window> Service::Worst(
   for (const Interval& outage : outages_) {
     look_around(outage.from_ns, outage.to_ns);
   }
+  for (const Step& step : steps_) look_around(step.ns, step.ns);
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     const auto failed = [this](std::size_t at) {
       return at < calls_.size() && calls_[at].outcome != Outcome::kOk;

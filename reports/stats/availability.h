@@ -18,6 +18,10 @@
 // waited and none got a successful answer. A successful answer ends an outage,
 // but the next outage may begin at the same moment.
 //
+// For the same reason, both shares can miss that some clients are cut off while
+// the others are served. So the time of each client is measured too. A client
+// is not served during calls that fail, or that take ten times patience().
+//
 // If all clients wait for reads, no write is pending. So an outage of the reads
 // also counts for the writes of the group, unless a write succeeded in it. An
 // outage of the writes does not count for the reads, because many designs
@@ -101,9 +105,11 @@ class Service {
   Tally Open(const Interval& interval) const;
   // Share of the time outside outages.
   std::uint32_t TimeServed(const Interval& interval) const;
-  // The minimum of the share of operations answered ok and the share of time
-  // served. Nullopt if no client called or waited.
-  std::optional<std::uint32_t> Available(const Interval& interval) const;
+  // The minimum of the share of operations answered ok, the share of time
+  // served and, if `by_client`, the share of the clients' time. Nullopt if no
+  // client called or waited.
+  std::optional<std::uint32_t> Available(const Interval& interval,
+                                         bool by_client = true) const;
   // Worst returns the time window of `length` with the lowest availability
   // during the load. The window may begin at any time, but must not overlap an
   // interval of `without` (disjoint, sorted). A `length` longer than asked() is
@@ -113,12 +119,25 @@ class Service {
     std::uint32_t available = 0;
   };
   std::optional<Window> Worst(std::int64_t length,
-                              const std::vector<Interval>& without) const;
+                              const std::vector<Interval>& without,
+                              bool by_client = true) const;
 
  private:
   void FindOutages(const std::vector<ClientCall>& calls);
   void Keep(const Interval& wait);
   std::int64_t UnservedUntil(std::int64_t ns) const;
+  void FindUnservedClients();
+  // The time before `ns` in which a client was not served, on average.
+  std::int64_t ClientUnservedUntil(std::int64_t ns) const;
+
+  // From `ns` until the next step, `unserved` clients were not served.
+  struct Step {
+    std::int64_t ns = 0;
+    std::int64_t unserved = 0;
+    std::int64_t before = 0;  // the unserved time of all clients before `ns`
+  };
+  std::vector<Step> steps_;
+  std::int64_t clients_ = 0;
 
   std::vector<ClientCall> calls_;         // sorted by call time
   std::vector<std::uint32_t> ok_before_;  // successes among the first n calls

@@ -89,11 +89,15 @@ struct Worst {
   const reports::ServedStream* stream = nullptr;
 };
 
-Worst WorstOf(const Streams& streams, Nanos length,
-              const std::vector<reports::Interval>& without) {
+Worst WorstOf(const Streams& streams, const AvailabilitySpec& spec,
+              const RunResult& result) {
+  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
+                                           : std::vector<reports::Interval>{};
+  // After a fault, a single client may still wait for its timeout.
+  const bool by_client = !spec.outside_faults;
   Worst worst;
   for (const reports::ServedStream& stream : streams.all()) {
-    const auto window = stream.service.Worst(length, without);
+    const auto window = stream.service.Worst(spec.window, without, by_client);
     if (!window) continue;
     if (worst.stream != nullptr &&
         window->available >= worst.window.available) {
@@ -121,10 +125,7 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
                        const Streams& streams, Verdict* verdict) {
   const AvailabilitySpec& spec = scenario.expect.availability;
   if (!spec.min) return;
-  const Worst worst =
-      WorstOf(streams, spec.window,
-              spec.outside_faults ? reports::FaultTimes(result.history)
-                                  : std::vector<reports::Interval>{});
+  const Worst worst = WorstOf(streams, spec, result);
   if (worst.stream == nullptr) {
     return AddUnmeasured("availability", spec.outside_faults, verdict);
   }
