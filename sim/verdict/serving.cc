@@ -50,6 +50,8 @@ struct Quiet {
   bool served_at_first = false;
   // Slight faults (IsSlight) may be active in `time`, and are not in `faults`.
   bool skips_slight = false;
+  // One call is enough for a warning, if the clients waited in all of `time`.
+  bool few_calls = false;
 };
 
 // How long the design may need after a fault to serve again. Leaderless nodes
@@ -235,7 +237,9 @@ class Serving {
       : scenario_(scenario), result_(result), streams_(streams), quiet_(quiet) {
     for (const ServedStream& stream : streams.all()) {
       const Tally tally = stream.service.Open(quiet.time);
-      if (!HardlyAny(stream, tally)) continue;
+      const bool waited = quiet.few_calls && tally.all > 0 &&
+                          stream.service.TimeServed(quiet.time) == 0;
+      if (!waited && !HardlyAny(stream, tally)) continue;
       unserved_.push_back(&stream);
       absl::StrAppend(&counts_, counts_.empty() ? "" : " and ",
                       CountedText(tally, streams.NameOf(stream)));
@@ -466,10 +470,22 @@ void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,
   }
   // An outage at the end that is too short to judge, or that a fault may
   // explain, gets a warning.
-  const auto end = UnservedEnd(streams, {0, result.load_ended}, kLongEnough);
-  if (!end) return;
-  unserved(
-      {*end, times.front().faults, /*early=*/true, times.front().after_burst});
+  Quiet last{
+      {}, times.front().faults, /*early=*/true, times.front().after_burst};
+  if (const auto end =
+          UnservedEnd(streams, {0, result.load_ended}, kLongEnough)) {
+    last.time = *end;
+    unserved(last);
+    return;
+  }
+  // Few clients that wait for long timeouts make too few calls for UnservedEnd.
+  last.few_calls = true;
+  for (const ServedStream& stream : streams.all()) {
+    const auto outage = OutageUntil(stream.service, result.load_ended);
+    if (!outage || outage->length() < kLongEnough) continue;
+    last.time = {outage->from_ns + 1, outage->to_ns};
+    if (unserved(last)) return;
+  }
 }
 
 }  // namespace
