@@ -224,23 +224,35 @@ Wins WinsOf(const Comparison& comparison) {
   return wins;
 }
 
-// Names the designs whose longest outage lasted until a client's timeout.
-std::string ClientLimits(const Comparison& comparison) {
+// Adds a note that names the designs with runs in which `flag` is set, if any.
+void NoteRunsWith(const Comparison& comparison, bool ComparedRun::* flag,
+                  Slice before, Slice after, std::vector<std::string>* notes) {
   std::vector<std::string> cells;
   for (const ComparedCell& cell : comparison.cells) {
     const auto runs = absl::c_count_if(
-        cell.runs, [](const ComparedRun& run) { return run.client_decides; });
+        cell.runs, [flag](const ComparedRun& run) { return run.*flag; });
     if (runs > 0) {
       cells.push_back(
           absl::StrCat(cell.name, " (", runs, " of ", cell.runs.size(), ")"));
     }
   }
-  if (cells.empty()) return "";
-  return absl::StrCat(
-      "The longest write outage ended when the clients' time limit did, so the "
-      "cluster may have served earlier: ",
-      absl::StrJoin(cells, ", "),
-      ". A shorter workload.timeout shows the cluster's own time.");
+  if (cells.empty()) return;
+  notes->push_back(
+      absl::StrCat(before, ": ", absl::StrJoin(cells, ", "), ". ", after));
+}
+
+// Explains why the measured outages may differ from those of the cluster.
+void NoteOutages(const Comparison& comparison,
+                 std::vector<std::string>* notes) {
+  NoteRunsWith(comparison, &ComparedRun::client_decides,
+               "The longest write outage ended when the clients' time limit "
+               "did, so the cluster may have served earlier",
+               "A shorter workload.timeout shows the cluster's own time.",
+               notes);
+  NoteRunsWith(comparison, &ComparedRun::ends_in_outage,
+               "The load ended during a write outage, so it may be longer than "
+               "measured",
+               "A greater run.length shows whether it ends.", notes);
 }
 
 // True if `axis` had no effect: cells that differ only in this axis had equal
@@ -455,9 +467,7 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
     }
     notes.push_back(std::move(note));
   }
-  if (std::string limits = ClientLimits(comparison); !limits.empty()) {
-    notes.push_back(std::move(limits));
-  }
+  NoteOutages(comparison, &notes);
   for (std::size_t axis = 0; axis < comparison.axes.size(); ++axis) {
     if (!ChangedNothing(comparison, axis)) continue;
     notes.push_back(absl::StrCat(comparison.axes[axis],

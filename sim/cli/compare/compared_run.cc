@@ -252,37 +252,6 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   return "";
 }
 
-// If the load ends in a short outage during a permanent fault, the run does not
-// show whether a failover would follow. So this repeats the run with a longer
-// load, and returns UnservedAtTheEnd of that run.
-std::string UnservedLater(const sim::Scenario& scenario,
-                          const sim::RunResult& result,
-                          const sim::Streams& streams,
-                          const sim::RunOptions& options) {
-  const auto permanent = [&](const sim::LedgerEntry& entry) {
-    return IsPermanent(entry, result);
-  };
-  const auto waits = [&](const reports::ServedStream& stream) {
-    return sim::OutageUntil(stream.service, result.load_ended).has_value();
-  };
-  if (absl::c_none_of(result.ledger.entries(), permanent) ||
-      absl::c_none_of(streams.all(), waits)) {
-    return "";
-  }
-  sim::Scenario longer = sim::WithPlannedFaults(scenario, result.seed);
-  std::erase_if(longer.faults.timeline, [&](const sim::FaultSpec& fault) {
-    return !result.ledger.Find(fault.id)->fired;
-  });
-  longer.run.length +=
-      std::clamp(RepairTimeOf(scenario), 4 * kSecond, 10 * kSecond);
-  const auto more = sim::Run(longer, options);
-  if (!more.ok() || more->load_ended <= result.load_ended) return "";
-  const std::string text = UnservedAtTheEnd(longer, *more, sim::Streams(*more));
-  if (text.empty()) return "";
-  return absl::StrCat(text, ", which was extended to ",
-                      reports::ShortDuration(more->load_ended));
-}
-
 // Describes a stream that is not served at the end of the load because the data
 // has filled the disks, or returns "". Even a short outage counts, because full
 // disks stay full.
@@ -407,6 +376,45 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
   }
 }
 
+// If the load ends in a short outage during a permanent fault, the run does not
+// show whether and when a failover would follow. So this repeats the run with a
+// longer load, and takes the outages from there.
+void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
+                  const sim::Streams& streams, const sim::RunOptions& options,
+                  ComparedRun* run) {
+  const auto permanent = [&](const sim::LedgerEntry& entry) {
+    return IsPermanent(entry, result);
+  };
+  const auto waits = [&](const reports::ServedStream& stream) {
+    return sim::OutageUntil(stream.service, result.load_ended).has_value();
+  };
+  if (absl::c_none_of(result.ledger.entries(), permanent) ||
+      absl::c_none_of(streams.all(), waits)) {
+    return;
+  }
+  sim::Scenario longer = sim::WithPlannedFaults(scenario, result.seed);
+  std::erase_if(longer.faults.timeline, [&](const sim::FaultSpec& fault) {
+    return !result.ledger.Find(fault.id)->fired;
+  });
+  longer.run.length +=
+      std::clamp(RepairTimeOf(scenario), 4 * kSecond, 10 * kSecond);
+  const auto more = sim::Run(longer, options);
+  if (!more.ok() || more->load_ended <= result.load_ended) return;
+  const sim::Streams later(*more);
+  ComparedRun whole;
+  whole.values.fill(kNoValue);
+  MeasureStreams(later, *more, scenario.workload.timeout, &whole);
+  for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
+    run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
+  }
+  run->client_decides = whole.client_decides;
+  run->ends_in_outage = whole.ends_in_outage;
+  run->dead = UnservedAtTheEnd(longer, *more, later);
+  if (run->dead.empty()) return;
+  absl::StrAppend(&run->dead, ", which was extended to ",
+                  reports::ShortDuration(more->load_ended));
+}
+
 }  // namespace
 
 ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
@@ -426,9 +434,8 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   JudgeGuarantees(scenario, *result, &run);
   const sim::Streams streams(*result);
   run.dead = DeadOf(scenario, *result, streams);
-  if (run.dead.empty()) {
-    run.dead = UnservedLater(scenario, *result, streams, options);
-  }
+  MeasureStreams(streams, *result, scenario.workload.timeout, &run);
+  if (run.dead.empty()) MeasureLater(scenario, *result, streams, options, &run);
   if (run.defect.empty()) {
     run.defect = BrokenPromise(scenario, *result, !run.dead.empty());
   }
@@ -436,7 +443,6 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
     run.unmet = UnmetGuarantee(scenario, *result);
   }
   if (run.unmet.empty()) run.unmet = UnmetOf(scenario, *result, streams);
-  MeasureStreams(streams, *result, scenario.workload.timeout, &run);
   reports::MeasureHistory(
       result->history, /*from_ns=*/0, result->load_ended,
       sim::TopologyOf(scenario) != nullptr ? sim::kRegions : 0, &run.values);

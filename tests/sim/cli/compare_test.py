@@ -273,6 +273,16 @@ class Cases(house.InScratch):
             "--where", "write_p99<50ms", "--axis", "storage.engine=memory")
         self.assertIn("write_p99<50ms failed", "".join(data["refused"]))
 
+    def test_the_end_of_the_load_does_not_shorten_an_outage(self):
+        def late(more):
+            return compare(
+                self.tiny, "--seeds", "1", "--set", "run.length=1s", "--where", "write_outage<1500ms",
+                "--set", "replication.primary_backup.ack=semi-sync", "--set", "workload.levels.read=leader",
+                "--set", f'faults.timeline.a={{at="700ms",do="crash",node="n1"{more}}}',
+                "--axis", "replication.primary_backup.failover_timeout=400ms,2s")[1]
+        self.assertEqual([cell["eligible"] for cell in late("")["cells"]], [True, False])
+        self.assertIn("The load ended during a write outage", json.dumps(late(',for="5s"')))
+
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=3s", "--set", "replication.model=raft",
