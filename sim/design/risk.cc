@@ -158,6 +158,11 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
                 quorum.hint_ttl),
       WeakAfter(DropsTombstones(s), "forgets deletions after ",
                 quorum.gc_grace),
+      // A voter that has lost its disk may not vote, and one of two voters is
+      // no majority.
+      WeakIf(design.facts().votes && design.CopiesOfAKey(s) == 2 &&
+                 design.WitnessOf(s) == kNoNode,
+             "may stay down for good if one node loses its disk"),
   };
 }
 

@@ -283,6 +283,12 @@ class Cases(house.InScratch):
         self.assertEqual([cell["eligible"] for cell in late("")["cells"]], [True, False])
         self.assertIn("The load ended during a write outage", json.dumps(late(',for="5s"')))
 
+    def test_raft_with_two_voters_is_riskier(self):
+        _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
+                          "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
+        self.assertRegex(data["head"], "^Take nodes 3")
+        self.assertRegex(data["riskier"][0], "^nodes 2 may stay down for good")
+
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=3s", "--set", "replication.model=raft",
