@@ -120,6 +120,12 @@ std::string ReasonAgainst(const Comparison& comparison,
   return absl::StrJoin(reasons, ", ");
 }
 
+bool WasHit(const ComparedCell& cell) {
+  return absl::c_any_of(cell.runs, [](const ComparedRun& run) {
+    return run.faults_effective > 0;
+  });
+}
+
 // Describes the risks of the recommended designs, for example "It may lose
 // acknowledged writes after a lost or damaged disk.". Empty if there are none.
 std::string RisksOf(const Comparison& comparison,
@@ -144,6 +150,14 @@ std::string RisksOf(const Comparison& comparison,
                             : names.size() == 1 ? "It"
                                                 : "Each of them";
     absl::StrAppend(&text, " ", who, " ", risk, ".");
+  }
+  // For example, a fault on "leader" hits no node of a leaderless design.
+  for (const ComparedCell& cell : comparison.cells) {
+    if (absl::c_linear_search(recommended, cell.name) && !WasHit(cell) &&
+        absl::c_any_of(comparison.cells, WasHit)) {
+      absl::StrAppend(&text, " The faults had no effect on ", cell.name,
+                      ", so the comparison may be unfair.");
+    }
   }
   return text;
 }
@@ -339,8 +353,11 @@ std::vector<Answer> AnswersOf(const Comparison& comparison) {
 std::string Headline(const Comparison& comparison) {
   if (!comparison.loads.empty()) return LoadHeadline(comparison);
   const std::vector<Answer> answers = AnswersOf(comparison);
-  if (answers.empty()) return "No design meets what you need.";
   const std::vector<std::size_t> eligible = EligibleCells(comparison);
+  if (eligible.empty()) return "No design meets what you need.";
+  if (answers.empty()) {
+    return "No run has a value for the measures of --best: choose others.";
+  }
   if (comparison.cells.size() == 1) {
     return comparison.left_out.empty()
                ? "Only one design was given, so there is nothing to compare."

@@ -289,6 +289,17 @@ class Cases(house.InScratch):
         self.assertRegex(data["head"], "^Take nodes 3")
         self.assertRegex(data["riskier"][0], "^nodes 2 may stay down for good")
 
+    def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
+        _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "can_write",
+                          "--set", 'faults.timeline.a={at="400ms",do="crash",node="leader",for="100ms"}',
+                          "--axis", "replication.model=raft,quorum")
+        self.assertIn("The faults had no effect on quorum", data["head"])
+
+    def test_a_measure_without_values_rules_out_no_design(self):
+        _, data = compare(self.tiny, "--seeds", "1", "--best", "scan_p99",
+                          "--axis", "storage.engine=btree,lsm")
+        self.assertRegex(data["head"], "^No run has a value")
+
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=3s", "--set", "replication.model=raft",
