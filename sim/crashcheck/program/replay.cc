@@ -1,5 +1,6 @@
 #include "sim/crashcheck/program/replay.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -35,6 +36,21 @@ std::string PathBefore(const FileOperation& op, const std::string& path) {
   const bool exchanged =
       op.kind == Kind::kExchange && absl::StartsWith(path, op.path + "/");
   return exchanged ? op.to + path.substr(op.path.size()) : path;
+}
+
+// Linux may write only the first pages of a long append, and then store this
+// smaller size. Trying every page boundary would give too many states, so the
+// replay divides the new bytes [low, high) of a file only at the first, the
+// middle and the last one. Returns the first of them after `at`, or `high`.
+std::uint64_t NextSize(std::uint64_t low, std::uint64_t high,
+                       std::uint64_t at) {
+  const std::uint64_t first = low / kPageBytes + 1;
+  const std::uint64_t last = (high - 1) / kPageBytes;
+  if (first > last) return high;
+  for (const std::uint64_t page : {first, (first + last) / 2, last}) {
+    if (page * kPageBytes > at) return page * kPageBytes;
+  }
+  return high;
 }
 
 }  // namespace
@@ -180,16 +196,18 @@ absl::Status Replay::Apply(const FileOperation& op) {
 // A direct write bypasses the page cache, so a power loss may tear it at any
 // sector.
 absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
+  const std::uint64_t end = op.offset + op.data.size();
+  const std::uint64_t new_from = std::max(op.offset, file->Size());
   // The virtual disk cannot sync a part of a write. So if the program syncs
   // only some pages of this file, write each page separately.
-  const bool by_page = partly_synced_.contains(op.file) &&
-                       op.offset + op.data.size() <= file->Size();
+  const bool by_page = partly_synced_.contains(op.file) && end <= file->Size();
   for (std::size_t at = 0, step = 0; at < op.data.size(); at += step) {
+    const std::uint64_t offset = op.offset + at;
     step = op.direct ? kSectorBytes
-           : by_page ? kPageBytes - (op.offset + at) % kPageBytes
-                     : op.data.size();
-    WR_RETURN_IF_ERROR(file->ReplayWrite(
-        op.offset + at, Slice(op.data).substr(at, step), op.direct));
+           : by_page ? kPageBytes - offset % kPageBytes
+                     : NextSize(new_from, end, offset) - offset;
+    WR_RETURN_IF_ERROR(
+        file->ReplayWrite(offset, Slice(op.data).substr(at, step), op.direct));
   }
   return absl::OkStatus();
 }

@@ -103,7 +103,23 @@ TEST(ProgramStates, OnExt4AnAppendMayLeaveZerosUpToTheEndOfTheBlock) {
             (std::set<std::string>{old, old + zeros, old + zeros + "789",
                                    old + "123456", old + "123456789"}));
   EXPECT_EQ(Possible(script.recording(), "xfs-like", "/log"),
-            (std::set<std::string>{old, old + "123456789"}));
+            (std::set<std::string>{old, old + "123456", old + "123456789"}));
+}
+
+TEST(ProgramStates, ALongAppendMayEndAtAPageBoundary) {
+  Script script;
+  script.EndSetup();
+  script.Create(1, "/log", std::string(5 * 4096 + 1, 'x'));
+  script.Add(Kind::kSyncFolder).path = "/";
+  script.Add(Kind::kPromise).data = "saved";
+  for (const char* profile : {"ext4-ordered", "xfs-like", "btrfs"}) {
+    std::set<std::size_t> sizes;
+    for (const auto& bytes : Possible(script.recording(), profile, "/log")) {
+      sizes.insert(bytes.size());
+    }
+    EXPECT_EQ(sizes, (std::set<std::size_t>{0, 4096, 12288, 20480, 20481}))
+        << profile;
+  }
 }
 
 TEST(ProgramStates, OnExt4TheSizeWaitsForADirectAppend) {
