@@ -98,10 +98,15 @@ std::optional<long> CallFailures::ResultOf(const TracedCall& call,
     if (result) return result;
   }
   if (!reader_.NeedsSpace(call)) return std::nullopt;
-  const bool fails = failing_.kind == FailingCalls::Kind::kDiskFull &&
-                     recording_.space_calls.size() >= failing_.from;
+  const std::size_t index = recording_.space_calls.size();
   recording_.space_calls.push_back(mirror_.operations());
-  return fails ? std::optional<long>(-ENOSPC) : std::nullopt;
+  if (failing_.kind != FailingCalls::Kind::kDiskFull || index < failing_.from) {
+    return std::nullopt;
+  }
+  // The write that fills the disk stores the pages that still fit.
+  const std::uint64_t fits =
+      index == failing_.from ? reader_.BytesBeforeLastPage(call) : 0;
+  return fits > 0 ? long(fits) : -ENOSPC;
 }
 
 std::optional<long> CallFailures::ResultOfSync(

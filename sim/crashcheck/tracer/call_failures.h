@@ -66,7 +66,8 @@ class CallFailures {
 
   // Counts the call. Call it after CallReader::Begin. If the call is to fail,
   // returns the result that the program gets; the kernel must then skip the
-  // call. `processes` are all traced processes.
+  // call. A result above 0 is a short write: the kernel must write only so many
+  // bytes. `processes` are all traced processes.
   std::optional<long> ResultOf(const TracedCall& call,
                                const std::set<pid_t>& processes);
   void NoteClose(const TracedCall& call);

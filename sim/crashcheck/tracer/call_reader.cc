@@ -568,6 +568,18 @@ bool CallReader::NeedsSpace(const TracedCall& call) {
          MustGrow(added.folder->name_bytes, added.name);
 }
 
+std::uint64_t CallReader::BytesBeforeLastPage(const TracedCall& call) {
+  const auto& a = call.arguments;
+  if (call.number != SYS_write && call.number != SYS_pwrite64) return 0;
+  if (call.file == nullptr || a[2] == 0) return 0;
+  const Position position = PositionOf(call.thread, a[0]);
+  const std::uint64_t low = (position.flags & O_APPEND) != 0
+                                ? call.file->bytes.size()
+                            : call.number == SYS_write ? position.offset
+                                                       : a[3];
+  return std::max(low, (low + a[2] - 1) / kPageBytes * kPageBytes) - low;
+}
+
 // --------------------------------------------------------------------- end
 
 void CallReader::End(const TracedCall& call, std::int64_t result, bool alone) {

@@ -30,6 +30,7 @@ struct TracedCall {
   bool acknowledges = false;  // the descriptor is the file of promises
   std::size_t covers = 0;     // operations completed before the call
   ByteRange synced;           // the range that msync syncs
+  bool shortened = false;     // the tracer has lowered the count of this write
 };
 
 class CallReader {
@@ -54,6 +55,9 @@ class CallReader {
   // Whether the call fails on a full disk: it writes, makes a new file or
   // folder, or adds a name to a folder that has no room for it.
   bool NeedsSpace(const TracedCall& call);
+  // For write and pwrite: the number of bytes before the last page boundary
+  // that the call crosses. 0 if it crosses none, and for other calls.
+  std::uint64_t BytesBeforeLastPage(const TracedCall& call);
   // Called after the call succeeded with `result`. `alone`: no other traced
   // call is running, so files can be compared with the recording.
   void End(const TracedCall& call, std::int64_t result, bool alone);

@@ -104,6 +104,20 @@ bool SkipCall(pid_t thread, long result) {
 #endif
 }
 
+// Sets the third argument of the call at which the thread is stopped: the
+// number of bytes of a write. Returns true on success.
+bool SetCount(pid_t thread, std::uint64_t count) {
+  user_regs_struct registers{};
+  iovec all{&registers, sizeof registers};
+  if (::ptrace(PTRACE_GETREGSET, thread, NT_PRSTATUS, &all) != 0) return false;
+#if defined(__x86_64__)
+  registers.rdx = count;
+#else
+  registers.regs[2] = count;
+#endif
+  return ::ptrace(PTRACE_SETREGSET, thread, NT_PRSTATUS, &all) == 0;
+}
+
 volatile std::sig_atomic_t alarm_rang = 0;
 
 // Interrupts waitpid with SIGALRM after `seconds`; 0: never. The signal repeats
@@ -308,7 +322,11 @@ class Tracer {
       }
     }
     const std::optional<long> instead = failures_.ResultOf(call, processes_);
-    if (instead && SkipCall(thread, *instead)) return Next::kContinue;
+    if (instead && *instead > 0) {
+      call.shortened = SetCount(thread, std::uint64_t(*instead));
+    } else if (instead && SkipCall(thread, *instead)) {
+      return Next::kContinue;
+    }
     under_way_[thread] = call;
     return Next::kReport;
   }
@@ -328,6 +346,8 @@ class Tracer {
     if (found == under_way_.end()) return;
     const TracedCall call = found->second;
     under_way_.erase(found);
+    // The program expects that a call does not change this register.
+    if (call.shortened) SetCount(thread, call.arguments[2]);
     __ptrace_syscall_info info{};
     if (::ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof info, &info) <= 0 ||
         info.op != PTRACE_SYSCALL_INFO_EXIT || info.exit.is_error != 0) {

@@ -140,6 +140,16 @@ for n in range(32):
     print("saved", flush=True)
 """
 
+SAVE_IN_ONE_WRITE = """import os, sys
+file = os.open("new", os.O_CREAT | os.O_WRONLY)
+rest = b"y" * 5000
+rest = rest[os.write(file, rest):]
+while rest and sys.argv[1] == "repeat":
+    rest = rest[os.write(file, rest):]
+os.fsync(file)
+os.rename("new", "state")
+"""
+
 # Fails if the file "state" has a smaller number than the last promise.
 HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
 
@@ -577,6 +587,15 @@ class Programs(house.InScratch):
                 done, text = self.check(run, verify, "--file-system", "xfs",
                                         setup="echo 0 > state")
                 self.assertRegex(done.stdout, said, text)
+
+    def test_a_full_disk_makes_a_write_short(self):
+        run = PYTHON + self.write("save.py", SAVE_IN_ONE_WRITE)
+        for how, code in (("once", 1), ("repeat", 0)):
+            with self.subTest(how):
+                done, text = self.check(
+                    f"{run} {how}", "test $(wc -c < state) = 5000", "--also",
+                    "full", setup="truncate -s 5000 state")
+                self.assertEqual(done.returncode, code, text)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
