@@ -244,9 +244,7 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
     if (disk().options().profile.name == "xfs-like" && !HasUnsyncedChange(op)) {
       return absl::OkStatus();
     }
-    // A folder that was removed meanwhile needs no sync.
-    const absl::Status synced = files_->SyncDirectoryUpTo(op.path, upto);
-    return absl::IsNotFound(synced) ? absl::OkStatus() : synced;
+    return files_->SyncDirectoryUpTo(op.path, upto);
   }
   if (op.kind == Kind::kFailedSync) {
     FailSync(op, upto);

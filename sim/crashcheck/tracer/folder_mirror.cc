@@ -69,6 +69,13 @@ std::string PathIn(const MirrorFile& folder, const std::string& name) {
   return absl::StrCat(above == "/" ? "" : above, "/", name);
 }
 
+// The program may still have such a folder open. The replay finds folders by
+// their path, and this path may now belong to another folder.
+bool IsRemovedFolder(const MirrorFile& file) {
+  return file.type == Type::kFolder && file.folder != nullptr &&
+         file.names == 0;
+}
+
 FileAttributes ReadAttributes(int descriptor, const struct stat& stat) {
   FileAttributes out;
   out.type = TypeOfMode(stat.st_mode);
@@ -436,6 +443,7 @@ void FolderMirror::NoteAttributes(MirrorFile& file) {
   now.file = file.number;
   if (now == file.attributes) return;
   file.attributes = std::move(now);
+  if (IsRemovedFolder(file)) return;
   Record(Kind::kAttributes, &file).data = Pack(file.attributes);
 }
 
@@ -455,6 +463,7 @@ void FolderMirror::NoteSync(MirrorFile* file, Kind kind, std::size_t covers,
                             ByteRange bytes) {
   if (file != nullptr && file->type == Type::kFolder) {
     if (kind == Kind::kFailedSync) return;  // the names may be written later
+    if (IsRemovedFolder(*file)) return;
     kind = Kind::kSyncFolder;
   }
   FileOperation& op = Record(kind, file);

@@ -597,6 +597,16 @@ class Programs(house.InScratch):
                     "full", setup="truncate -s 5000 state")
                 self.assertEqual(done.returncode, code, text)
 
+    def test_a_removed_folder_is_not_the_new_one_of_its_name(self):
+        run = "exec 3< d; rmdir d; mkdir d; sync .; touch d/f; "
+        for then, verify, code in (
+                ("sync /dev/fd/3", 'test ! -s "$WRINGER_ACKS" || ls d/f', 1),
+                ("chmod 1700 /dev/fd/3", "test ! -k d", 0)):
+            with self.subTest(then):
+                done, text = self.check(run + then, verify, "--file-system",
+                                        "xfs", setup="mkdir d")
+                self.assertEqual(done.returncode, code, text)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),
