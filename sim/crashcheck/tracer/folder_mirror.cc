@@ -247,12 +247,13 @@ void FolderMirror::SetName(MirrorFile& folder, const std::string& name,
   ++file.names;
 }
 
-void FolderMirror::DropName(MirrorFile& folder, const std::string& name) {
+void FolderMirror::DropName(MirrorFile& folder, const std::string& name,
+                            bool moves) {
   MirrorFile* file = Child(folder, name);
   if (file == nullptr) return;
   folder.entries.erase(name);
   folder.name_bytes -= EntryBytes(name);
-  if (--file->names == 0) ForgetRemoved(*file);
+  if (--file->names == 0 && !moves) ForgetRemoved(*file);
 }
 
 // A program may create and remove more files than this process can keep open.
@@ -327,8 +328,8 @@ void FolderMirror::NoteRename(MirrorFile& from_folder, const std::string& from,
   if (file == replaced) return;
   FileOperation& op = Record(exchange ? Kind::kExchange : Kind::kRename, file);
   op.path = PathIn(from_folder, from);
-  DropName(from_folder, from);
-  DropName(*to_folder, to);
+  DropName(from_folder, from, /*moves=*/true);
+  DropName(*to_folder, to, /*moves=*/exchange);
   SetName(*to_folder, to, *file);
   if (exchange && replaced != nullptr) SetName(from_folder, from, *replaced);
   op.to = PathOf(*file);

@@ -143,7 +143,9 @@ class FolderMirror {
   void RescanFolder(MirrorFile& folder);
   void RecordLeaving(MirrorFile& folder, const std::string& name);
   void SetName(MirrorFile& folder, const std::string& name, MirrorFile& file);
-  void DropName(MirrorFile& folder, const std::string& name);
+  // `moves`: the file gets another name at once, so it is not removed.
+  void DropName(MirrorFile& folder, const std::string& name,
+                bool moves = false);
   void ForgetRemoved(MirrorFile& file);
   FileOperation& Record(FileOperation::Kind kind, const MirrorFile* file);
   void WriteBytes(MirrorFile& file, std::uint64_t offset, std::string bytes,

@@ -321,7 +321,8 @@ class Programs(house.InScratch):
         for name in ("appends", "offsets", "sizes", "names", "exchange",
                      "unnamed", "mapping", "copies", "attributes", "moves",
                      "threads", "shared_offset", "overlapping", "protected",
-                     "direct", "special", "killed", "asynchronous"):
+                     "direct", "special", "killed", "many_renames",
+                     "asynchronous"):
             with self.subTest(name):
                 done, text = self.check(f"{PYTHON}{script} {name}", "true",
                                         "--for", "1", "--json")

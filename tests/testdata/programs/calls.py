@@ -201,6 +201,15 @@ def overlapping():
     os.close(put("end", b"x"))
 
 
+def many_renames():
+    """More renames than the tracer keeps removed files."""
+    file = os.open("0", os.O_CREAT | os.O_WRONLY)
+    for n in range(501):
+        os.rename(str(n), str(n + 1))
+        os.fsync(file)
+    os.write(file, b"last")
+
+
 def asynchronous():
     """Falls back to plain calls if there is no io_uring."""
     if LIBC.syscall(425, 4, ctypes.create_string_buffer(120)) < 0:
