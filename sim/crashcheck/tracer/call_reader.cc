@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -260,13 +261,21 @@ MirrorFile* CallReader::FileMappedAt(pid_t thread, std::uint64_t address,
     std::uint64_t low = 0;
     std::uint64_t high = 0;
     char mode[5] = "";
-    if (std::sscanf(maps.c_str() + at, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64,
-                    &low, &high, mode, offset) != 4) {
+    unsigned device[2] = {};
+    std::uint64_t inode = 0;
+    if (std::sscanf(maps.c_str() + at,
+                    "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64 " %x:%x %" SCNu64,
+                    &low, &high, mode, offset, &device[0], &device[1],
+                    &inode) != 7) {
       break;
     }
     if (address < low || address >= high) continue;
     if (mode[3] != 's') return nullptr;
     *offset += address - low;
+    const FileKey key(makedev(device[0], device[1]), inode);
+    if (MirrorFile* file = mirror_->Find(key)) return file;
+    // On btrfs and overlayfs, stat may give another device number. Only root
+    // may follow the link, and the path fails if this name was removed.
     char range[64];
     std::snprintf(range, sizeof range, "%" PRIx64 "-%" PRIx64, low, high);
     struct stat stat;

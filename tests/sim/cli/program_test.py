@@ -150,6 +150,14 @@ os.fsync(file)
 os.rename("new", "state")
 """
 
+MAP_AFTER_UNLINK = """import mmap, os
+file = os.open("old", os.O_RDWR)
+os.unlink("old")
+mapped = mmap.mmap(file, 0)
+mapped[:4] = b"DATA"
+mapped.flush()
+"""
+
 # Fails if the file "state" has a smaller number than the last promise.
 HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
 
@@ -607,6 +615,18 @@ class Programs(house.InScratch):
                 done, text = self.check(run + then, verify, "--file-system",
                                         "xfs", setup="mkdir d")
                 self.assertEqual(done.returncode, code, text)
+
+    def test_msync_needs_neither_root_nor_the_first_name_of_the_file(self):
+        unshare = ["unshare", "-Ur"]  # gives up the rights of the real root
+        if subprocess.run(unshare + ["true"], capture_output=True).returncode:
+            unshare = []
+        done = subprocess.run(
+            unshare + [house.WRINGER, "crashcheck", "--setup",
+                       "truncate -s 4096 old; ln old db", "--run",
+                       PYTHON + self.write("save.py", MAP_AFTER_UNLINK),
+                       "--verify", 'test ! -s "$WRINGER_ACKS" || grep DATA db'],
+            cwd=self.path(""), capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
