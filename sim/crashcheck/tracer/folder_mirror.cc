@@ -375,16 +375,23 @@ std::string FolderMirror::ReadBytes(const MirrorFile& file, std::uint64_t low,
   return bytes;
 }
 
+FileOperation& FolderMirror::RecordChange(Kind kind, MirrorFile& file,
+                                          std::uint64_t offset) {
+  file.changed = true;
+  ++file.changes;
+  FileOperation& op = Record(kind, &file);
+  op.offset = offset;
+  struct stat stat;
+  if (::fstat(file.descriptor, &stat) == 0) op.modified = ModifiedAt(stat);
+  return op;
+}
+
 void FolderMirror::WriteBytes(MirrorFile& file, std::uint64_t offset,
                               std::string bytes, bool direct) {
   if (bytes.empty()) return;
   file.bytes.Write(offset, bytes);
-  file.changed = true;
-  FileOperation& op = Record(Kind::kWrite, &file);
-  op.offset = offset;
+  FileOperation& op = RecordChange(Kind::kWrite, file, offset);
   op.direct = direct;
-  struct stat stat;
-  if (::fstat(file.descriptor, &stat) == 0) op.modified = ModifiedAt(stat);
   op.data = std::move(bytes);
 }
 
@@ -410,8 +417,7 @@ void FolderMirror::NoteSize(MirrorFile& file) {
     ++awaiting_close_;
   }
   file.bytes.Resize(size);
-  file.changed = true;
-  Record(Kind::kResize, &file).offset = size;
+  RecordChange(Kind::kResize, file, size);
 }
 
 void FolderMirror::NoteChanges(MirrorFile& file, std::uint64_t low,
@@ -442,6 +448,7 @@ void FolderMirror::NoteAttributes(MirrorFile& file) {
   if (file.descriptor < 0 || ::fstat(file.descriptor, &stat) != 0) return;
   FileAttributes now = ReadAttributes(file.descriptor, stat);
   now.file = file.number;
+  now.changes = file.changes;
   if (now == file.attributes) return;
   file.attributes = std::move(now);
   if (IsRemovedFolder(file)) return;

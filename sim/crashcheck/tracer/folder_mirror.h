@@ -45,6 +45,7 @@ struct MirrorFile {
   int descriptor = -1;
   FileAttributes attributes;
   PageTable bytes;
+  std::uint64_t changes = 0;  // number of recorded writes and resizes
   // True if the program can change bytes without a system call, through a
   // writable shared mapping (mmap).
   bool mapped = false;
@@ -148,6 +149,9 @@ class FolderMirror {
                 bool moves = false);
   void ForgetRemoved(MirrorFile& file);
   FileOperation& Record(FileOperation::Kind kind, const MirrorFile* file);
+  // Records a write or a resize.
+  FileOperation& RecordChange(FileOperation::Kind kind, MirrorFile& file,
+                              std::uint64_t offset);
   void WriteBytes(MirrorFile& file, std::uint64_t offset, std::string bytes,
                   bool direct = false);
   std::string ReadBytes(const MirrorFile& file, std::uint64_t low,

@@ -49,6 +49,7 @@ std::string Pack(const FileAttributes& attributes) {
   PutField(absl::StrCat(attributes.group), &out);
   PutField(absl::StrCat(attributes.modified), &out);
   PutField(absl::StrCat(attributes.file), &out);
+  PutField(absl::StrCat(attributes.changes), &out);
   PutField(attributes.target, &out);
   for (const auto& [name, value] : attributes.extended) {
     PutField(name, &out);
@@ -67,6 +68,7 @@ FileAttributes Unpack(Slice packed) {
   out.group = TakeNumber<std::uint32_t>(&packed);
   out.modified = TakeNumber<std::int64_t>(&packed);
   out.file = TakeNumber<FileNumber>(&packed);
+  out.changes = TakeNumber<std::uint64_t>(&packed);
   out.target = std::string(TakeField(&packed));
   while (!packed.empty()) {
     std::string name(TakeField(&packed));

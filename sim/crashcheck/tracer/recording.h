@@ -84,8 +84,9 @@ struct FileOperation {
   // folder and then moved in. Its contents are already durable, so the replay
   // applies the operation with the setup (Recording::setup).
   bool early = false;
-  std::int64_t modified = 0;  // kWrite: mtime afterwards, ns since 1970
-  std::uint32_t origin = 0;   // index in Recording::origins
+  // kWrite, kResize: the modification time afterwards, in ns since 1970.
+  std::int64_t modified = 0;
+  std::uint32_t origin = 0;  // index in Recording::origins
   // The source line that changed the name or truncated the file. For a write,
   // the source line that created the file.
   SourcePlace place;
@@ -139,7 +140,9 @@ struct FileAttributes {
   std::uint32_t group = 0;
   std::int64_t modified = 0;  // ns since 1970
   FileNumber file = 0;        // the file that has these attributes
-  std::string target;         // of a symbolic link
+  // The number of writes and resizes of this file before `modified` was read.
+  std::uint64_t changes = 0;
+  std::string target;  // of a symbolic link
   std::vector<std::pair<std::string, std::string>> extended;
 
   bool operator==(const FileAttributes&) const = default;

@@ -628,6 +628,16 @@ class Programs(house.InScratch):
             cwd=self.path(""), capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_the_time_of_a_file_shows_whether_it_was_changed(self):
+        setup = "echo old > f; touch -d @1000 f"
+        verify = 'test $(stat -c %Y f) != 1000 || test "$(cat f)" = old'
+        for run, code in (("echo new 1<> f; touch -d @1000 f; echo 1 >> f", 1),
+                          ("echo new 1<> f; sync f; chmod 444 f", 0),
+                          ("truncate -s 1 f", 0)):
+            with self.subTest(run):
+                done, text = self.check(run, verify, setup=setup)
+                self.assertEqual(done.returncode, code, text)
+
     def test_mistakes_are_refused(self):
         for words in (("--run", "true"), ("--verify", "true"),
                       ("--run", "true", "--verify", "true", "--ops", "3"),
