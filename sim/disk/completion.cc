@@ -102,10 +102,15 @@ void SimDisk::PersistNames(const InFlight& request) {
 // makes the names in that directory durable. New directories on the path and
 // all earlier changes of the same names become durable too, so that the
 // remaining changes can still be committed in order.
+//
+// If a directory sync saves the removal of a subdirectory, it also saves the
+// renames out of that subdirectory: btrfs has logged them, or it commits
+// everything (btrfs_record_unlink_dir and btrfs_rmdir in Linux).
 void SimDisk::PersistOwnNames(const InFlight& request) {
   using Entry = std::pair<InodeId, std::string>;
   std::set<Entry> entries;
   std::set<InodeId> directories;
+  std::set<InodeId> removed;
   std::set<UnitSeq> taken;
   const auto is_own = [&](const NameUnit& unit) {
     if (unit.seq > request.upto) return false;
@@ -121,8 +126,15 @@ void SimDisk::PersistOwnNames(const InFlight& request) {
   for (auto unit = pending.rbegin(); unit != pending.rend(); ++unit) {
     const Entry to(unit->directory, unit->name);
     const Entry from(unit->from_directory, unit->from_name);
-    if (!is_own(*unit) && !entries.contains(to) && !entries.contains(from) &&
-        !directories.contains(unit->inode)) {
+    if (unit->kind == NameUnit::Kind::kRemove && unit->seq <= request.upto &&
+        (unit->directory == request.directory ||
+         removed.contains(unit->directory))) {
+      removed.insert(unit->inode);
+    }
+    const bool moves_out = removed.contains(unit->from_directory) &&
+                           unit->directory != unit->from_directory;
+    if (!is_own(*unit) && !moves_out && !entries.contains(to) &&
+        !entries.contains(from) && !directories.contains(unit->inode)) {
       continue;
     }
     taken.insert(unit->seq);

@@ -67,10 +67,10 @@ absl::Status MakeCall(TestDisk* d, const std::vector<std::string>& words) {
     d->disk().SyncAll(d->disk().last_change());
     return absl::OkStatus();
   }
-  const std::string path = "/" + words[1];
+  const std::string path = words[1] == "." ? "/" : "/" + words[1];
   const std::string other = words.size() > 2 ? "/" + words[2] : "";
   if (call == "rename") return d->fs().Rename(path, other);
-  if (call == "unlink") return d->fs().Remove(path);
+  if (call == "unlink" || call == "rmdir") return d->fs().Remove(path);
   if (call == "link") return d->fs().Link(path, other);
   if (call == "mkdir") return d->fs().MakeDirectory(path);
   if (call == "sync" && d->fs().Stat(path)->is_directory) {
@@ -136,7 +136,7 @@ std::set<std::string> AllowedStates(const Sequence& sequence,
 
 TEST(Calibration, ProfilesAllowWhatRealFileSystemsLeave) {
   const std::vector<Sequence> sequences = ReadSequences();
-  EXPECT_EQ(sequences.size(), 16u);
+  EXPECT_EQ(sequences.size(), 19u);
   for (const Sequence& sequence : sequences) {
     EXPECT_EQ(sequence.results.size(), 3u) << sequence.name;
     for (const auto& [file_system, real] : sequence.results) {

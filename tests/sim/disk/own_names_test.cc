@@ -95,6 +95,21 @@ TEST_F(OwnNames, ASyncOfAFolderSavesTheNamesInIt) {
   EXPECT_FALSE(d_.Exists("/out/other"));
 }
 
+TEST_F(OwnNames, TheRemovalOfAFolderIsSavedWithTheRenamesOutOfIt) {
+  for (const char* folder : {"/in", "/in/sub", "/out"}) {
+    ASSERT_TRUE(d_.fs().MakeDirectory(folder).ok());
+  }
+  d_.Install("/in/sub/f", "x");
+  d_.disk().SyncAll(d_.disk().last_change());
+  ASSERT_TRUE(d_.fs().Rename("/in/sub/f", "/out/f").ok());
+  ASSERT_TRUE(d_.fs().Remove("/in/sub").ok());
+  ASSERT_TRUE(d_.fs().Remove("/in").ok());
+  ASSERT_TRUE(d_.fs().SyncDirectory("/").ok());
+  PowerLoss();
+  EXPECT_FALSE(d_.Exists("/in"));
+  EXPECT_EQ(d_.Read("/out/f"), "x");
+}
+
 TEST_F(OwnNames, TheCommitSavesAllNames) {
   Write("/f", "x");
   ASSERT_TRUE(d_.fs().MakeDirectory("/d").ok());

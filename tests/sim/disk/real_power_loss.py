@@ -57,6 +57,7 @@ CALLS = {
     "unlink": os.unlink,
     "link": os.link,
     "mkdir": os.mkdir,
+    "rmdir": os.rmdir,
 }
 
 
