@@ -211,6 +211,12 @@ std::string ProgramText(const Style& style,
     absl::StrAppend(&out, "not tested: files outside $WRINGER_DIR, like ",
                     result.outside, "\n");
   }
+  if (result.mapped_writes) {
+    absl::StrAppend(&out,
+                    "not tested: a power loss between two writes to the same "
+                    "page of a mapping (mmap), unless a call that changes "
+                    "files lies between them\n");
+  }
   if (result.asynchronous) {
     absl::StrAppend(&out,
                     "io_uring and io_submit were refused, so the program used "
@@ -270,6 +276,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("not_followed", result.unfollowed);
   json.Field("written_outside", result.outside);
   json.Field("asynchronous_refused", result.asynchronous);
+  json.Field("mapped_writes", result.mapped_writes);
   json.Key("findings").Array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const sim::ProgramFinding& finding = result.findings[i];

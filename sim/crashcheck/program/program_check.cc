@@ -367,6 +367,7 @@ class ProgramCheck {
     result_.operations =
         all.size() - recording.setup - result_.promises - result_.syncs;
     result_.asynchronous = recording.asynchronous;
+    result_.mapped_writes = recording.mapped_writes;
     result_.outside = WrittenOutside(recording);
     if (result_.operations == 0) {
       return absl::FailedPreconditionError(absl::StrCat(

@@ -116,7 +116,8 @@ struct ProgramCheckResult {
   // Actions of the program that could not be recorded or replayed exactly.
   std::vector<std::string> unfollowed;
   std::string outside;  // a file elsewhere that the program wrote; empty: none
-  bool asynchronous = false;  // tried io_uring or io_submit (both are refused)
+  bool asynchronous = false;   // tried io_uring or io_submit (both are refused)
+  bool mapped_writes = false;  // see Recording::mapped_writes
   // Findings that need no power loss come first, then the most frequent ones.
   std::vector<ProgramFinding> findings;
   std::vector<RealResult> real;

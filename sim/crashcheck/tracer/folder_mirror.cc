@@ -506,7 +506,9 @@ std::vector<MirrorFile*> FolderMirror::ReadOnlyMappings() const {
 void FolderMirror::RecordMappedWrites(bool all) {
   for (MirrorFile* file : mapped_) {
     if (!all && file->bytes.size() > kQuickBytes) continue;
+    const std::size_t before = operations();
     NoteChanges(*file, 0, file->bytes.size());
+    recording_->mapped_writes |= operations() > before;
   }
 }
 

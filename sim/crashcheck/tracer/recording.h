@@ -117,6 +117,8 @@ struct Recording {
   std::vector<std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
+  // Bytes changed in a file that had a writable shared mapping (mmap).
+  bool mapped_writes = false;
   int exit_code = 0;       // 128 + signal if a signal killed the program
   bool timed_out = false;  // the tracer killed it at its time limit
   // One element per call that needed free space, and one per call that synced.

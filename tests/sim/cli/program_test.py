@@ -580,6 +580,7 @@ class Programs(house.InScratch):
             'test ! -s "$WRINGER_ACKS" || grep -q DATA db',
             setup="truncate -s 4096 db")
         self.assertEqual(done.returncode, 0, text)
+        self.assertIn("not tested: a power loss between two writes", text)
         done, text = self.check(PYTHON + self.write("save.py", MAP_AND_RENAME),
                                 "test ! -e db || grep -q DATA db")
         self.assertEqual(done.returncode, 1, text)
