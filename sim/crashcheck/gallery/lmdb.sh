@@ -1,7 +1,9 @@
 #!/bin/sh
-# LMDB keeps every transaction, also the first ones of a new database.
+# LMDB keeps every transaction, also the first ones of a new database. But it
+# creates the database with one write of two pages. If only the first page
+# survives, LMDB refuses to open the file.
 # package: python3-lmdb
-# result: safe
+# result: fails, only while it creates the database
 # portable: fails
 [ "$1" = setup ] && exit
 exec /usr/bin/python3 - "$1" <<'P'
