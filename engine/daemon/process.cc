@@ -34,8 +34,9 @@ constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation id. It is random because a counter in the folder could
 // repeat after a restore from a backup. If two starts use 2^36 ids each, their
-// ids overlap with a probability of about 2^-26.
-OpId FirstOp() { return OpId{posix::Entropy() >> 1 | 1}; }
+// ids overlap with a probability of about 2^-25. The id is below 2^62, so that
+// the ids of all lanes stay below 2^63 (see wire::ExpiredTag).
+OpId FirstOp() { return OpId{posix::Entropy() >> 2 | 1}; }
 
 std::string SecondsText(Nanos d) {
   return absl::StrCat(d / kSecond, ".", d % kSecond / (100 * kMillisecond),

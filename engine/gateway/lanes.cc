@@ -9,7 +9,11 @@ namespace wringer::gateway {
 Lanes::Lanes(client::ShardedOptions options, std::vector<env::Env*> parties,
              OpId first_op, OpId first_txn)
     : next_op_(first_op) {
-  constexpr std::uint64_t kTransactionsOfLane = std::uint64_t{1} << 32;
+  // A lane must never reach the ids of the next one: a group takes a known id
+  // for a repeated request, and votes yes without executing it.
+  constexpr std::uint64_t kTransactionsOfLane = std::uint64_t{1} << 48;
+  static_assert(kTransactionsOfLane / 100'000 / (365 * 86'400) >= 50,
+                "the ids must last 50 years at 100,000 transactions a second");
   WR_CHECK(!parties.empty());
   // With several groups, a connection always uses the same lane, so the lanes
   // need not share tokens. Sharing would make reads wait for more writes.
