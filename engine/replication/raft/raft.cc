@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <iterator>
 #include <utility>
 
 #include "engine/base/check.h"
@@ -263,23 +262,18 @@ void Raft::PersistMeta(Ready& ready) {
   w.Id(promised_.term);
   w.Id(promised_.index);
   w.U64(forgot_);
-  // Store only committed memberships. An uncommitted change may be truncated;
-  // if recovery then restarted the log after its index, the change would seem
-  // to be in force.
-  const auto& changes = members_.changes();
-  const auto committed = changes.upper_bound(commit_);
-  const std::ptrdiff_t extra = intake_.installing() ? 1 : 0;
-  w.Varint(static_cast<std::size_t>(std::distance(changes.begin(), committed) +
-                                    extra));
+  // Recovery needs only the membership at the base of the log. It finds later
+  // ones in the log, or in the state (RecoverMembers). A list of all of them
+  // would outgrow the meta cell.
+  w.Varint(intake_.installing() ? 2 : 1);
   const auto put = [&w](LogIndex index, const Membership& membership) {
     w.Id(index);
     std::string encoded;
     EncodeMembership(membership, &encoded);
     w.Bytes(encoded);
   };
-  for (auto it = changes.begin(); it != committed; ++it) {
-    put(it->first, it->second);
-  }
+  const auto& [since, at_base] = *members_.changes().begin();
+  put(since, at_base);
   if (intake_.installing()) put(intake_.at().index, install_members_);
   w.Flush();
   ++meta_version_;
