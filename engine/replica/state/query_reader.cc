@@ -17,6 +17,15 @@ namespace {
 // How long a view is kept if the query has no time limit.
 constexpr Nanos kKeptFor = 10 * kSecond;
 
+// Whether the client may ask for another page (query::Run::GoOn). A scan that
+// reads in order ends when it has enough rows, even if there are more keys.
+bool MayGoOn(const query::Page& page, const query::PageResult& result) {
+  const bool enough = page.select.verb == query::Verb::kScan &&
+                      query::ReadsInOrder(page.placement) &&
+                      result.rows.size() >= page.select.limit;
+  return result.more && !enough;
+}
+
 bool OwnsAll(const shard::Ownership& owned, const query::Page& page,
              ShardEpoch routed) {
   return std::all_of(
@@ -120,9 +129,11 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
     WR_RETURN_IF_ERROR(Read(page, answer.position.index, *view, &result));
   }
   if (applier_->ReplacedSince(installs)) return Replaced();
-  if (result.more && !stopped_) {
+  if (MayGoOn(page, result) && !stopped_) {
     Keep(answer.position, view,
-         began + (page.within > 0 ? page.within : kKeptFor));
+         began + (page.within > 0 ? page.within : kKeptFor), first);
+  } else if (!first) {
+    Release(page.at);
   }
   query::EncodePageResult(result, &answer.value);
   return answer;
@@ -239,14 +250,22 @@ absl::Status QueryReader::LookUp(const std::vector<std::string>& keys,
 
 // ---- kept views ----
 
-void QueryReader::Keep(LogPosition at, View view, Nanos until) {
+void QueryReader::Keep(LogPosition at, View view, Nanos until, bool first) {
   Kept& kept = views_[at];
+  if (first || kept.queries == 0) ++kept.queries;
   kept.view = std::move(view);
   kept.until = std::max(kept.until, until);
   if (views_.size() > options_.limits.query_views) {
     views_.erase(views_.begin());  // drop the oldest view
   }
   Expire();
+}
+
+// A repeated request makes the count wrong. Then the view stays until its
+// deadline, or a query gets kGone and begins again.
+void QueryReader::Release(LogPosition at) {
+  const auto kept = views_.find(at);
+  if (kept != views_.end() && --kept->second.queries == 0) views_.erase(kept);
 }
 
 void QueryReader::Expire() {

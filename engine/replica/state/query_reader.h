@@ -4,9 +4,10 @@
 // regularly, so a query over a million keys does not delay other requests.
 //
 // If more pages follow, the replica keeps the view, keyed by its log position,
-// until the query's deadline or until it has too many views. A page whose view
-// was dropped is answered with kGone, unless nothing was written since the view
-// was made.
+// until the query ends, its deadline passes, or there are too many views. A
+// page whose view was dropped is answered with kGone, unless nothing was
+// written since the view was made. Views are dropped early because an engine
+// cannot free old data while a view is open.
 #ifndef WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 #define WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 
@@ -62,6 +63,7 @@ class QueryReader final : private env::TimerTarget {
   struct Kept {
     View view;
     Nanos until = 0;
+    std::size_t queries = 0;  // that have not read their last page yet
   };
 
   void OnTimer(std::uint64_t cookie) override;
@@ -94,7 +96,9 @@ class QueryReader final : private env::TimerTarget {
     env_->cpu->Charge(options_.cpu.per_scanned *
                       Nanos(std::exchange(progress->unpaid, 0)));
   }
-  void Keep(LogPosition at, View view, Nanos until);
+  void Keep(LogPosition at, View view, Nanos until, bool first);
+  // Call after the last page of a query.
+  void Release(LogPosition at);
   // Drops the views whose time has passed, and arms the timer for the next one.
   void Expire();
 

@@ -146,6 +146,45 @@ TEST(Query, AllPagesSeeWhatTheFirstOneSaw) {
   EXPECT_EQ(answer->totals[0].count, 100u);
 }
 
+// SQLite cannot reuse its write-ahead log while a read view is open.
+TEST(Query, AViewIsKeptOnlyWhileAPageMayFollow) {
+  using Status = query::PageResult::Status;
+  TestCluster cluster({});
+  cluster.BootAll();
+  Fill(&cluster, 100);
+  query::Page page;
+  page.keys = {{"k", "l"}};
+  page.select.verb = query::Verb::kScan;
+  page.select.limit = 10;
+  page.within = 60 * kSecond;
+  const auto ask = [&](LogPosition at, std::uint32_t examine) {
+    page.at = at;
+    page.examine = examine;
+    std::string bytes;
+    query::EncodePage(page, &bytes);
+    const OpId op = cluster.Start(wire::OpKind::kQuery, "", bytes);
+    cluster.RunUntil([&] { return cluster.done.contains(op); });
+    const wire::ClientReply reply = cluster.done.at(op).reply;
+    query::PageResult result;
+    EXPECT_TRUE(query::DecodePageResult(reply.value, &result).ok());
+    page.at = reply.position;
+    return result.status;
+  };
+  // The first page has enough rows. Without the write, the newest state would
+  // still be the one that was read.
+  ASSERT_EQ(ask({}, 50), Status::kDone);
+  cluster.Put("a", "1");
+  EXPECT_EQ(ask(page.at, 50), Status::kGone);
+
+  // Two queries share a view, and each has enough rows after its second page.
+  ASSERT_EQ(ask({}, 5), Status::kDone);
+  ASSERT_EQ(ask({}, 5), Status::kDone);
+  cluster.Put("a", "2");
+  EXPECT_EQ(ask(page.at, 50), Status::kDone);
+  EXPECT_EQ(ask(page.at, 50), Status::kDone);
+  EXPECT_EQ(ask(page.at, 50), Status::kGone);
+}
+
 // The state is kept by the replica that answered, and dies with it.
 TEST(Query, BeginsAnewWhenItsReplicaDies) {
   TestCluster cluster(Raft());
