@@ -69,6 +69,8 @@ void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
     node->value = *value;  // a copy has no unused capacity
   } else {
     Preserve(*node);
+    // A batch reuses its strings, so this one may have held a large value.
+    if (value->capacity() > 2 * value->size() + 64) value->shrink_to_fit();
     node->value.swap(*value);
   }
   node->seq = seq;

@@ -29,6 +29,19 @@ TEST(Table, WithoutPinsNothingOldIsKept) {
   EXPECT_EQ(table.live_bytes(), 0u);
 }
 
+TEST(Table, ASmallValueDoesNotKeepTheMemoryOfALargeOne) {
+  Table table;
+  Put(&table, "small", "v", 1);
+  WriteBatch batch;
+  batch.Put("large", std::string(1 << 20, 'v'));
+  table.Consume(&batch, SequenceNumber{2});
+  batch.Clear();
+  batch.Put("small", "w");
+  table.Consume(&batch, SequenceNumber{3});
+  EXPECT_EQ(*table.Get("small"), "w");
+  EXPECT_LT(table.Get("small")->capacity(), 100u);
+}
+
 TEST(Table, PinKeepsOneVersionPerKeyHoweverOftenItIsOverwritten) {
   Table table;
   Put(&table, "k", "old", 1);
