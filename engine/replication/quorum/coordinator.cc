@@ -276,6 +276,13 @@ void QuorumReplicator::StartStore(std::uint64_t id, std::size_t need,
   }
 }
 
+// Hints count only if the options or the write level allow it (rule 6).
+bool QuorumReplicator::CountsHints(const Operation& op) const {
+  return !op.read &&
+         (q_.sloppy || op.write_level.kind == WriteLevelKind::kAny ||
+          WR_MUTANT(kQuorumHintsCount));
+}
+
 bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
   if (!op.read && keeps_dots() && !op.stored.contains(options_.self) &&
       ring_.Owns(options_.self, op.command.key)) {
@@ -285,11 +292,7 @@ bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
   auto stored = std::size_t(std::count_if(
       op.stored.begin(), op.stored.end(),
       [&](NodeId owner) { return everywhere || InScope(owner); }));
-  // Hints count only if the options or the write level allow it (rule 6).
-  const bool strangers =
-      !op.read && (q_.sloppy || op.write_level.kind == WriteLevelKind::kAny ||
-                   WR_MUTANT(kQuorumHintsCount));
-  if (strangers) {
+  if (CountsHints(op)) {
     for (NodeId owner : op.hinted) {
       if (!op.stored.contains(owner)) ++stored;
     }
@@ -353,10 +356,11 @@ void QuorumReplicator::Answer(std::uint64_t id, Ready& ready) {
 void QuorumReplicator::KeepHints(std::uint64_t id, Operation& op,
                                  Ready& ready) {
   if (!q_.hints || op.read) return;
+  const bool needed = op.phase != Operation::Phase::kDone && CountsHints(op);
   for (NodeId owner : op.owners) {
     const bool has = op.stored.contains(owner) || op.hinted.contains(owner) ||
                      op.hinting.contains(owner) || owner == options_.self;
-    if (has) continue;
+    if (has || !(needed || TakesHints(owner))) continue;
     WR_MARK(kQuorumHintKept);
     op.hinting.insert(owner);
     Merge& merge = ready.merges.emplace_back();

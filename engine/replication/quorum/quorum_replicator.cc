@@ -166,6 +166,7 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
       }
       // The owner has stored the value, so the hint is no longer needed.
       WR_MARK(kQuorumHintDelivered);
+      self.hint_owners_[from].silent_since.reset();
       self.RemoveHint(from, hint->second.item, ready);
       self.hint_writes_.erase(hint);
     }
@@ -222,8 +223,12 @@ void QuorumReplicator::OnMerged(const Merged& merged, Ready& ready) {
       break;
     case StoreWork::Kind::kHint:
       if (!merged.ok) break;
-      hint_owners_[work.peer].outdated = true;
+      hint_owners_[work.peer].incomplete = true;
+      hint_owners_[work.peer].unchanged_since.reset();
       OnHinted(work.id, work.peer, ready);
+      break;
+    case StoreWork::Kind::kHintRemoval:
+      if (merged.ok) OnHintRemoved(work.peer, merged.op, ready);
       break;
     case StoreWork::Kind::kRebuildItem:
       if (rebuilding()) {

@@ -16,7 +16,9 @@
 //  5. With repair = blocking a read answers only after its value is on W
 //     owners, so later quorum reads never return an older value.
 //  6. A hint keeps a version for an owner that did not answer. It counts toward
-//     W only with the option `sloppy`, or if the write level is `any`.
+//     W only with the option `sloppy`, or if the write level is `any`. An owner
+//     that has many hints and has taken none for `hint_ttl` gets only the hints
+//     that a write needs to reach W.
 //  7. A node that has lost its disk, or runs on an old copy of its disk (such
 //     as a backup), answers no reads as an owner until it has read everything
 //     back from enough other nodes (a rebuild). If one of those nodes also has
@@ -123,6 +125,7 @@ class QuorumReplicator : public Replicator {
       kHint,         // a hint of operation `id` for `peer`
       kQuiet,        // repair or removal; no operation waits for it
       kHintScan,     // hints for `peer`
+      kHintRemoval,  // of a hint for `peer`
       kTreeScan,     // building a tree for exchange `id` with `peer`
       kDiffScan,     // sending differing leaves of exchange `id` to `peer`
       kRebuildScan,  // a page for `peer`, which runs rebuild `id`
@@ -151,10 +154,17 @@ class QuorumReplicator : public Replicator {
     std::string next;                      // key to continue at after the ack
     bool confirmed = false;                // the peer has confirmed some data
   };
-  // The scan of the hints for one owner.
+  // The scan of the hints for one owner. It reads one page at a time.
   struct HintScan {
-    StoreOp op;             // 0: none is running
-    bool outdated = false;  // a hint was stored since the scan started
+    StoreOp op;               // 0: none is running
+    bool incomplete = false;  // there may be hints that the scan does not show
+    std::string next;  // where the next page begins; empty: there is none
+    StoreOp last_removal;
+    // When the first page was read after the newest hint was stored. All hints
+    // are at least that old, also those of later pages.
+    std::optional<Nanos> unchanged_since;
+    // When the first hint was sent after the owner last acknowledged one.
+    std::optional<Nanos> silent_since;
   };
   enum TimerId : std::uint8_t {
     kDeadline = 0,
@@ -191,6 +201,7 @@ class QuorumReplicator : public Replicator {
   void RepairStale(const Operation& op, Ready& ready);
   void OnStored(std::uint64_t id, NodeId owner, Ready& ready);
   void OnHinted(std::uint64_t id, NodeId owner, Ready& ready);
+  bool CountsHints(const Operation& op) const;
   bool StoreSatisfied(const Operation& op) const;
   void Answer(std::uint64_t id, Ready& ready);
   void SetDeadline(std::uint64_t id, Operation* op);
@@ -210,7 +221,10 @@ class QuorumReplicator : public Replicator {
   void OnReadRequest(NodeId from, const ReadRequest& request, Ready& ready);
   void ReplayHints(Ready& ready);
   void OnHintScan(NodeId owner, const StoreScanDone& done, Ready& ready);
-  void HandOver(NodeId owner, const Item& item, Ready& ready);
+  void HandOver(NodeId owner, const Item& item, Nanos since, Ready& ready);
+  void OnHintRemoved(NodeId owner, StoreOp removal, Ready& ready);
+  bool AwaitsHintAck(NodeId owner) const;
+  bool TakesHints(NodeId owner) const;
   void RemoveHint(NodeId owner, const Item& item, Ready& ready);
   void AskForRebuild(Ready& ready);
   void OnRebuildRequest(NodeId from, const RebuildRequest& request,
@@ -301,7 +315,7 @@ class QuorumReplicator : public Replicator {
     Nanos sent_at = 0;
   };
   std::map<std::uint64_t, HintWrite> hint_writes_;
-  // When this version of a hint was first sent, by owner and key.
+  // When the age of this version of a hint began, by owner and key.
   struct HintAge {
     Version version;
     Nanos since = 0;

@@ -43,36 +43,74 @@ void QuorumReplicator::ReplayHints(Ready& ready) {
     return now_.monotonic - item.second.sent_at >= q_.hint_replay;
   });
   for (auto& [owner, scan] : hint_owners_) {
-    const bool busy = std::any_of(
-        hint_writes_.begin(), hint_writes_.end(),
-        [&, to = owner](const auto& item) { return item.second.owner == to; });
-    if (busy || scan.op != StoreOp()) continue;
+    if (AwaitsHintAck(owner) || scan.op != StoreOp()) continue;
     scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
                    std::string(), ready);
-    scan.outdated = false;
+    scan.incomplete = false;
   }
+}
+
+bool QuorumReplicator::AwaitsHintAck(NodeId owner) const {
+  return std::any_of(
+      hint_writes_.begin(), hint_writes_.end(),
+      [&](const auto& item) { return item.second.owner == owner; });
+}
+
+// Hints after the first page expire only when no new ones are stored. So they
+// would pile up for an owner that stays away. Anti-entropy has to update such
+// an owner anyway, because its oldest hints expire.
+bool QuorumReplicator::TakesHints(NodeId owner) const {
+  const auto it = hint_owners_.find(owner);
+  if (it == hint_owners_.end()) return true;
+  const HintScan& scan = it->second;
+  return scan.next.empty() || !scan.silent_since ||
+         now_.monotonic - *scan.silent_since < q_.hint_ttl;
 }
 
 void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
                                   Ready& ready) {
-  const auto scan = hint_owners_.find(owner);
-  if (scan != hint_owners_.end() && scan->second.op == done.op) {
-    scan->second.op = StoreOp();
-    const bool none = done.ok && done.items.empty() && !scan->second.outdated;
-    if (none) hint_owners_.erase(scan);
+  HintScan& scan = hint_owners_.at(owner);
+  scan.op = StoreOp();
+  scan.next.clear();
+  if (done.items.empty()) {
+    if (done.ok && !scan.incomplete) hint_owners_.erase(owner);
+    return;
   }
-  for (const Item& item : done.items) HandOver(owner, item, ready);
+  if (done.more) scan.next = done.items.back().first + '\0';
+  if (!scan.silent_since) scan.silent_since = now_.monotonic;
+  // The page may show a new hint whose merge has not been reported yet.
+  const bool storing =
+      std::any_of(work_.begin(), work_.end(), [&](const auto& item) {
+        return item.second.kind == StoreWork::Kind::kHint &&
+               item.second.peer == owner;
+      });
+  if (storing || !scan.unchanged_since) scan.unchanged_since = now_.monotonic;
+  for (const Item& item : done.items) {
+    HandOver(owner, item, *scan.unchanged_since, ready);
+  }
+}
+
+// Reads the next page as soon as all hints of this page are gone.
+void QuorumReplicator::OnHintRemoved(NodeId owner, StoreOp removal,
+                                     Ready& ready) {
+  const auto it = hint_owners_.find(owner);
+  if (it == hint_owners_.end()) return;
+  HintScan& scan = it->second;
+  if (removal != scan.last_removal || scan.next.empty()) return;
+  if (AwaitsHintAck(owner) || scan.op != StoreOp()) return;
+  scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
+                 scan.next, ready);
+  scan.incomplete = true;
 }
 
 // Sends a hint to its owner, or drops it if it is too old; then anti-entropy
-// has to update the owner. The age counts from the first attempt since this
-// node booted, on its own clock.
-void QuorumReplicator::HandOver(NodeId owner, const Item& item, Ready& ready) {
+// has to update the owner. If this node sees the hint for the first time since
+// it booted, the age counts from `since`, on its own clock.
+void QuorumReplicator::HandOver(NodeId owner, const Item& item, Nanos since,
+                                Ready& ready) {
   // Restart the age if a later write has replaced the hint by a newer version.
   HintAge& age = hints_tried_[{owner, item.first}];
-  if (age.version != item.second.version) {
-    age = {item.second.version, now_.monotonic};
-  }
+  if (age.version != item.second.version) age = {item.second.version, since};
   if (now_.monotonic - age.since >= q_.hint_ttl) {
     WR_MARK(kQuorumHintExpired);
     RemoveHint(owner, item, ready);
@@ -93,7 +131,8 @@ void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,
   removal.key = item.first;
   removal.value = item.second;
   removal.remove = true;
-  work_[removal.op] = {StoreWork::Kind::kQuiet, owner, 0};
+  work_[removal.op] = {StoreWork::Kind::kHintRemoval, owner, 0};
+  hint_owners_[owner].last_removal = removal.op;
 }
 
 // ---- Rebuilding -------------------------------------------------------------

@@ -175,6 +175,69 @@ TEST_F(QuorumPaper, HintsAreSoughtOnlyIfThereMayBeSome) {
   EXPECT_EQ(HintScans(kHintReplay).size(), 1u);
 }
 
+// n1 has more than one page of hints for n2, and has sent the first page.
+class ManyHints : public QuorumPaper {
+ protected:
+  void SetUp() override {
+    ReplicationOptions options;
+    options.quorum.sloppy = true;
+    Boot(VersionScheme::kLww, RepairRule::kNone, options);
+    sent_ = Page(HintScans(kHintReplay).at(0), "a");
+  }
+  Ready Page(const StoreScan& scan, const std::string& key) {
+    return Give(
+        StoreScanDone{.op = scan.op, .items = {{key, Value(1)}}, .more = true});
+  }
+  // Reports the only merge of `ready` as done.
+  Ready Removed(const Ready& ready) {
+    EXPECT_TRUE(ready.merges.at(0).remove);
+    return Give(Merged{ready.merges.at(0).op, {}});
+  }
+  // Counts the hints for n2 of a write that n1, and perhaps n3, has stored.
+  int HintsOfAWrite(bool n3_answers) {
+    Ready asked = Give(Write());
+    if (asked.merges.empty()) {  // the write waits for the bound of the clock
+      asked = Give(Durable{.log = {}, .meta = asked.meta->version});
+    }
+    Give(Merged{asked.merges.at(0).op, {}});
+    const WriteAck ack{Said<WriteRequest>(asked).at(0).second.id};
+    if (n3_answers) Hear(3, ack);
+    now_ += kSecond;
+    int hints = 0;
+    for (const Merge& hint : Give(Timer{0}).merges) {
+      if (hint.owner == NodeId{2}) ++hints;
+    }
+    return hints;
+  }
+
+  static constexpr Nanos kTtl = QuorumOptions().hint_ttl;
+  Ready sent_;
+};
+
+TEST_F(ManyHints, TheNextPageIsReadWhenTheLastOneIsDelivered) {
+  const WriteAck ack{Said<WriteRequest>(sent_).at(0).second.id};
+  const StoreScan next = Removed(Hear(2, ack)).store_scans.at(0);
+  EXPECT_GT(next.from, "a");
+  EXPECT_EQ(Said<WriteRequest>(Page(next, "b")).size(), 1u);
+}
+
+TEST_F(ManyHints, AllPagesExpireTogether) {
+  now_ += kTtl;
+  const Ready first = Page(HintScans(kHintReplay).at(0), "a");
+  const Ready second = Page(Removed(first).store_scans.at(0), "b");
+  EXPECT_TRUE(second.sends.empty());
+  EXPECT_EQ(Removed(second).store_scans.size(), 1u);
+}
+
+TEST_F(ManyHints, ASilentOwnerGetsOnlyTheHintsThatWritesNeed) {
+  EXPECT_EQ(HintsOfAWrite(/*n3_answers=*/true), 1);
+  now_ += kTtl;
+  EXPECT_EQ(HintsOfAWrite(/*n3_answers=*/true), 0);
+  EXPECT_EQ(HintsOfAWrite(/*n3_answers=*/false), 1);
+  Hear(2, WriteAck{Said<WriteRequest>(sent_).at(0).second.id});
+  EXPECT_EQ(HintsOfAWrite(/*n3_answers=*/true), 1);
+}
+
 // Otherwise the peer stores the tombstone in place of the deleted value and
 // sends that value back, and the two owners never agree.
 TEST_F(QuorumPaper, AnExpiredTombstoneIsRemovedAndNotSent) {
