@@ -235,6 +235,9 @@ NodeFile::NodeFile() {
   wal.gather = true;
   wal.prefill = 256 * kKiB;
   replication.model = settings::ReplicationModel::kRaft;
+  // A follower needs the entries that were written while it got a snapshot.
+  // Without them, it needs the next snapshot, and never catches up.
+  replication.keep_log = 128 * kMiB;
   replication.raft.thrifty = 2 * kMillisecond;
   replication.quorum.versions = replication::VersionScheme::kAbd;
   // Never remove tombstones, because real nodes may be down for days.

@@ -75,8 +75,8 @@ settings::DocValue WrittenKeys(const DeployOptions& options) {
 }
 
 // The node settings for the scenario's design. Storage and WAL options that the
-// scenario does not write get the default of a real server, except for
-// `engine`, `gather` and `delay`, which are always copied.
+// scenario does not write get the default of a real server, and so does
+// `keep_log`. But `engine`, `gather` and `delay` are always copied.
 daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
                             const settings::DocValue& written) {
   daemon::NodeFile file;
@@ -90,10 +90,14 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
   file.storage.engine = scenario.storage.engine;
   file.wal.gather = scenario.wal.gather;
   file.wal.delay = scenario.wal.delay;
-  const failure_detector::DetectorOptions detector = file.replication.detector;
+  const settings::ReplicationSpec server = file.replication;
   file.replication = scenario.replication;
+  const settings::DocEntry* replication = written.Find("replication");
+  if (replication == nullptr || !replication->value.Find("keep_log")) {
+    file.replication.keep_log = server.keep_log;
+  }
   // Real nodes always run a failure detector.
-  if (!sim::RunsDetector(scenario)) file.replication.detector = detector;
+  if (!sim::RunsDetector(scenario)) file.replication.detector = server.detector;
   return file;
 }
 

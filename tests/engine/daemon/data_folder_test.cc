@@ -256,6 +256,8 @@ TEST(ReplicaOptions, MembersAreReadAndChecked) {
             (std::vector<NodeId>{NodeId(1), NodeId(2)}));
   EXPECT_EQ(options->replication.raft.election.high, 1200 * kMillisecond);
   EXPECT_TRUE(options->replication.bootstrap);
+  // Otherwise a follower that needs a snapshot never catches up under load.
+  EXPECT_GT(options->keep_log, options->checkpoint_bytes);
 
   EXPECT_FALSE(MembersOf(file, NodeId(3)).ok());
   for (const std::string bad : {"n2", "n2=", "2=a:1", "n0=a:1", "n2000=a:1"}) {
