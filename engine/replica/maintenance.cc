@@ -131,7 +131,10 @@ void Maintenance::Run() {
       continue;
     }
     if (!status.ok()) return host_->OnStateFailed(status);
-    Report(making_room_ ? 0 : options_.keep_log);
+    // Give up the kept log well before the replica must refuse writes.
+    const bool tight =
+        making_room_ || env_->files->FreeBytes() < 2 * options_.reserve_bytes();
+    Report(tight ? 0 : options_.keep_log);
   }
 }
 

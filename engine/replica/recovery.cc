@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
@@ -79,6 +80,24 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   return absl::OkStatus();
 }
 
+// With `keep_log`, the log has many entries that the state contains already. A
+// model would cut the log at a damaged one, and lose the intact entries after
+// it. So drop the old entries instead.
+void DropDamagedPrefix(LogStore* log, LogPosition applied,
+                       RecoveredLog* recovered) {
+  std::vector<LogIndex>& damaged = recovered->damaged;
+  if (damaged.empty() || damaged.front() >= applied.index ||
+      absl::c_binary_search(damaged, applied.index)) {
+    return;
+  }
+  log->SubmitDropPrefix(applied);
+  recovered->base = applied;
+  std::erase_if(damaged, [&](LogIndex index) { return index < applied.index; });
+  std::erase_if(recovered->entries, [&](const replication::LogEntry& entry) {
+    return entry.index <= applied.index;
+  });
+}
+
 // SQLite opens a database even if its write-ahead log is missing, and then
 // lacks the newest commits. The engine does not remove that log when it stops,
 // so the log must exist if the header of the database says that there is one.
@@ -146,6 +165,9 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
     WR_RETURN_IF_ERROR(JoinLogAndState(
         parts.log.get(), start.applied,
         parts.replicator->capabilities().restores_state, &recovery.log));
+    if (parts.options.keep_log > 0) {
+      DropDamagedPrefix(parts.log.get(), start.applied, &recovery.log);
+    }
     parts.state_lost =
         recovery.log.state_lost ||
         (recovery.log.restarted && start.applied == LogPosition{});
