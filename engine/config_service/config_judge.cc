@@ -133,6 +133,12 @@ bool ConfigJudge::Appoint(const View& view, NodeId primary,
   const ConfigCommand command{ConfigCommand::Kind::kAppoint, view.epoch,
                               primary, set};
   if (Judge(command, view) != ConfigVerdict::kInstalled) return false;
+  // A member without its data never leads, and no other would be in sync.
+  const auto member = members_.find(primary);
+  if (view.in_sync.empty() && member != members_.end() &&
+      member->second.says_forgot) {
+    return false;
+  }
   wish_ = Wish{primary, std::move(in_sync)};
   return true;
 }
