@@ -212,6 +212,7 @@ class Cluster final : public FaultTarget,
   const SimNetwork& network() const { return network_; }
   NodeRuntime* Runtime(NodeId node) override;
   NodeDisk* Disk(NodeId node) override;
+  void NoteDiskCopied(NodeId node) override;
   bool NoteDiskReplaced(NodeId node, bool old_copy) override;
   void NoteClockFault(NodeId node, const FaultSpec& fault) override;
   OrderResult ChangeConfig(ConfigAction action, NodeId node,

@@ -230,6 +230,10 @@ NodeDisk* Cluster::Disk(NodeId node) {
   return process == nullptr ? nullptr : &process->node_disk();
 }
 
+void Cluster::NoteDiskCopied(NodeId node) {
+  if (stores_ != nullptr) stores_->NoteCopied(node);
+}
+
 bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
   bool any = false;
   const auto note = [&](GroupId group, const std::vector<NodeId>& members) {

@@ -102,11 +102,13 @@ bool GroupWatch::OnDiskReplaced(NodeId node, bool old_copy,
 bool GroupWatch::StoresLackWrites(const std::vector<NodeId>& members) const {
   if (options_.stores == nullptr) return false;
   std::set<NodeId> holders(members.begin(), members.end());
-  // The mirror shows the former store of a wiped node until that node boots.
+  std::set<NodeId> restored;
   for (const auto& [node, old_copy] : replaced_) {
+    if (old_copy) restored.insert(node);
+    // The mirror shows the former store of a wiped node until that node boots.
     if (!old_copy) holders.erase(node);
   }
-  return !options_.stores->LostWrites(holders).empty();
+  return !options_.stores->LostWrites(holders, restored).empty();
 }
 
 void GroupWatch::OnServing(const replica::ReplicaView& view) {

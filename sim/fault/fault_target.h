@@ -111,6 +111,8 @@ class FaultTarget {
 
   // The node's disk, which survives its crashes; null if it has none.
   virtual NodeDisk* Disk(NodeId node) = 0;
+  // Call it when the disk of the node is copied, to be restored later.
+  virtual void NoteDiskCopied(NodeId) {}
   // Call it when the disk of the node was wiped, or replaced by an old copy.
   // Returns true if so many disks of one of the node's groups are replaced that
   // the group must go back to an old copy (GroupWatch::OnDiskReplaced).

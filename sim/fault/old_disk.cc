@@ -45,6 +45,7 @@ class OldDiskInjector : public Injector {
         Mask(node, kHadForeignDisk);
       } else {
         copies_.push_back({node, disk->disk().SyncedImage()});
+        context_.cluster->NoteDiskCopied(node);
       }
     }
   }

@@ -60,7 +60,8 @@ void StoreMirror::OnWriteAnswered(const replica::WriteAnswered& answer) {
   Key(answer.key).answered.push_back(answer.version);
 }
 
-std::vector<OpId> StoreMirror::LostWrites(const std::set<NodeId>& nodes) const {
+std::vector<OpId> StoreMirror::LostWrites(
+    const std::set<NodeId>& nodes, const std::set<NodeId>& restored) const {
   std::vector<OpId> lost;
   for (const auto& [key, state] : keys_) {
     Version newest = state.collected;
@@ -68,6 +69,11 @@ std::vector<OpId> StoreMirror::LostWrites(const std::set<NodeId>& nodes) const {
       if (const Held* held = Find(node, key); held != nullptr) {
         newest = std::max(newest, held->version);
       }
+    }
+    for (const NodeId node : restored) {
+      const Store* const store = stores_.Find(node);
+      if (store == nullptr || !store->copied.contains(key)) continue;
+      newest = std::max(newest, store->copied.at(key).version);
     }
     for (const Version& version : state.answered) {
       if (newest < version) lost.push_back(version.op);

@@ -59,8 +59,11 @@ class StoreMirror final : public Oracle {
   bool AgreeAmong(const std::set<NodeId>& nodes) const;
   // The acknowledged writes for which none of `nodes` holds that version of the
   // key or a newer one. A tombstone that expired and was removed counts as
-  // held.
-  std::vector<OpId> LostWrites(const std::set<NodeId>& nodes) const;
+  // held. The `restored` nodes also hold what they had at their NoteCopied.
+  std::vector<OpId> LostWrites(const std::set<NodeId>& nodes,
+                               const std::set<NodeId>& restored = {}) const;
+  // Call it when the node's disk is copied, to be restored later.
+  void NoteCopied(NodeId node) { stores_[node].copied = stores_[node].items; }
   const std::vector<NodeId>& Owners(Slice key) { return Key(key).owners; }
   // Null if the node holds no version of the key.
   const Held* Find(NodeId node, Slice key) const;
@@ -77,6 +80,7 @@ class StoreMirror final : public Oracle {
   struct Store {
     Items items;
     Hints hints;
+    Items copied;
   };
 
   KeyState& Key(Slice key);
