@@ -378,7 +378,7 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
 
 // If the load ends in a short outage during a permanent fault, the run does not
 // show whether and when a failover would follow. So this repeats the run with a
-// longer load, and takes the outages from there.
+// longer load, and takes the outages and losses from there.
 void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
                   const sim::Streams& streams, const sim::RunOptions& options,
                   ComparedRun* run) {
@@ -394,7 +394,9 @@ void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
   }
   sim::Scenario longer = sim::WithPlannedFaults(scenario, result.seed);
   std::erase_if(longer.faults.timeline, [&](const sim::FaultSpec& fault) {
-    return !result.ledger.Find(fault.id)->fired;
+    // Add no damage that the first run lacked, but keep what answers a fault.
+    return !result.ledger.Find(fault.id)->fired &&
+           !WaitsForFault(fault.trigger);
   });
   longer.run.length +=
       std::clamp(RepairTimeOf(scenario), 4 * kSecond, 10 * kSecond);
@@ -407,6 +409,14 @@ void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
   for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
     run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
   }
+  // The failover may lose writes.
+  JudgeGuarantees(longer, *more, &whole);
+  for (std::size_t i = 0; i < whole.guarantees.size(); ++i) {
+    if (whole.guarantees[i] != GuaranteeState::kViolated) continue;
+    run->guarantees[i] = GuaranteeState::kViolated;
+  }
+  const auto lost = std::size_t(Measure::kLostAcks);
+  run->values[lost] = std::max(run->values[lost], whole.values[lost]);
   run->client_decides = whole.client_decides;
   run->ends_in_outage = whole.ends_in_outage;
   run->dead = UnservedAtTheEnd(longer, *more, later);

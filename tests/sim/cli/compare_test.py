@@ -283,6 +283,22 @@ class Cases(house.InScratch):
         self.assertEqual([cell["eligible"] for cell in late("")["cells"]], [True, False])
         self.assertIn("The load ended during a write outage", json.dumps(late(',for="5s"')))
 
+    def test_the_longer_load_keeps_a_repair_that_is_on_its_way(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=1s", "--set", "workload.levels.read=leader",
+            "--set", 'faults.timeline.a={at="700ms",do="partition",isolate="n1"}',
+            "--set", 'faults.timeline.h={when={fault="a",after="600ms"},do="heal"}',
+            "--axis", "replication.primary_backup.failover=none")
+        self.assertEqual(data["cells"][0]["dead"], {})
+
+    def test_the_losses_of_a_late_failover_count(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--set", "run.length=1s", "--set", "workload.levels.read=leader",
+            "--set", 'faults.timeline.a={at="700ms",do="link",from="n1",to=["n2","n3"],hold=true,for="150ms"}',
+            "--set", 'faults.timeline.b={at="800ms",do="power-loss",node="n1"}',
+            "--axis", "replication.primary_backup.ack=async,semi-sync")
+        self.assertEqual([max(cell["values"]["lost_acks"]) > 0 for cell in data["cells"]], [True, False])
+
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
                           "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
