@@ -103,7 +103,12 @@ NodeId Fitted(NodeId node, const Scenario& s) {
 }
 
 bool IsMissing(const Target& target, const Scenario& s) {
-  return Fitted(target.node, s) != target.node;
+  if (target.kind != Target::Kind::kZone) {
+    return Fitted(target.node, s) != target.node;
+  }
+  return absl::c_none_of(s.cluster.zones, [&](const Zone& zone) {
+    return zone.name == target.zone;
+  });
 }
 
 // The targets for which another node of the same kind is as good.

@@ -55,6 +55,19 @@ void KeepReplication(const ReplicationSpec& base, const SwarmOptions& options,
   if (options.model) drawn->model = *options.model;
 }
 
+// The latest time at which the scenario begins a fault or changes its load.
+Nanos LastPlanned(const Scenario& s) {
+  Nanos last = s.workload.index_at;
+  if (s.faults.random) last = std::max(last, s.faults.random->from);
+  for (const FaultSpec& fault : s.faults.timeline) {
+    last = std::max(last, fault.trigger.at);
+  }
+  for (const LoadChange& change : s.workload.changes) {
+    last = std::max(last, change.at);
+  }
+  return last;
+}
+
 }  // namespace
 
 Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
@@ -74,9 +87,7 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   const CoreRule core = swarm::DrawCore(seed);
   const Nanos settle = s.run.settle;
   Keep(base.run, &s.run);
-  for (const FaultSpec& fault : base.faults.timeline) {
-    if (fault.trigger.at >= s.run.length) s.run.length = base.run.length;
-  }
+  if (LastPlanned(base) >= s.run.length) s.run.length = base.run.length;
   // A drawn design may need more time to settle than the file allows for.
   s.run.settle = std::max(s.run.settle, settle);
   if (base.run.core == CoreRule::kAll) s.run.core = core;

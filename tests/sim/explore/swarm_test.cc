@@ -266,6 +266,8 @@ TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
              { id = "a", at = "1s", do = "link", between = ["c8", "n3"], hold = true },
              { id = "b", at = "8s", do = "partition", from = "n1", to = "n3" }])",
            R"(network.regions = "three-continents")",
+           R"(cluster.zones = { east = ["n1"], west = ["n3"] }
+           network.links = [{ between = ["zone:east", "zone:west"], loss = "1%" }])",
            R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
        }) {
     const ParseResult base = ParseScenario(
