@@ -47,6 +47,10 @@ Mistake NeedsAllItsNodes(const Scenario& s) {
 }
 
 Mistake WhyWritesNeedAll(const Scenario& s) {
+  // Transactions do not use the write level of the workload.
+  const MixSpec& mix = s.workload.mix;
+  const bool others = mix.put > 0 || mix.del > 0 || mix.cas > 0;
+  if (mix.has_transactions() && !others && s.workload.script.empty()) return {};
   const WriteLevelSpec& level = s.workload.levels.write;
   const bool counts_all = level.kind == WriteLevelSpec::Kind::kCount &&
                           level.copies >= DesignOf(s).CopiesOfAKey(s);

@@ -323,25 +323,6 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
             " model has no scans: its replicas have no common point in time"),
         "set scan = 0, or choose raft or primary_backup");
   }
-  const bool transactions =
-      mix.has_transactions() || absl::c_any_of(w.script, [](const auto& op) {
-        return IsTransaction(op.kind);
-      });
-  if (transactions && !DesignOf(s).facts().has_log) {
-    diagnostics->Error(
-        "workload.mix",
-        absl::StrCat(
-            "the ", NameOf(s.replication.model),
-            " model has no transactions: its replicas have no common order"),
-        "set transfer, multi, pair and lock to 0, or choose raft or "
-        "primary_backup");
-  }
-  if (transactions && w.through == ClientPath::kResp) {
-    diagnostics->Error(
-        "workload.mix",
-        "the Redis clients of a workload call no transactions yet",
-        "set transfer, multi, pair and lock to 0, or through = \"library\"");
-  }
   if (!DesignOf(s).facts().has_log && w.records) {
     diagnostics->Error("workload.records",
                        absl::StrCat("the ", NameOf(s.replication.model),
@@ -350,11 +331,45 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
+void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const bool transactions =
+      w.mix.has_transactions() || absl::c_any_of(w.script, [](const auto& op) {
+        return IsTransaction(op.kind);
+      });
+  if (!transactions) return;
+  if (!DesignOf(s).facts().has_log) {
+    diagnostics->Error(
+        "workload.mix",
+        absl::StrCat(
+            "the ", NameOf(s.replication.model),
+            " model has no transactions: its replicas have no common order"),
+        "set transfer, multi, pair and lock to 0, or choose raft or "
+        "primary_backup");
+  }
+  const Write level = w.levels.write.kind;
+  // `quorum` is the default level of Raft.
+  if (level != Write::kDefault && level != Write::kQuorum) {
+    diagnostics->Warning(
+        "workload.levels.write",
+        "transactions ignore this write level: they use the default level",
+        "only put, delete and cas test it. With primary_backup, `ack` sets the "
+        "default level");
+  }
+  if (w.through == ClientPath::kResp) {
+    diagnostics->Error(
+        "workload.mix",
+        "the Redis clients of a workload call no transactions yet",
+        "set transfer, multi, pair and lock to 0, or through = \"library\"");
+  }
+}
+
 }  // namespace
 
 void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   CheckMix(s, diagnostics);
+  CheckTransactions(s, diagnostics);
   CheckMerges(s, diagnostics);
   if (w.timeout > s.run.length && diagnostics->IsWritten("workload.timeout")) {
     diagnostics->Warning("workload.timeout",

@@ -75,7 +75,8 @@ const Table& MixTable() {
 const Table& LevelsTable() {
   using S = LevelsSpec;
   static const Table kTable = InlineTable<S>(
-      "The consistency levels that clients ask for.",
+      "The consistency levels that clients ask for. Transactions use only "
+      "`isolation`; they write at the default level.",
       {Value<ReadLevelCodec, &S::read>(
            "read", "local, session, bounded(D), leader, lease, quorum, strong",
            "\"bounded(100ms)\""),
