@@ -67,6 +67,13 @@ void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
                                     ", and there is no password"),
                        "set deployment.password, or use 127.0.0.1");
   }
+  if (d.hosts.empty() && !d.certificates.empty()) {
+    diagnostics->Error(
+        "deployment.certificates",
+        "without deployment.hosts, the nodes use no certificates and encrypt "
+        "nothing",
+        "name the machines in deployment.hosts, or remove `certificates`");
+  }
   if (d.hosts.empty() && is_public(d.peers)) {
     diagnostics->Error(
         "deployment.peers",
@@ -95,6 +102,34 @@ void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
+// Warns about settings that only the simulator uses.
+void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const auto warn = [&](bool used, Slice path, const char* help) {
+    if (!used) return;
+    diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path), help);
+  };
+  constexpr char kFixed[] =
+      "each of their groups keeps one range of keys, and only `deploy replace` "
+      "replaces a node";
+  const ClusterSpec& cluster = s.cluster;
+  warn(cluster.placement != shard::Placement::kRange, "cluster.placement",
+       kFixed);
+  warn(cluster.shards > cluster.groups, "cluster.shards", kFixed);
+  warn(cluster.balancer.on || shard::Replaces(cluster.balancer),
+       "cluster.balancer", kFixed);
+  warn(cluster.sessions != ClusterSpec().sessions, "cluster.sessions",
+       "they always use the default");
+  warn(s.replication.raft.lease != RaftOptions().lease,
+       "replication.raft.lease", "they have no lease reads");
+  // The default read level of a leaderless cluster is `quorum`.
+  LevelsSpec usual;
+  if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kQuorum) {
+    usual.read = s.workload.levels.read;
+  }
+  warn(s.workload.levels != usual, "workload.levels",
+       "each connection chooses its levels with the command LEVELS");
+}
+
 // Reports options that would harm real nodes, or that they do not support.
 void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const QuorumOptions& quorum = s.replication.quorum;
@@ -107,18 +142,6 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
         absl::StrCat("a real node that is down for more than ",
                      DurationText(grace), " brings deleted keys back"),
         "use \"0s\", to remember deleted keys for ever, or days");
-  }
-  const ClusterSpec& cluster = s.cluster;
-  const std::pair<Slice, bool> simulated[] = {
-      {"cluster.placement", cluster.placement != shard::Placement::kRange},
-      {"cluster.shards", cluster.shards > cluster.groups},
-      {"cluster.balancer",
-       cluster.balancer.on || shard::Replaces(cluster.balancer)}};
-  for (const auto& [path, used] : simulated) {
-    if (!used) continue;
-    diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path),
-                         "each of their groups keeps one range of keys, and "
-                         "only `deploy replace` replaces a node");
   }
   if (s.wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
@@ -178,6 +201,7 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckAddresses(s, diagnostics);
   CheckPublic(s, diagnostics);
   CheckOptions(s, diagnostics);
+  CheckIgnored(s, diagnostics);
 }
 
 }  // namespace wringer::sim

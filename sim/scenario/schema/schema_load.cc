@@ -383,7 +383,7 @@ const Table& DeploymentTable() {
            "\"10.0.0.1 ann@10.0.0.2 10.0.0.3\""),
        Value<TextCodec, &S::certificates>(
            "certificates",
-           "folder on each machine with node.pem, node.key and ca.pem; "
+           "folder on each of the `hosts` with node.pem, node.key and ca.pem; "
            "\"\": `wringer deploy` makes them if there are hosts"),
        Value<FlagCodec, &S::systemd>(
            "systemd",
