@@ -99,7 +99,9 @@ const Table& NodeTable() {
 // True for options of an engine or a model that is not chosen, which have no
 // effect.
 bool IsIdle(const NodeFile& file, Slice table, Slice part) {
-  if (table == "storage") return part != file.storage.engine;
+  // Nodes use storage.memory.checkpoint_every with every engine.
+  if (table == "storage")
+    return part != file.storage.engine && part != "memory";
   if (table != "replication") return false;
   return part == "detector" ? file.model() != "quorum" : part != file.model();
 }

@@ -32,8 +32,10 @@ using wal::WalOptions;
 const Table& MemoryTable() {
   using S = MemoryStorageSpec;
   static const Table kTable = InlineTable<S>(
-      "Options of the memory engine. The other engines use "
-      "`checkpoint_every`, too.",
+      "The memory, B-tree and SQLite engines start a checkpoint after "
+      "`checkpoint_every`. With every engine, a replica with a log also starts "
+      "one after this size, and keeps four times as much disk space free; for "
+      "these two purposes, the simulator uses at least 4MiB.",
       {Value<SizeCodec, &S::checkpoint_every>(
            "checkpoint_every",
            "a checkpoint starts when this much WAL was written since "

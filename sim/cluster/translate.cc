@@ -224,6 +224,8 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.scrub = scenario.storage.scrub;
   options.keep_log = scenario.replication.keep_log;
   if (scenario.cluster.upgrade) options.born_format = kFirstFormat;
+  options.checkpoint_bytes = std::max(options.checkpoint_bytes,
+                                      scenario.storage.memory.checkpoint_every);
   options.checkpoint_entries = DesignOf(scenario).CheckpointEntries(scenario);
   if (IsConfigNode(self)) {
     // A member of the config group is a normal node with another state

@@ -145,7 +145,7 @@ class GroupsTest(unittest.TestCase):
         self.assertIn("complete", self.node.cli("QUERY", "create index i on * field f"))
         # A node keeps four times this much free.
         half = shutil.disk_usage(self.folder).free >> 21
-        self.restart_with(r"\Z", f'[storage.memory]\ncheckpoint_every = "{half}MiB"\n')
+        self.restart_with(r"checkpoint_every = .*", f'checkpoint_every = "{half}MiB"')
         self.assertIn("MISCONF", self.node.cli("SET", "b", "1"))
         wait_for("the log line", lambda: "disk.full" in self.node.said())
         with urllib.request.urlopen(f"http://127.0.0.1:{self.node.metrics}/metrics",

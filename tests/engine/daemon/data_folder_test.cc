@@ -227,6 +227,7 @@ TEST(ReplicaOptions, ALeaderlessNodeHasAJournalAndADetector) {
   file.replication.model = settings::ReplicationModel::kQuorum;
   file.members = "n1=a:1 n2=a:2 n3=a:3";
   file.replication.quorum.versions = replication::VersionScheme::kLww;
+  file.storage.memory.checkpoint_every = 2 * kMiB;  // used with every engine
   const Identity identity{.cluster = 5, .node = NodeId(2), .model = "quorum"};
   const auto options = ReplicaOptionsOf(file, identity);
   ASSERT_TRUE(options.ok()) << options.status();

@@ -35,6 +35,13 @@ TEST(Translate, SemiSyncAsksForItsCopies) {
   EXPECT_EQ(ConfigServiceOptionsOf(scenario).copies, 2u);
 }
 
+TEST(Translate, RareCheckpointsNeedALargerReserve) {
+  Scenario scenario;
+  scenario.storage.memory.checkpoint_every = 64 * kMiB;
+  EXPECT_EQ(NodeOptionsOf(scenario, NodeId(1), true, 7).reserve_bytes(),
+            256 * kMiB);
+}
+
 TEST(Translate, AnUnsyncedWalMeansDurableInThePageCacheOnly) {
   Scenario scenario;
   scenario.wal.sync = SyncPolicy::kNone;
