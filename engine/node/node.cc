@@ -1,5 +1,6 @@
 #include "engine/node/node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/base/status_macros.h"
@@ -12,6 +13,10 @@ using replica::Replica;
 using replica::ReplicaOptions;
 
 namespace {
+
+// A change of members makes one step with each answer to a report. So nodes
+// report at least this often, even if `replace_after` is long.
+constexpr Nanos kLongestReportPause = 250 * kMillisecond;
 
 bool ReplacesNodes(const NodeOptions& options) {
   return options.shards.has_value() &&
@@ -44,7 +49,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
   const ReplicaOptions& any = options.replicas.front();
   node->reporter_ = std::make_unique<NodeReporter>(
       ReporterOptions{.cluster = any.cluster,
-                      .every = shard::ReportEvery(shards.balancer),
+                      .every = std::min(shard::ReportEvery(shards.balancer),
+                                        kLongestReportPause),
                       .directory = shards.client.directory,
                       .joint = any.replication.raft.joint_membership},
       env, &node->replicas_);
