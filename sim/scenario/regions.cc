@@ -22,6 +22,9 @@ std::vector<Target> PartiesOf(const Scenario& s, std::size_t region) {
   AddParties("n", s.cluster.nodes, region, &parties);
   if (s.cluster.config_service == ConfigServiceKind::kRaft) {
     AddParties("m", s.cluster.config_nodes, region, &parties);
+  } else if (s.cluster.config_service == ConfigServiceKind::kScripted &&
+             region == 0) {
+    parties.push_back(Target::Of(Role::kConfig));  // its node has no name
   }
   AddParties("c", s.workload.clients, region, &parties);
   return parties;

@@ -28,7 +28,7 @@ TEST(Regions, ANameGivesZonesAndDelays) {
   EXPECT_EQ(TopologyOf(s)->name, "three-continents");
   // From region 1 to region 2, half of the published round trip.
   ASSERT_EQ(s.network.links.size(), 6u);
-  EXPECT_EQ(s.network.links[0].from.size(), 4u) << "n1, n4, c1, c4";
+  EXPECT_EQ(s.network.links[0].from.size(), 5u) << "n1, n4, config, c1, c4";
   EXPECT_EQ(s.network.links[0].latency->low, 42 * kMillisecond);
 }
 
