@@ -280,7 +280,7 @@ config_service::ConfigServiceOptions ConfigServiceOptionsOf(
   config_service::ConfigServiceOptions options;
   options.members = ReplicasOf(scenario);
   options.first_primary = spec.primary;
-  options.failover_after = spec.failover_timeout;
+  options.failover_after = FailoverTimeoutOf(scenario).wait;
   options.all_copies = spec.ack == AckRule::kSync;
   options.copies = spec.ack == AckRule::kSemiSync ? spec.k : 0;
   options.unsynced = !OraclePromisesOf(scenario).synced ||
@@ -291,9 +291,6 @@ config_service::ConfigServiceOptions ConfigServiceOptionsOf(
   options.heartbeat = spec.heartbeat;
   const DetectorOptions& detector = scenario.replication.detector;
   if (detector.kind == DetectorKind::kPhi) options.phi = detector.phi;
-  if (detector.kind == DetectorKind::kTimeout) {
-    options.failover_after = detector.timeout;
-  }
   return options;
 }
 

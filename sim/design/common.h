@@ -28,6 +28,10 @@ Mistake NeedsAllItsNodes(const Scenario& s);
 // timeouts instead.
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 
+// Primary-backup: how long the primary may be silent before it is replaced, and
+// the key that sets this time.
+Design::Patience FailoverTimeoutOf(const Scenario& s);
+
 // ---- leases -----------------------------------------------------------------
 
 inline bool WantsLeases(const Scenario& s) {

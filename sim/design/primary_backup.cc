@@ -159,21 +159,34 @@ void CheckChain(const Scenario& s, DiagnosticsByPath* diagnostics) {
 void CheckTimeouts(const Scenario& s, bool has_leases,
                    DiagnosticsByPath* diagnostics) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
-  if (pb.failover_timeout <= pb.heartbeat) {
+  const Nanos timeout = FailoverTimeoutOf(s).wait;
+  const Slice key = FailoverTimeoutOf(s).key;
+  const std::string own_key = absl::StrCat(kAt, "failover_timeout");
+  if (timeout != pb.failover_timeout && diagnostics->IsWritten(own_key) &&
+      !diagnostics->IsWritten("capsule")) {
+    diagnostics->Warning(
+        own_key,
+        absl::StrCat("a silent primary is replaced after ",
+                     DurationText(timeout),
+                     ", because the detector \"timeout\" uses ", key),
+        "give both keys the same value, or set replication.detector.kind = "
+        "\"none\"");
+  }
+  const std::string named =
+      absl::StrCat(key.substr(key.rfind('.') + 1), " ", DurationText(timeout));
+  if (timeout <= pb.heartbeat) {
     diagnostics->Error(
-        absl::StrCat(kAt, "failover_timeout"),
-        absl::StrCat("failover_timeout ", DurationText(pb.failover_timeout),
-                     " is not longer than the heartbeat ",
+        key,
+        absl::StrCat(named, " is not longer than the heartbeat ",
                      DurationText(pb.heartbeat)),
         "a healthy primary would be replaced; several heartbeats "
         "are usual");
   }
   // Do not warn about a long lease if reads use leases: they may need it.
-  if (pb.lease >= pb.failover_timeout && !WantsLeases(s)) {
+  if (pb.lease >= timeout && !WantsLeases(s)) {
     diagnostics->Warning(absl::StrCat(kAt, "lease"),
                          absl::StrCat("the lease ", DurationText(pb.lease),
-                                      " outlives the failover_timeout ",
-                                      DurationText(pb.failover_timeout)),
+                                      " outlives the ", named),
                          "a failover then waits for the lease to run out");
   }
   if (has_leases && pb.lease <= 2 * pb.heartbeat) {
@@ -426,8 +439,7 @@ class PrimaryBackup final : public Design {
 
   Patience PatienceOf(const Scenario& s) const override {
     if (!IsFenced(s) && !IsUnfenced(s)) return {};
-    return {OptionsOf(s).failover_timeout,
-            "replication.primary_backup.failover_timeout"};
+    return FailoverTimeoutOf(s);
   }
 
   std::uint32_t CopiesOfAKey(const Scenario& s) const override {
@@ -521,7 +533,7 @@ class PrimaryBackup final : public Design {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     // A primary whose disk hangs gives up its leadership after ten timeouts.
     return 10 * pb.failover_timeout +
-           2 * (pb.failover_timeout + pb.lease + pb.degrade_after);
+           2 * (FailoverTimeoutOf(s).wait + pb.lease + pb.degrade_after);
   }
 
   bool CanSpareLost(const Scenario& s,
@@ -757,6 +769,15 @@ void PrimaryBackup::Fit(Scenario* s) const {
 }
 
 }  // namespace
+
+Design::Patience FailoverTimeoutOf(const Scenario& s) {
+  const DetectorOptions& detector = s.replication.detector;
+  if (IsFenced(s) && detector.kind == DetectorKind::kTimeout) {
+    return {detector.timeout, "replication.detector.timeout"};
+  }
+  return {OptionsOf(s).failover_timeout,
+          "replication.primary_backup.failover_timeout"};
+}
 
 const Design& PrimaryBackupDesign() {
   static const PrimaryBackup kDesign{};
