@@ -368,7 +368,7 @@ void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
     FitOneNode(&random);
     FitOneNode(&s->faults.timeline);
   }
-  if (s->cluster.config_service != ConfigServiceKind::kRaft) random.config = 0;
+  if (Fitted(NodeId(kConfigNodeBase + 1), *s) == kNoNode) random.config = 0;
   if (options.beyond && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};
   }

@@ -334,6 +334,13 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("faults.random.config",
                        "there are no members of a config service to hit",
                        "set cluster.config_service = \"raft\"");
+  } else if (random.config > 0 && !DesignOf(s).TakesEpochsOf(s)) {
+    // This is no error, because a comparison gives all designs the same faults.
+    diagnostics->Warning(
+        "faults.random.config",
+        "this design runs no config service, so these faults hit the replicas",
+        "only primary_backup with failover = \"fenced\" or \"scripted\" runs "
+        "one");
   }
   const Nanos until = random.until.value_or(s.run.length);
   if (until > s.run.length) {
