@@ -122,6 +122,11 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
                       {"--level", "--isolation", "--budget"})) {
     return kUsage;
   }
+  if (history->transactions().empty() &&
+      HasUnusedOption(options, "a history without transactions",
+                      {"--level", "--budget"})) {
+    return kUsage;
+  }
   reports::CheckOptions check;
   if (options.budget > 0) check.search.steps = options.budget;
   if (options.level != "all") {

@@ -350,6 +350,9 @@ class Files(unittest.TestCase):
             file.write('{"format":"wringer-history-1"}\n')
             file.flush()
             self.assertEqual(wringer("check", file.name).returncode, 4)
+            done = wringer("check", file.name, "--isolation", "serializable")
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("without transactions does not use", done.stderr)
 
     def check(self, calls, *words):
         """Checks a history of (function, value) pairs, one after another."""
