@@ -831,10 +831,11 @@ class Judgement {
   void JudgeLostCount() {
     const auto most = scenario_.expect.lost_acks;
     if (!most || *most == 0) return;
-    for (const CheckResult& check : verdict_.checks) {
+    for (CheckResult& check : verdict_.checks) {
       if (check.id != "lost-acks" || check.violations <= *most) continue;
       // Exceeding the tolerated number fails the run, even if losses are
       // expected.
+      check.promised = true;
       verdict_.violations.push_back(
           {"safety/lost-ack",
            absl::StrCat(check.violations, " acknowledged writes lost, ", *most,
