@@ -367,6 +367,16 @@ void Cluster::SetLinks() {
 
 // ---- clients ----
 
+namespace {
+
+// How often clients ask the directory for the members of the groups; 0: never.
+// An operator can change the members at any time, so the pause has a limit.
+Nanos LookEvery(const Scenario& scenario) {
+  return std::min(scenario.cluster.balancer.replace_after, 2 * kSecond);
+}
+
+}  // namespace
+
 SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   const WorkloadSpec& spec = scenario_.workload;
   SimClientOptions options;
@@ -388,7 +398,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
     options.groups = groups_;
     options.directory = all_groups_.back().nodes;
     options.born = born_;
-    options.look_every = scenario_.cluster.balancer.replace_after;
+    options.look_every = LookEvery(scenario_);
   }
   if (spec.operations) {
     // If the operations do not divide evenly, the first clients do one more
@@ -421,7 +431,7 @@ client::ShardedOptions Cluster::PatientClient() const {
           .directory = all_groups_.back().nodes,
           .born = born_,
           .next_op = nullptr,
-          .look_every = scenario_.cluster.balancer.replace_after};
+          .look_every = LookEvery(scenario_)};
 }
 
 void Cluster::BuildShardOperator() {
@@ -431,9 +441,9 @@ void Cluster::BuildShardOperator() {
   client::ClientOptions patient = PatientClient().client;
   patient.group = kClusterGroup;
   patient.nodes = all_groups_.back().nodes;
-  operator_ = std::make_unique<ShardOperator>(
-      world_, &network_, trace_->ForNode(id), id, patient, born_,
-      scenario_.cluster.balancer.replace_after);
+  operator_ =
+      std::make_unique<ShardOperator>(world_, &network_, trace_->ForNode(id),
+                                      id, patient, born_, LookEvery(scenario_));
   network_.SetTrace(id, trace_->ForNode(id));
 }
 
