@@ -254,6 +254,29 @@ bool CanBegin(const Verb& verb, const deploy::Order& order) {
   return true;
 }
 
+// Prints why, and returns nothing, if the file cannot be deployed.
+std::optional<sim::Scenario> LoadDeployed(const CommonOptions& common,
+                                          const DeployOptions& options) {
+  const auto [scenario, diagnostics] =
+      sim::LoadScenario(options.scenario, {.settings = options.settings});
+  PrintDiagnostics(common, diagnostics);
+  if (!scenario) return std::nullopt;
+  std::error_code error;
+  // WrittenKeys reads the file again, and a pipe would be empty by then.
+  if (!std::filesystem::is_regular_file(options.scenario, error)) {
+    Complain(absl::StrCat(options.scenario, " is not a regular file"),
+             "save the scenario in a file; later commands need it too");
+  } else if (!scenario->deployment) {
+    Complain(
+        absl::StrCat(options.scenario, " does not say where its nodes run"),
+        "add a table, for example: [deployment] folder = "
+        "\"/var/lib/wringer/orders\"");
+  } else {
+    return scenario;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 int Deploy(const CommonOptions& common, const DeployOptions& options) {
@@ -270,22 +293,8 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
     return Complain(absl::StrCat("deploy ", verb->name, " has no --json"),
                     "`deploy status --json` has the result as data");
   }
-  const auto [scenario, diagnostics] =
-      sim::LoadScenario(options.scenario, {.settings = options.settings});
-  PrintDiagnostics(common, diagnostics);
+  const std::optional<sim::Scenario> scenario = LoadDeployed(common, options);
   if (!scenario) return kUsage;
-  std::error_code error;
-  // WrittenKeys reads the file again, and a pipe would be empty by then.
-  if (!std::filesystem::is_regular_file(options.scenario, error)) {
-    return Complain(absl::StrCat(options.scenario, " is not a regular file"),
-                    "save the scenario in a file; later commands need it too");
-  }
-  if (!scenario->deployment) {
-    return Complain(
-        absl::StrCat(options.scenario, " does not say where its nodes run"),
-        "add a table, for example: [deployment] folder = "
-        "\"/var/lib/wringer/orders\"");
-  }
   if (!Lock(*verb, scenario->deployment->folder)) {
     return Complain("another `deploy` command works on this cluster",
                     "wait until it has ended");
