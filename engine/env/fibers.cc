@@ -19,13 +19,15 @@ void WaitQueue::WakeAll() {
 }
 
 void Mutex::Lock() {
-  while (held_) waiters_.Wait();
+  if (held_) waiters_.Wait();  // Unlock passes the mutex to this fiber
   held_ = true;
 }
 
+// If a fiber waits, the mutex stays held for it. Otherwise a fiber that locks
+// again without yielding would keep all others out for as long as it has work.
 void Mutex::Unlock() {
   WR_CHECK(held_);
-  held_ = false;
+  held_ = !waiters_.empty();
   waiters_.WakeOne();
 }
 

@@ -119,5 +119,21 @@ TEST_P(FibersContract, MutexesAndMailboxesWork) {
   EXPECT_EQ(said_, (std::vector<int>{1, 2}));
 }
 
+TEST_P(FibersContract, AWaitingFiberGetsTheMutexBeforeItsLastHolder) {
+  env::Mutex mutex(&fibers());
+  world_->OnFiber([&] {
+    fibers().Spawn("waiter", [&] {
+      const env::MutexLock lock(&mutex);
+      said_.push_back(2);
+    });
+    for (const int step : {1, 3}) {
+      const env::MutexLock lock(&mutex);
+      fibers().Sleep(kMillisecond);
+      said_.push_back(step);
+    }
+  });
+  EXPECT_EQ(said_, (std::vector<int>{1, 2, 3}));
+}
+
 }  // namespace
 }  // namespace wringer
