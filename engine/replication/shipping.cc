@@ -5,6 +5,13 @@
 #include "engine/base/check.h"
 
 namespace wringer::replication {
+namespace {
+
+// After this many heartbeats without an answer, a follower gets no snapshot
+// parts.
+constexpr int kSilentAfter = 64;
+
+}  // namespace
 
 std::string* Broadcast::Open(NodeId to, const Content& content, Promise promise,
                              Ready& ready) {
@@ -64,10 +71,14 @@ bool Shipping::OnFetched(const LogView& log,
 
 void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
                            Ready& ready) {
-  if (!retransmission.Due(match.value() + snapshot_offset,
-                          /*complete=*/!snapshotting && match >= last)) {
-    return;
-  }
+  unanswered = std::min(unanswered + 1, kSilentAfter);
+  const bool was_paused = snapshotting && paused;
+  paused = snapshotting && unanswered == kSilentAfter;
+  if (paused) return;
+  const bool due =
+      retransmission.Due(match.value() + snapshot_offset,
+                         /*complete=*/!snapshotting && match >= last);
+  if (!due && !was_paused) return;
   probing = true;
   asked_upto = {};
   flying.clear();
@@ -83,6 +94,7 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
 }
 
 void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
+  unanswered = 0;
   if (probing && accepted >= next.prev()) {
     // The follower has the entry before `next`, so the logs agree up to there.
     probing = false;
@@ -100,6 +112,7 @@ void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
 
 bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
                           const LogView& log) {
+  unanswered = 0;
   const bool late =
       probing ? rejected.next() != next : rejected < match || rejected >= next;
   if (snapshotting || late) return false;
@@ -125,7 +138,9 @@ void Shipping::BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready) {
   snapshot_at = {};
   snapshot_offset = 0;
   part_sent_again = false;
-  reading_part = true;
+  paused = unanswered == kSilentAfter;
+  reading_part = !paused;
+  if (paused) return;
   ready.snapshot_reads.push_back({to, {}, 0, chunk_bytes, without_data});
 }
 
@@ -140,6 +155,7 @@ bool Shipping::OnPart(const SnapshotPart& part) {
 void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
                                 std::size_t chunk_bytes, Ready& ready) {
   WR_CHECK(snapshotting);
+  unanswered = 0;
   const bool back = offset < snapshot_offset && part_sent_again;
   if (offset <= snapshot_offset && !back) return;
   if (!part_sent_again) retransmission.AnsweredAtOnce();
@@ -153,6 +169,7 @@ void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
 void Shipping::EndSnapshot(LogIndex upto) {
   WR_CHECK(snapshotting);
   snapshotting = false;
+  unanswered = 0;
   flying.clear();
   next = std::max(match, upto).next();
 }

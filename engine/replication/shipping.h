@@ -127,6 +127,11 @@ struct Shipping {
   // offset is outdated and ignored. After a retransmission it is accepted,
   // because the follower may have restarted.
   bool part_sent_again = false;
+  int unanswered = 0;  // heartbeats since the follower's last answer
+  // True if the snapshot waits until a silent follower answers a heartbeat.
+  // Every request for a part keeps the replica's read view open, and with it
+  // old data on the disk.
+  bool paused = false;
   Retransmission retransmission;
 };
 

@@ -62,9 +62,9 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
                          Ready& ready) {
   const bool has_all = progress.next > log_.last().index;
   if (progress.snapshotting && probe &&
-      pb_.failover == FailoverRule::kUnfenced) {
-    // Send a heartbeat: one part of the snapshot may take so long that the
-    // backup would promote itself.
+      (progress.paused || pb_.failover == FailoverRule::kUnfenced)) {
+    // Send a heartbeat: a paused snapshot waits for the answer, and one part
+    // may take so long that an unfenced backup would promote itself.
     Send(to, {epoch(), Append{{}, safe_, round_, {}}}, MetaPromise(), ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
@@ -154,6 +154,7 @@ void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
   const auto it = progress_.find(from);
   if (it == progress_.end()) return;
   Progress& progress = it->second;
+  progress.unanswered = 0;
   if (reject.forgot) ForgetAcks(progress);
   // The answer to a heartbeat during a snapshot says nothing about the logs.
   const bool heartbeat = reject.at_base && reject.rejected == LogIndex{0};

@@ -233,6 +233,20 @@ TEST_F(ShippingTest, APartThatIsStillBeingReadIsNotAskedForAgain) {
   EXPECT_EQ(ready_.snapshot_reads.size(), 1u);
 }
 
+// Every request for a part keeps a read view open.
+TEST_F(ShippingTest, ASilentFollowerGetsNoPartUntilItAnswers) {
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  for (int i = 0; i < 64; ++i) SnapshotHeartbeat();
+  ready_.snapshot_reads.clear();
+  for (int i = 0; i < 200; ++i) SnapshotHeartbeat();
+  shipping_.snapshotting = false;
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  EXPECT_TRUE(ready_.snapshot_reads.empty());
+  shipping_.OnAccepted(Index(0), Index(0));
+  shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  EXPECT_EQ(ready_.snapshot_reads.size(), 1u);
+}
+
 TEST_F(ShippingTest, ASnapshotThatIsGoneIsNotTakenForAnEmptyOne) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   SnapshotPart part;
