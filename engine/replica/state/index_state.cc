@@ -186,17 +186,18 @@ absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
   std::string end;
   MakePlaceKey(use->name, Slice(), &begin);
   const std::size_t prefix = begin.size();
+  std::uint32_t examined = 0;
   for (const shard::KeyRange& places : use->places) {
     MakePlaceKey(use->name, places.begin, &begin);
     MakePlaceKey(use->name, places.end, &end);
     for (it->Seek(begin); it->Valid() && it->key() < Slice(end); it->Next()) {
+      // Count entries outside the page's keys too: this loop may never yield.
+      if (++examined > query::kMostExamined) return std::nullopt;
       const Slice key = query::KeyOfPlace(it->key().substr(prefix));
       const bool wanted = std::any_of(
           page.keys.begin(), page.keys.end(),
           [key](const shard::KeyRange& range) { return range.Contains(key); });
-      if (!wanted) continue;
-      if (keys.size() == query::kMostExamined) return std::nullopt;
-      keys.emplace_back(key.data(), key.size());
+      if (wanted) keys.emplace_back(key.data(), key.size());
     }
     WR_RETURN_IF_ERROR(it->status());
   }

@@ -165,6 +165,35 @@ TEST_F(IndexTest, IsBuiltWhileRecordsChange) {
   });
 }
 
+TEST_F(IndexTest, IsNotUsedIfTooManyEntriesMatchOutsideTheKeysOfTheQuery) {
+  Order(IndexOrder::Kind::kCreate, "by_f", "f");
+  Order(IndexOrder::Kind::kBuild, "by_f");
+  for (std::uint64_t i = 0; i <= query::kMostExamined;) {
+    txn::Batch batch;
+    while (batch.ops.size() < 500) {
+      batch.ops.push_back({.kind = txn::Op::Kind::kPut,
+                           .op = OpId{++i},
+                           .key = absl::StrCat("k", i),
+                           .value = txn::EncodeRecord({{"f", "7"}}),
+                           .is_record = true});
+    }
+    std::string bytes;
+    txn::EncodeBatch(batch, &bytes);
+    replica_->Write(OpKind::kBatch, ++seq_, "", bytes);
+  }
+  const auto query = query::Parse("scan k77* where f = 7");
+  ASSERT_TRUE(query.ok()) << query.status();
+  node_.Run([&] {
+    std::string name;
+    const auto keys =
+        FindByIndex(replica_->applier.indexes(),
+                    {.keys = {query->keys}, .select = query->select},
+                    replica_->applier.applied().index, &replica_->engine,
+                    /*view=*/nullptr, &name);
+    EXPECT_TRUE(keys.ok() && !keys->has_value());
+  });
+}
+
 TEST_F(IndexTest, RefusesWhatItCannotDo) {
   using Status = query::IndexAnswer::Status;
   EXPECT_EQ(Order(IndexOrder::Kind::kDrop, "by_f").status, Status::kUnknown);
