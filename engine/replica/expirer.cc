@@ -15,15 +15,16 @@ namespace {
 constexpr Nanos kPause = 5 * kMillisecond;
 // The pause while expired values wait for the move of their shard.
 constexpr Nanos kPauseInMoves = 100 * kMillisecond;
-// Limit for the keys that are proposed together. It must exceed what clients
-// can write until the proposal is committed, or expired values pile up.
+// Limits for the keys that are proposed together, because writes of clients
+// wait behind them. While expired values pile up, the number grows by the
+// expiry times that clients have written since the last proposal.
+constexpr std::size_t kMostKeysAtOnce = 2000;
 constexpr std::size_t kMostBytesAtOnce = 2 << 20;
 // Limit for one log entry. A replica sends no heartbeats while it executes one.
 constexpr std::size_t kMostKeysInEntry = 500;
 // The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
-// A proposal that is not executed within this time is repeated, because it may
-// have been lost in a leader change.
+// The pause after the model has refused a proposal.
 constexpr Nanos kOrderAgain = 1 * kSecond;
 
 }  // namespace
@@ -44,9 +45,10 @@ void Expirer::OnTimer(std::uint64_t) {
   timer_ = {};
   armed_for_ = 0;
   const std::int64_t end = applier_->first_end();
+  if (!Leads()) behind_at_.reset();
   if (stopped_ || !Leads() || end == 0) return;
-  const bool under_way =
-      applier_->expiries() < awaited_ && env_->clock->Monotonic() < lost_at_;
+  const bool under_way = replicator_->status().term == awaited_.term &&
+                         applier_->applied().index < awaited_.index;
   if (end > Now() || under_way) return Arm(kPause);
   looking_ = true;
   env_->fibers->Spawn("expirer", [this] {
@@ -81,6 +83,10 @@ absl::StatusOr<Nanos> Expirer::Look() {
   applier_->BeginEnds();
   const std::int64_t now = Now();
   std::vector<std::vector<EndedValue>> due;  // one list for each log entry
+  const std::uint64_t written = applier_->ends_written();
+  std::uint64_t keys_left =
+      kMostKeysAtOnce + written - behind_at_.value_or(written);
+  behind_at_.reset();
   std::size_t bytes = 0;
   Nanos pause = kPause;
   const auto it = engine_->NewIterator();
@@ -94,7 +100,10 @@ absl::StatusOr<Nanos> Expirer::Look() {
       continue;
     }
     bytes += it->key().size();
-    if (bytes > kMostBytesAtOnce) break;
+    if (bytes > kMostBytesAtOnce || keys_left-- == 0) {
+      behind_at_ = written;
+      break;
+    }
     if (due.empty() || due.back().size() == kMostKeysInEntry)
       due.emplace_back();
     due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
@@ -108,9 +117,10 @@ absl::StatusOr<Nanos> Expirer::Look() {
     }
   }
   if (due.empty() || stopped_ || !Leads()) return pause;
-  awaited_ = applier_->expiries() + due.size();
-  lost_at_ = env_->clock->Monotonic() + kOrderAgain;
+  const LogPosition last = replicator_->status().last;
   for (const std::vector<EndedValue>& values : due) order_(values);
+  if (replicator_->status().last == last) return kOrderAgain;
+  awaited_ = {replicator_->status().term, replicator_->status().last.index};
   return pause;
 }
 

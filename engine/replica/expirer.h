@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -75,11 +76,12 @@ class Expirer final : private env::TimerTarget {
   bool looking_ = false;
   env::TimerId timer_;
   std::int64_t armed_for_ = 0;  // expiry time the timer is for; 0: no timer
-  // The next proposal waits until the last one is executed: then
-  // Applier::expiries() reaches `awaited_`. At the time `lost_at_`, the last
-  // proposal counts as lost, and the wait ends too.
-  std::uint64_t awaited_ = 0;
-  Nanos lost_at_ = 0;
+  // The next proposal waits until this entry is executed, or its term has
+  // ended.
+  LogPosition awaited_;
+  // Applier::ends_written() at the last Look, if that left expired values for
+  // the next one.
+  std::optional<std::uint64_t> behind_at_;
   std::int64_t looked_at_ = 0;  // Now() of the last Look
   // Expiry times by key, of values that had already expired at the previous
   // Look, and still exist.

@@ -248,7 +248,6 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
     return ExecuteWrite(command, result);
   }
   if (command.kind == OpKind::kExpire) {
-    ++expiries_;
     return DeleteExpired(command, shards_.owned(), locks(), engine_,
                          result->position, &batch_,
                          keeps_digest_ ? &delta_ : nullptr);
@@ -288,6 +287,7 @@ void Applier::NoteEnds(const wire::CommandView& command) {
     if (IsEndKey(write.key) && write.kind == storage::Write::Kind::kPut) {
       const std::int64_t end = TimeOfEnd(write.key);
       if (new_end_ == 0 || end < new_end_) new_end_ = end;
+      ++ends_written_;
     }
   }
 }

@@ -103,8 +103,8 @@ class Applier {
   void FoundEnd(std::int64_t time) {
     if (first_end_ == 0 || time < first_end_) first_end_ = time;
   }
-  // Number of executed kExpire commands.
-  std::uint64_t expiries() const { return expiries_; }
+  // Number of expiry times that were written since the start.
+  std::uint64_t ends_written() const { return ends_written_; }
 
   // A replica snapshot replaces the engine's contents first, and then Load
   // reads ownership, locks and indexes from the engine. Between the two steps,
@@ -178,7 +178,7 @@ class Applier {
   std::uint64_t bytes_applied_ = 0;
   std::int64_t first_end_ = 0;
   std::int64_t new_end_ = 0;  // the earliest expiry time in `batch_`; 0: none
-  std::uint64_t expiries_ = 0;
+  std::uint64_t ends_written_ = 0;
 
   std::optional<ArrivedSnapshot> install_;
   bool installing_ = false;

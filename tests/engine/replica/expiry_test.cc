@@ -162,6 +162,32 @@ TEST(Expiry, ManyValuesAreDeletedInSeveralEntries) {
   EXPECT_EQ(after.value() - before.value(), 4u + 1);
 }
 
+// Writes of clients wait behind the proposal, so it must stay small.
+TEST(Expiry, FewValuesAreProposedUntilTheyAreDeleted) {
+  TestClusterOptions options{.model = "raft", .nodes = 2};
+  options.adjust = [](ReplicaOptions* node) {
+    node->replication.raft.check_quorum = false;
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  LogIndex written;
+  for (std::uint64_t i = 0; i < 6000;) {
+    txn::Batch batch;
+    for (; batch.ops.size() < 2000; ++i) {
+      batch.ops.push_back(PutFor(900 + i, absl::StrCat("k", i), 500));
+    }
+    written = cluster.Batch(batch).reply.position.index;
+  }
+  const NodeId leader = cluster.node(NodeId{1}).status()->leader;
+  const NodeId follower{3 - leader.value()};
+  cluster.Kill(follower);
+  cluster.Run(4 * kSecond);
+  EXPECT_EQ(cluster.node(leader).status()->last.index, written + 4);
+  cluster.Boot(follower);
+  cluster.Run(5 * kSecond);
+  EXPECT_EQ(EndsOn(cluster, leader), 0u);
+}
+
 // The expirer looks for values while a write waits for a flush.
 TEST(Expiry, NoValueIsOverlookedWhileWritesStall) {
   TestClusterOptions options;
