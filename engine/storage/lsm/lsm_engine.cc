@@ -1,6 +1,8 @@
 #include "engine/storage/lsm/lsm_engine.h"
 
 #include <algorithm>
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -18,6 +20,33 @@ constexpr std::size_t kMaxFrozen = 2;
 // readers must skip each deletion, and the deleted data still takes disk space.
 constexpr std::uint64_t kMostDeletions = 32 << 10;
 constexpr Slice kJournalName = "journal";
+
+// Combines `edits` into one that only adds tables. TableSet::After visits all
+// tables, so a call for each edit would make the boot quadratic.
+absl::StatusOr<Edit> Combine(const std::vector<Edit>& edits) {
+  Edit all;
+  std::map<std::uint64_t, const PlacedTable*> tables;
+  for (const Edit& edit : edits) {
+    bool fits = true;
+    for (const std::uint64_t number : edit.removed) {
+      fits &= tables.erase(number) == 1;
+    }
+    for (const PlacedTable& table : edit.added) {
+      fits &= tables.emplace(table.meta.number, &table).second;
+    }
+    if (!fits) {
+      return absl::DataLossError(
+          "manifest: an edit removes an unknown table, or adds a known one");
+    }
+    all.base = edit.base;
+    all.next_number = std::max(all.next_number, edit.next_number);
+  }
+  for (const auto& [number, table] : tables) all.added.push_back(*table);
+  std::ranges::stable_sort(all.added, {}, [](const PlacedTable& table) {
+    return std::tie(table.level, table.run);
+  });
+  return all;
+}
 
 }  // namespace
 
@@ -60,12 +89,11 @@ absl::Status LsmEngine::LoadTables() {
   WR_ASSIGN_OR_RETURN(const auto manifest, manifest_.Read());
   auto tables = std::make_shared<const TableSet>();
   if (manifest.has_value()) {
-    for (const Edit& edit : manifest->edits) {
-      Tables removed;
-      WR_ASSIGN_OR_RETURN(tables, tables->After(edit, space_, &removed));
-      base_ = edit.base;
-      space_->next_number = std::max(space_->next_number, edit.next_number);
-    }
+    WR_ASSIGN_OR_RETURN(const Edit edit, Combine(manifest->edits));
+    Tables removed;
+    WR_ASSIGN_OR_RETURN(tables, tables->After(edit, space_, &removed));
+    base_ = edit.base;
+    space_->next_number = std::max(space_->next_number, edit.next_number);
   }
   last_ = base_.sequence;
   Serve(std::move(tables));
