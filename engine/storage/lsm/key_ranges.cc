@@ -28,11 +28,14 @@ void KeyRanges::Add(Slice begin, Slice end) {
   ranges_.erase(std::next(first), last);
 }
 
-bool KeyRanges::Contains(Slice key) const {
+bool KeyRanges::Contains(Slice key, KeyRange* range) const {
   const auto after = std::upper_bound(
       ranges_.begin(), ranges_.end(), key,
       [](Slice k, const KeyRange& r) { return k < Slice(r.begin); });
-  return after != ranges_.begin() && key < Slice(std::prev(after)->end);
+  if (after == ranges_.begin() || key >= Slice(std::prev(after)->end))
+    return false;
+  if (range != nullptr) *range = *std::prev(after);
+  return true;
 }
 
 void KeyRanges::AddAll(const KeyRanges& other) {
@@ -105,6 +108,11 @@ Ordinal OrderedRanges::NewestOver(Slice key, Ordinal at) const {
   const Ordinals& ordinals = std::prev(after)->second;
   const auto later = std::upper_bound(ordinals.begin(), ordinals.end(), at);
   return later == ordinals.begin() ? Ordinal{0} : *std::prev(later);
+}
+
+KeyRange OrderedRanges::PieceOf(Slice key) const {
+  const auto after = pieces_.upper_bound(key);
+  return {std::prev(after)->first, after->first};
 }
 
 KeyRanges OrderedRanges::All(Ordinal at) const {

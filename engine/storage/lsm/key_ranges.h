@@ -28,7 +28,8 @@ class KeyRanges {
   // Adds every key in [begin, end). Ignores an empty range.
   void Add(Slice begin, Slice end);
   void AddAll(const KeyRanges& other);
-  bool Contains(Slice key) const;
+  // If true, `*range`, if not null, gets the range that holds `key`.
+  bool Contains(Slice key, KeyRange* range = nullptr) const;
   // Returns the keys in [begin, *end). A null `end` means no upper limit.
   KeyRanges Within(Slice begin, const Slice* end) const;
   bool empty() const { return ranges_.empty(); }
@@ -50,6 +51,8 @@ class OrderedRanges {
   void Add(Slice begin, Slice end, Ordinal ordinal);
   // The ordinal of the newest deletion of `key` at or before `at`; 0 if none.
   Ordinal NewestOver(Slice key, Ordinal at) const;
+  // The keys around `key` that have the same deletions. REQUIRES: it has one.
+  KeyRange PieceOf(Slice key) const;
   bool empty() const { return pieces_.empty(); }
   // Every key deleted at or before `at`.
   KeyRanges All(Ordinal at) const;

@@ -367,8 +367,10 @@ void MemTableSource::Enter(const MemTable::Node* node) {
   }
 }
 
-bool MemTableSource::Covers(Slice key) {
-  return table_->ranges().NewestOver(key, at_) > Ordinal{0};
+bool MemTableSource::Covers(Slice key, KeyRange* range) {
+  if (table_->ranges().NewestOver(key, at_) == Ordinal{0}) return false;
+  if (range != nullptr) *range = table_->ranges().PieceOf(key);
+  return true;
 }
 
 }  // namespace wringer::storage::lsm

@@ -142,7 +142,7 @@ class MemTableSource : public Source {
   }
   void SeekToLast() override { SettleBack(table_->FindBefore(nullptr)); }
   void Prev() override;
-  bool Covers(Slice key) override;
+  bool Covers(Slice key, KeyRange* range) override;
 
  private:
   // Goes to the newest visible node of the first key at or after `node`.

@@ -75,7 +75,10 @@ void DirectedMerger<kBackward>::SiftDown(std::size_t place) {
 
 template <bool kBackward>
 void DirectedMerger<kBackward>::Settle() {
-  while (!heap_.empty()) {
+  // A seek costs more than a step, so only long deleted ranges are skipped with
+  // a seek.
+  constexpr std::size_t kStepsBeforeSeek = 32;
+  for (std::size_t skipped = 0; !heap_.empty(); ++skipped) {
     // Older entries of the first key are the children of the heap's root.
     for (const std::size_t child : {std::size_t{1}, std::size_t{2}}) {
       while (child < heap_.size() &&
@@ -84,8 +87,17 @@ void DirectedMerger<kBackward>::Settle() {
       }
     }
     if (heap_.empty()) return;
-    if (ranged_.empty() || !Hidden(heap_.front())) return FindSecond();
-    Advance(0);
+    if (ranged_.empty()) return FindSecond();
+    const bool seeks = skipped >= kStepsBeforeSeek;
+    KeyRange range;
+    if (!Hidden(heap_.front(), seeks ? &range : nullptr)) return FindSecond();
+    Source* const source = heap_.front().source;
+    if (seeks) {
+      kBackward ? source->SeekBefore(range.begin) : source->Seek(range.end);
+    } else {
+      Move(source);
+    }
+    Restore(0);
   }
 }
 
@@ -98,10 +110,10 @@ void DirectedMerger<kBackward>::FindSecond() {
 }
 
 template <bool kBackward>
-bool DirectedMerger<kBackward>::Hidden(const Item& item) {
+bool DirectedMerger<kBackward>::Hidden(const Item& item, KeyRange* range) {
   for (const Item& ranged : ranged_) {
     if (ranged.age >= item.age) break;
-    const bool covers = ranged.source->Covers(item.source->entry().key);
+    const bool covers = ranged.source->Covers(item.source->entry().key, range);
     if (!ranged.source->status().ok()) {
       Fail(ranged.source->status());
       return false;

@@ -70,7 +70,8 @@ class DirectedMerger {
   // Skips older entries of the first key. Also skips the first entry if a range
   // deletion has deleted it.
   void Settle();
-  bool Hidden(const Item& item);
+  // `range` is as in Source::Covers.
+  bool Hidden(const Item& item, KeyRange* range);
   void Fail(const absl::Status& status);
   void FindSecond();
 

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "engine/base/slice.h"
 #include "engine/storage/lsm/key.h"
+#include "engine/storage/lsm/key_ranges.h"
 
 namespace wringer::storage::lsm {
 
@@ -27,8 +28,9 @@ class Source {
   virtual void Prev() = 0;  // REQUIRES: valid()
 
   // True if a range deletion in this source deletes `key` from older sources.
-  // Call it only if has_ranges(). May yield.
-  virtual bool Covers(Slice key) = 0;
+  // Then `*range`, if not null, gets a deleted range that holds `key`. Call it
+  // only if has_ranges(). May yield.
+  virtual bool Covers(Slice key, KeyRange* range) = 0;
   bool has_ranges() const { return has_ranges_; }
 
   bool valid() const { return valid_; }

@@ -291,7 +291,7 @@ void RunSource::Prev() {
   SettleBack();
 }
 
-bool RunSource::Covers(Slice key) {
+bool RunSource::Covers(Slice key, KeyRange* range) {
   const std::size_t at = run_->Find(key);
   if (at >= run_->tables.size()) return false;
   Table& table = *run_->tables[at];
@@ -301,7 +301,7 @@ bool RunSource::Covers(Slice key) {
     status_ = std::move(status);  // Merger checks it
     return false;
   }
-  return table.ranges().Contains(key);
+  return table.ranges().Contains(key, range);
 }
 
 // ---- scrubbing ----

@@ -72,7 +72,7 @@ class RunSource : public Source {
   void SeekBefore(Slice target) override;
   void SeekToLast() override;
   void Prev() override;
-  bool Covers(Slice key) override;
+  bool Covers(Slice key, KeyRange* range) override;
 
  private:
   // Goes to the first entry at or after the cursor, in a later block if needed.

@@ -147,6 +147,34 @@ TEST(LsmEngine, BootReadsNoTable) {
   EXPECT_LT(reads, 12) << "one table for a level, one block of each";
 }
 
+TEST(LsmEngine, AScanDoesNotReadTheTablesOfADeletedRange) {
+  FakeDisk disk;
+  EngineOptions options = LsmOptions();
+  options.lsm.cache_bytes = 0;
+  EngineBoot boot(&disk, options);
+  for (std::uint64_t seq = 1; seq <= 1000; ++seq) {
+    ASSERT_TRUE(boot.Put("k" + std::to_string(1000 + seq), std::string(60, 'v'),
+                         seq, Durability::kMemory)
+                    .ok());
+  }
+  WriteBatch batch;
+  batch.DeleteRange("k1002", "k2000");
+  ASSERT_TRUE(boot.Apply(batch, 1001, Durability::kMemory).ok());
+  // The range is first in a memtable, and then in a table.
+  for (int round = 0; round < 2; ++round) {
+    boot.Do([](StorageEngine& e) {
+      const std::uint64_t before = e.stats().cache_misses;
+      std::string keys;
+      const auto it = e.NewIterator();
+      for (it->SeekToFirst(); it->Valid(); it->Next()) keys += ToStd(it->key());
+      for (it->SeekToLast(); it->Valid(); it->Prev()) keys += ToStd(it->key());
+      EXPECT_EQ(keys, "k1001k2000k2000k1001");
+      EXPECT_LT(e.stats().cache_misses - before, 100u);
+      ASSERT_TRUE(e.Checkpoint().ok());
+    });
+  }
+}
+
 TEST(LsmEngine, DeletedDataLeavesTheDisk) {
   FakeDisk disk;
   EngineBoot boot(&disk, LsmOptions());
