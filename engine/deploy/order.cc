@@ -33,13 +33,13 @@ std::size_t Spare(const Order& order, std::size_t nodes) {
 }
 
 std::size_t SpareFolders(const Order& order) {
-  if (order.settings.model() == "raft") {
-    return Spare(order, order.deployment.nodes.size());
-  }
-  // Leaderless: one of the w copies of a write must be left. Older keys may
-  // have been written with a lower w, but any r owners have them (CheckQuorum).
   const replication::QuorumOptions& copies = order.settings.replication.quorum;
-  return std::min(copies.n - copies.r, copies.w - 1);
+  // Leaderless: one of the w copies of a write must be left. With a larger
+  // r + w, older keys may have been written with a lower w (CheckQuorum).
+  if (order.settings.model() != "raft" && copies.r + copies.w == copies.n + 1) {
+    return copies.w - 1;
+  }
+  return Spare(order, order.deployment.nodes.size());
 }
 
 bool ComplainAbout(const Order& order, const Plan& plan) {

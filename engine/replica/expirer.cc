@@ -100,7 +100,10 @@ absl::StatusOr<Nanos> Expirer::Look() {
       continue;
     }
     bytes += it->key().size();
-    if (bytes > kMostBytesAtOnce || keys_left-- == 0) {
+    // A key that a transaction will write is not deleted now. If it counted,
+    // enough such keys would stop the expiry of all others.
+    const bool counts = applier_->locks().MayRead(KeyOfEnd(it->key()));
+    if (bytes > kMostBytesAtOnce || (counts && keys_left-- == 0)) {
       behind_at_ = written;
       break;
     }

@@ -165,6 +165,7 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
     WR_RETURN_IF_ERROR(JoinLogAndState(
         parts.log.get(), start.applied,
         parts.replicator->capabilities().restores_state, &recovery.log));
+    parts.damaged = recovery.log.damaged;
     if (parts.options.keep_log > 0) {
       DropDamagedPrefix(parts.log.get(), start.applied, &recovery.log);
     }
@@ -176,8 +177,8 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
     WR_RETURN_IF_ERROR(parts.merge_applier->Load());
     start.newest = parts.merge_applier->newest();
     parts.state_lost = recovery.log.blank && !recovery.meta.bytes.empty();
+    parts.damaged = recovery.log.damaged;
   }
-  parts.damaged = recovery.log.damaged;
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;

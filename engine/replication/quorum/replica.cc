@@ -138,13 +138,11 @@ void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,
 // ---- Rebuilding -------------------------------------------------------------
 
 std::size_t QuorumReplicator::RebuildNeed() const {
-  // Every acknowledged write is on W owners. An older write may have had a
-  // lower W, but any R owners have it, so it is on at least N - R + 1. This
-  // node may be one of them, and the rebuild must ask one more. It may skip the
-  // rest.
+  // Every acknowledged write is on W owners, and this node may be one of them.
+  // So at least W - 1 other nodes have the write. The rebuild may skip W - 2
+  // nodes and still finds it.
   const std::size_t others = options_.members.size() - 1;
-  const std::size_t copies = std::min(q_.w, q_.n - q_.r + 1);
-  const std::size_t spare = copies >= 2 ? copies - 2 : 0;
+  const std::size_t spare = q_.w >= 2 ? q_.w - 2 : 0;
   return others > spare ? others - spare : 0;
 }
 
