@@ -38,6 +38,7 @@ class ClientServer::Link final : private posix::SocketUser,
   }
   std::size_t unread() const { return socket_.unsent(); }
   std::size_t held() const { return held_; }
+  bool trusted() const { return connection_.trusted(); }
   // Closes the connection if replies have waited too long for the client to
   // read.
   void CloseIfSlow(Nanos now) {
@@ -91,9 +92,9 @@ class ClientServer::Link final : private posix::SocketUser,
     // Many clients send a whole pipeline before they read a reply. If the
     // server stopped reading too, both sides would wait. So accept more input
     // from a client with many unread replies, as long as there is enough
-    // memory.
+    // memory and the client has logged in.
     const std::size_t most =
-        full() && server_->held_bytes() < options.all_bytes / 2
+        full() && trusted() && server_->held_bytes() < options.all_bytes / 2
             ? options.all_bytes / 8
             : options.waiting_bytes;
     socket_.SetReading(!drained_ && connection_.waiting_bytes() <= most);

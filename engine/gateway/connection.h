@@ -69,6 +69,7 @@ class Connection final : private TaskOwner {
     return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
            (transaction_ ? transaction_->run.memory() : 0);
   }
+  bool trusted() const { return trusted_; }
   // Call when the client has read all replies.
   void OnRead();
   // Call when the list of users has changed. The connection gets the new rights

@@ -11,7 +11,7 @@
 namespace wringer::resp {
 namespace {
 
-// A buffer that is larger than this is freed once it is empty.
+// A buffer that is larger than this is freed once it is mostly unused.
 constexpr std::size_t kKeptBytes = 256 << 10;
 
 int HexDigit(char c) {
@@ -72,17 +72,10 @@ bool TakeQuoted(Slice line, char quote, std::size_t* at, std::string* out) {
 }  // namespace
 
 void Parser::Feed(Slice bytes) {
-  if (at_ == buffer_.size()) {
-    buffer_.clear();
-    if (buffer_.capacity() > kKeptBytes) std::string().swap(buffer_);
-  } else if (at_ > buffer_.size() / 2) {
+  if (at_ > buffer_.size() / 2) {
     buffer_.erase(0, at_);
-  } else {
-    buffer_.append(bytes.data(), bytes.size());
-    return;
+    scan_ -= std::exchange(at_, 0);
   }
-  scan_ -= at_;
-  at_ = 0;
   buffer_.append(bytes.data(), bytes.size());
 }
 
@@ -127,14 +120,19 @@ bool Parser::TakeCount(std::size_t count) {
 Parser::Result Parser::Next() {
   if (!error_.empty()) return Result::kError;
   if (complete_) Forget();
-  while (left_ < 0) {  // skips empty commands
-    const Result result = ParseHeader();
-    if (result != Result::kCommand || inline_) return result;
+  Result result = Result::kCommand;
+  while (result == Result::kCommand && left_ < 0 && !inline_) {
+    result = ParseHeader();  // skips empty commands
   }
-  while (left_ > 0 || skip_ > 0) {
-    const Result result = ParseArgument();
-    if (result != Result::kCommand) return result;
+  while (result == Result::kCommand && (left_ > 0 || skip_ > 0)) {
+    result = ParseArgument();
   }
+  // The server counts only buffered(), and the client may never send again.
+  if (buffer_.capacity() > kKeptBytes && buffered() < buffer_.capacity() / 4) {
+    buffer_.substr(at_).swap(buffer_);
+    scan_ -= std::exchange(at_, 0);
+  }
+  if (result != Result::kCommand) return result;
   complete_ = true;
   return skipped_for_.empty() ? Result::kCommand : Result::kTooLarge;
 }

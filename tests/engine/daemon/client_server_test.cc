@@ -61,8 +61,8 @@ class ClientServerTest : public testing::Test, private gateway::GatewayHost {
         ClientServer::Create(options_, loop_.get(), gateway_.get()).value();
   }
   void TearDown() override {
-    loop_->Turn(0);  // destroys the connections that were closed
     server_.reset();
+    loop_->Turn(0);  // destroys the connections that were closed
   }
   std::unique_ptr<Guest> Connect() {
     return std::make_unique<Guest>(loop_.get(), server_->listens_on());
@@ -149,6 +149,20 @@ TEST_F(ClientServerTest, ASlowClientHasToWaitAndKeepsItsConnection) {
   slow->socket.SetReading(true);
   RunUntil([&] { return slow->got.size() > 8u << 20; });
   EXPECT_EQ(server_->closed_slow(), 0u);
+}
+
+TEST_F(ClientServerTest, OnlyAClientThatHasLoggedInMaySendALongPipeline) {
+  options_.waiting_bytes = options_.unread_bytes = 1 << 10;
+  Start();
+  gateway_->options.password = "secret";
+  const auto stranger = Connect();
+  stranger->socket.SetReading(false);
+  for (int i = 0; i < 1 << 20; ++i)
+    stranger->socket.output()->append("GET k\n");
+  stranger->socket.Flush();
+  RunUntil([&] { return server_->unread() > options_.unread_bytes; });
+  for (int i = 0; i < 100; ++i) loop_->Turn(kMillisecond);
+  EXPECT_LT(server_->held_bytes(), 2u << 20);
 }
 
 TEST_F(ClientServerTest, AClientThatReadsNothingIsDisconnected) {

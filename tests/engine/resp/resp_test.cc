@@ -1,6 +1,7 @@
 // Requests cut anywhere, errors with the texts of Redis, and replies in both
 // protocols.
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <string>
@@ -35,6 +36,21 @@ std::vector<std::string> ParseAll(Slice bytes, std::size_t piece) {
     }
   }
   return found;
+}
+
+TEST(Parser, ALargeBufferIsFreedWithoutFurtherInput) {
+  const auto allocated = [] {
+    return ::mallinfo2().uordblks + ::mallinfo2().hblkhd;
+  };
+  const std::size_t before = allocated();
+  Parser parser;
+  parser.Feed(std::string(4 << 20, '\n') + "*2\r\n$3\r\nGET\r\n$1\r\n");
+  EXPECT_EQ(parser.Next(), Parser::Result::kMore);
+  EXPECT_LT(allocated(), before + (1 << 20));
+  parser.Feed("k\r\n");
+  ASSERT_EQ(parser.Next(), Parser::Result::kCommand);
+  EXPECT_EQ(parser[0], "GET");
+  EXPECT_EQ(parser[1], "k");
 }
 
 TEST(Parser, CommandsMayBeCutAnywhere) {
