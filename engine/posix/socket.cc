@@ -23,6 +23,8 @@ namespace {
 constexpr int kBacklog = 1024;
 // Number of reads from one socket before other sockets are served.
 constexpr std::size_t kReadsATurn = 4;
+// The same for new connections. The loop reports the remaining ones again.
+constexpr int kAcceptsATurn = 16;
 // A connection to a peer is closed if the peer acknowledges no data for this
 // long.
 constexpr int kUserTimeoutMs = 5000;
@@ -215,7 +217,7 @@ void Socket::CloseWhenSent() {
 }
 
 void Socket::Close() {
-  if (fd_ < 0) return;
+  if (fd_ < 0 || dropping_) return;
   output_.clear();
   sent_ = 0;
   closing_ = dropping_ = true;
@@ -320,7 +322,7 @@ Listener::~Listener() {
 }
 
 void Listener::OnReady(std::uint32_t) {
-  for (;;) {
+  for (int i = 0; i < kAcceptsATurn; ++i) {
     Address from;
     from.size = sizeof from.storage;
     const int fd =

@@ -2,6 +2,7 @@
 #include "engine/posix/network.h"
 
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include "engine/posix/log_trace.h"
 #include "engine/posix/peer_link.h"
 #include "engine/posix/proof.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::posix {
 namespace {
@@ -171,6 +173,23 @@ TEST_F(NetworkTest, StrangersDoNotKeepOthersOut) {
   in->SetReceiver(&ear);
   out->Send(kN2, "hello");
   RunUntil([&] { return ear.heard.size() == 1; });
+}
+
+TEST_F(NetworkTest, AFloodOfConnectionsIsAcceptedOverSeveralTurns) {
+  std::vector<Fd> accepted;
+  const auto listener =
+      Listener::Create(
+          loop_.get(), ResolveAddress("127.0.0.1:0").value(),
+          [&](int fd, const Address&) { accepted.emplace_back(fd); })
+          .value();
+  const Address& to = listener->address();
+  for (int i = 0; i < 100; ++i) {
+    const Fd fd(::socket(AF_INET, SOCK_STREAM, 0));
+    ASSERT_EQ(::connect(fd.get(), Plain(to), to.size), 0);
+  }
+  loop_->Turn(0);
+  EXPECT_LT(accepted.size(), 50u);
+  RunUntil([&] { return accepted.size() == 100; });
 }
 
 TEST_F(NetworkTest, AFullQueueLosesEverythingQueuedAndNothingFromTheMiddle) {
