@@ -154,11 +154,23 @@ void ClientServer::OnTimer(std::uint64_t) {
 void ClientServer::OnAccept(int fd, std::string from, bool is_operator) {
   if (!is_operator && links_.size() >= options_.connections) {
     ++turned_away_;
-    return posix::Refuse(fd, "-ERR max number of clients reached\r\n");
+    if (!CloseStranger()) {
+      return posix::Refuse(fd, "-ERR max number of clients reached\r\n");
+    }
   }
   const std::uint64_t id = ++last_;
   links_.emplace(
       id, std::make_unique<Link>(this, id, fd, std::move(from), is_operator));
+}
+
+bool ClientServer::CloseStranger() {
+  for (auto it = links_.upper_bound(examined_); it != links_.end(); ++it) {
+    examined_ = it->first;
+    if (it->second->trusted()) continue;
+    it->second->Close();
+    return true;
+  }
+  return false;
 }
 
 void ClientServer::Drop(std::uint64_t id) {

@@ -67,6 +67,9 @@ class ClientServer final : private env::TimerTarget {
   ClientServer(const ClientServerOptions& options, posix::Loop* loop,
                gateway::Gateway* gateway);
   void OnAccept(int fd, std::string from, bool is_operator);
+  // Closes the oldest connection that has not logged in. False if there is
+  // none.
+  bool CloseStranger();
   void Drop(std::uint64_t id);
   // Called when the memory usage of a connection changes.
   void OnHeld(std::size_t before, std::size_t now);
@@ -82,6 +85,7 @@ class ClientServer final : private env::TimerTarget {
   std::uint64_t closed_large_ = 0;
   std::size_t held_ = 0;  // bytes used by all connections
   std::uint64_t last_ = 0;
+  std::uint64_t examined_ = 0;  // the last link that CloseStranger has seen
   env::TimerId timer_;
   std::map<std::uint64_t, std::unique_ptr<Link>> links_;
   std::unique_ptr<posix::Listener> listener_;

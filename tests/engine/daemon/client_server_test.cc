@@ -123,6 +123,26 @@ TEST_F(ClientServerTest, TooManyClientsAreTurnedAwayWithAnError) {
   RunUntil([&] { return four->got == "+PONG\r\n"; });
 }
 
+TEST_F(ClientServerTest, ANewClientReplacesTheOldestThatHasNotLoggedIn) {
+  options_.connections = 3;
+  Start();
+  gateway_->options.password = "secret";
+  const auto log_in = [&] {
+    auto guest = Connect();
+    guest->socket.output()->append("AUTH secret\r\n");
+    guest->socket.Flush();
+    RunUntil([&] { return guest->got == "+OK\r\n"; });
+    return guest;
+  };
+  const auto first = log_in();
+  const auto older = Connect();
+  const auto newer = Connect();
+  const auto second = log_in();
+  RunUntil([&] { return older->closed; });
+  EXPECT_FALSE(first->closed || newer->closed);
+  EXPECT_EQ(server_->size(), 3u);
+}
+
 TEST_F(ClientServerTest, IdleConnectionsDoNotBlockTheStatusPort) {
   const auto status =
       StatusServer::Create(options_.address, loop_.get(), [](Slice) {
