@@ -30,6 +30,8 @@ constexpr Nanos kStuckAfter = 5 * kSecond;
 // How often RenewStamp (data_folder.h) is called. A restore into the existing
 // folder is detected only if the stamp was renewed after the backup was made.
 constexpr std::uint64_t kStampEverySeconds = 10;
+constexpr std::int64_t kDaySeconds = 24 * 3600;
+constexpr std::int64_t kCertificateWarningDays = 30;
 constexpr char kRecovers[] = "copies lost data from the others";
 
 // The first operation id. It is random because a counter in the folder could
@@ -41,6 +43,15 @@ OpId FirstOp() { return OpId{posix::Entropy() >> 2 | 1}; }
 std::string SecondsText(Nanos d) {
   return absl::StrCat(d / kSecond, ".", d % kSecond / (100 * kMillisecond),
                       " s");
+}
+
+// Returns null if there is no certificate.
+absl::StatusOr<std::shared_ptr<posix::TlsContext>> LoadTls(
+    const TlsFiles& tls) {
+  if (tls.certificate.empty()) return nullptr;
+  return posix::TlsContext::Create({.certificate = tls.certificate,
+                                    .key = tls.key,
+                                    .authority = tls.authority});
 }
 
 }  // namespace
@@ -59,13 +70,7 @@ Process::~Process() = default;
 absl::Status Process::Start() {
   WR_ASSIGN_OR_RETURN(members_, MembersOf(options_, self_));
   WR_ASSIGN_OR_RETURN(announced_, ReadMembers("announce", options_.announce));
-  const TlsFiles& tls = options_.tls;
-  if (!tls.certificate.empty()) {
-    WR_ASSIGN_OR_RETURN(
-        tls_, posix::TlsContext::Create({.certificate = tls.certificate,
-                                         .key = tls.key,
-                                         .authority = tls.authority}));
-  }
+  WR_ASSIGN_OR_RETURN(tls_, LoadTls(options_.tls));
   posix::WorldOptions world;
   world.folder = folder_->path();
   WR_ASSIGN_OR_RETURN(world.network, NetworkOptionsOf());
@@ -294,7 +299,13 @@ absl::Status Process::Reload() {
     return absl::InvalidArgumentError(
         "members gives this node another address: restart it to apply that");
   }
+  // Other names of files need a restart, because they may turn TLS on or off.
+  WR_ASSIGN_OR_RETURN(
+      const auto renewed,
+      LoadTls(file.tls == options_.tls ? file.tls : TlsFiles()));
   WR_RETURN_IF_ERROR(world_->log().SetLevel(file.log));
+  if (renewed != nullptr) tls_->Swap(renewed.get());
+  WatchCertificate();
   options_.log = file.log;
   announced_ = std::move(announced);
   if (members != members_) TakeMembers(std::move(members));
@@ -452,6 +463,7 @@ void Process::Watch() {
   for (std::uint64_t seconds = 1;; ++seconds) {
     world_->loop().Sleep(kSecond);
     WatchSpace();
+    if (seconds % kDaySeconds == 1) WatchCertificate();
     if (seconds % kStampEverySeconds == 0) {
       world_->disk_pool().Run([this] { RenewStamp(folder_->path()); });
     }
@@ -485,6 +497,18 @@ void Process::WatchSpace() {
                                        "are ",
                                        least >> 20, " MiB")
                         : ": writes are accepted again"));
+}
+
+void Process::WatchCertificate() {
+  if (tls_ == nullptr) return;
+  const std::int64_t left = tls_->Expiry() - world_->loop().Wall() / kSecond;
+  if (left >= kCertificateWarningDays * kDaySeconds) return;
+  world_->log().Say(
+      left < 0 ? "tls.expired" : "tls.expiring",
+      absl::StrCat(options_.tls.certificate,
+                   left < 0 ? " has expired"
+                            : absl::StrCat(" expires in ", left / 3600, " h"),
+                   ": renew it, and send SIGHUP"));
 }
 
 void Process::OnServing(const replica::ReplicaView& view) {

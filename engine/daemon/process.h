@@ -93,6 +93,8 @@ class Process final : private replica::ReplicaObserver,
   // Logs a line when the disk becomes too full for writes, and when it has
   // enough space again.
   void WatchSpace();
+  // Logs a line if the certificate has expired or will expire soon.
+  void WatchCertificate();
 
   // replica::ReplicaObserver.
   void OnPromise(const replica::PromisingMessageSent&) override {
@@ -141,7 +143,7 @@ class Process final : private replica::ReplicaObserver,
   const NodeId self_;
   Members members_;
   Members announced_;  // the members' addresses for clients
-  std::shared_ptr<const posix::TlsContext> tls_;  // null: no encryption
+  std::shared_ptr<posix::TlsContext> tls_;  // null: no encryption
   std::unique_ptr<posix::World> world_;
   std::unique_ptr<env::MessageBus> bus_;
   env::Env env_;

@@ -145,6 +145,11 @@ std::string Process::Metrics() const {
       .Add(std::uint64_t(folder_->FirstStartMs()));
   text.Gauge("uptime_seconds", "Since the start of the process")
       .Add(std::uint64_t(uptime() / kSecond));
+  if (tls_ != nullptr) {
+    text.Gauge("certificate_expiry_seconds",
+               "Unix time at which the certificate of this node expires")
+        .Add(std::uint64_t(tls_->Expiry()));
+  }
   text.Gauge("connections", "Clients that are connected").Add(clients_->size());
   text.Counter("connections_total", "Clients that have connected")
       .Add(gateway_->stats.connections);

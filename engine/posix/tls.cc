@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -29,9 +30,9 @@ std::string WhyNot() {
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::Create(
+absl::StatusOr<std::shared_ptr<TlsContext>> TlsContext::Create(
     const Files& files) {
-  std::shared_ptr<const TlsContext> made(
+  std::shared_ptr<TlsContext> made(
       new TlsContext(::SSL_CTX_new(::TLS_method())));
   ssl_ctx_st* const context = made->context_;
   WR_CHECK(context != nullptr);
@@ -62,6 +63,13 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::Create(
 }
 
 TlsContext::~TlsContext() { ::SSL_CTX_free(context_); }
+
+std::int64_t TlsContext::Expiry() const {
+  const X509* const certificate = ::SSL_CTX_get0_certificate(context_);
+  std::tm end{};
+  if (::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &end) != 1) return 0;
+  return std::max<std::int64_t>(0, ::timegm(&end));
+}
 
 TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, Role role)
     : context_(std::move(context)), ssl_(::SSL_new(context_->context_)) {

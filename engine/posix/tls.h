@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -28,16 +29,20 @@ class TlsContext {
     std::string authority{};  // the CA that signs the nodes' certificates
   };
   // An error names the file and the reason.
-  static absl::StatusOr<std::shared_ptr<const TlsContext>> Create(
-      const Files& files);
+  static absl::StatusOr<std::shared_ptr<TlsContext>> Create(const Files& files);
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
 
+  // Streams that exist already keep their certificate.
+  void Swap(TlsContext* other) { std::swap(context_, other->context_); }
+  // When the certificate expires, in seconds of Unix time.
+  std::int64_t Expiry() const;
+
  private:
   friend class TlsStream;
   explicit TlsContext(ssl_ctx_st* context) : context_(context) {}
-  ssl_ctx_st* const context_;
+  ssl_ctx_st* context_;
 };
 
 class TlsStream {

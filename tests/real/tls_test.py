@@ -7,6 +7,7 @@ Everything is on 127.0.0.1 and in a temporary folder.
 """
 import pathlib
 import re
+import signal
 import socket
 import ssl
 import subprocess
@@ -14,6 +15,7 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
@@ -40,21 +42,24 @@ class TlsTest(unittest.TestCase):
         self.openssl("req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}",
                      "-keyout", f"{name}.key", "-out", f"{name}.pem")
 
-    def start(self, number, authority="ca", days=2, secret=""):
-        """A node with a certificate that `authority` has signed."""
-        name = f"n{number}"
+    def certify(self, name, authority, days):
         self.openssl("req", *KEY, "-subj", f"/CN={name}",
                      "-keyout", f"{name}.key", "-out", f"{name}.csr")
         self.openssl("x509", "-req", "-in", f"{name}.csr", "-days", str(days),
                      "-CA", f"{authority}.pem", "-CAkey", f"{authority}.key",
                      "-CAcreateserial", "-out", f"{name}.pem")
+
+    def start(self, number, authority="ca", days=2, secret=""):
+        """A node with a certificate that `authority` has signed."""
+        name = f"n{number}"
+        self.certify(name, authority, days)
         members = " ".join(f"n{n}=127.0.0.1:{self.base + 10 + n}"
                            for n in (1, 2, 3))
         config = self.place / f"{name}.toml"
         config.write_text(
             f'members = "{members}"\n'
             f'listen = {{ clients = "127.0.0.1:{self.base + number}", '
-            'metrics = "" }\n'
+            'metrics = "127.0.0.1:0" }\n'
             f'[tls]\ncertificate = "{self.place}/{name}.pem"\n'
             f'key = "{self.place}/{name}.key"\n'
             f'authority = "{self.place}/{authority}.pem"\n', encoding="utf-8")
@@ -69,6 +74,7 @@ class TlsTest(unittest.TestCase):
                 [WRINGERD, "run", "--data", self.place / f"{name}-data"], stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
+        return node
 
     def cli(self, number, *words, tls=True):
         secure = ["--tls", "--cacert", self.place / "ca.pem"] if tls else []
@@ -142,6 +148,26 @@ class TlsTest(unittest.TestCase):
         self.assertNotEqual(self.cli(1, "SET", "k", "v"), "OK")
         self.start(3)
         self.assertEqual(self.ask(1, "SET", "k", "v"), "OK")
+
+    def test_sighup_loads_a_renewed_certificate(self):
+        node = self.start(1, days=-1)
+
+        def logged(pattern):
+            return wait_for(pattern, lambda: re.search(
+                pattern, (self.place / "n1.log").read_text("utf-8")))
+        logged("tls.expired")
+        url = "http://" + logged(r"metrics (\S+)\n")[1] + "/metrics"
+        (self.place / "n1.key").write_text("half a key", encoding="utf-8")
+        node.send_signal(signal.SIGHUP)
+        logged("node.reload tls.key")
+        self.assertEqual(self.cli(1, "PING"), "")
+        self.certify("n1", "ca", days=2)
+        node.send_signal(signal.SIGHUP)
+        logged("tls.expiring")
+        self.assertEqual(self.cli(1, "PING"), "PONG")
+        with urllib.request.urlopen(url, timeout=100) as answer:
+            expiry = re.search(rb"\nwringer_certificate_expiry_seconds (\d+)", answer.read())
+        self.assertEqual(round((int(expiry[1]) - time.time()) / 86400), 2)
 
     def test_an_expired_certificate_and_a_wrong_secret_are_logged_once(self):
         self.start(1)
