@@ -282,7 +282,8 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
 
 absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text) {
   std::vector<gateway::User> users;
-  for (const Slice word : absl::StrSplit(text, ' ', absl::SkipWhitespace())) {
+  for (const Slice word : absl::StrSplit(text, absl::ByAnyChar(" \t\r\n"),
+                                         absl::SkipWhitespace())) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(word, absl::MaxSplits(':', 1));
     gateway::User user{.name = std::string(parts.first), .password = {}};

@@ -1,5 +1,7 @@
 #include "engine/settings/passwords.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
 
 #include "absl/strings/ascii.h"
@@ -10,13 +12,15 @@ namespace wringer::settings {
 
 void HidePasswords(bool malformed, Slice place,
                    std::vector<Diagnostic>* mistakes) {
+  // `requirepass` is the name in Redis. A list of users may have several lines.
+  constexpr std::array<Slice, 5> kSigns = {"passw", "requirepass", "user",
+                                           ":read", ":write"};
   for (Diagnostic& mistake : *mistakes) {
     // Search the help too: it has the right spelling of a misspelled key.
     const std::string text = absl::AsciiStrToLower(
         mistake.source_line + (malformed ? mistake.help : ""));
-    if (!absl::StrContains(text, "passw") && !absl::StrContains(text, "user")) {
-      continue;
-    }
+    const auto has = [&](Slice sign) { return absl::StrContains(text, sign); };
+    if (std::none_of(kSigns.begin(), kSigns.end(), has)) continue;
     mistake.source_line = "(not shown)";
     mistake.column = mistake.length = 1;
     if (!malformed) continue;

@@ -99,6 +99,9 @@ class WringerdTest(unittest.TestCase):
                 ('password = "hidden" x', "may contain a password"),
                 ('password = hidden', "may contain a password"),
                 ('pasword = "hidden"', "may contain a password"),
+                ('requirepass = "hidden"', "may contain a password"),
+                ('users = """\nann:read:hidden\\q"""', "may contain a password"),
+                ('password = "p"\nusers = """ann:read:a\nann:read:b"""', "named twice"),
                 ('password = "p"\nusers = "ann:write:a ann:read:b"', "named twice"),
                 ('password = "p"\nusers = "ann:read:a hidden"', "no valid user")], 1):
             file.write_text(line + "\n", encoding="utf-8")
