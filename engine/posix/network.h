@@ -6,7 +6,9 @@
 // another node use one connection, which this node opens and only the other
 // node reads. So messages from one sender to one receiver arrive in order
 // (`fifo` in env/message_bus.h). If the connection breaks or its queue is full,
-// all queued messages are lost, and never only some from the middle.
+// all queued messages are lost, and never only some from the middle. The
+// exception are messages from and to clients: they are dropped while the queue
+// is more than half full.
 //
 // Both sides prove that they know the secret of the cluster before any message
 // is sent or accepted. Messages are encrypted only if NetworkOptions::tls is

@@ -66,6 +66,14 @@ PeerLink::~PeerLink() { network_->loop_->CancelTimer(timer_); }
 void PeerLink::Send(NodeId from, NodeId to, Slice bytes) {
   std::string* const out = connected() ? socket_->output() : &queue_;
   const std::size_t waiting = connected() ? socket_->unsent() : queue_.size();
+  // Clients send a request again if they get no reply. Their messages must not
+  // fill the queue, because a broken connection between replicas causes
+  // elections.
+  if ((IsClient(from) || IsClient(to)) &&
+      waiting > network_->options_.queue_bytes / 2) {
+    ++network_->stats_.dropped;
+    return;
+  }
   if (waiting + bytes.size() > network_->options_.queue_bytes) {
     ++network_->stats_.dropped;
     return Break(

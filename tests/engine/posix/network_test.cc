@@ -212,6 +212,27 @@ TEST_F(NetworkTest, AFullQueueLosesEverythingQueuedAndNothingFromTheMiddle) {
   EXPECT_LT(ear.heard.size(), 40u);
 }
 
+TEST_F(NetworkTest, MessagesOfClientsDoNotBreakTheConnection) {
+  const auto n1 = Make(kN1);
+  const auto n2 = Make(kN2);
+  n1->SetPeer(kN2, n2->listens_on());
+  const auto out = n1->Join(kN1);
+  const auto client = n1->Join(FirstClientOf(kN1));
+  Ear ear;
+  const auto in = n2->Join(kN2);
+  in->SetReceiver(&ear);
+  out->Send(kN2, "first");
+  client->Send(kN2, std::string(600 << 10, 'x'));  // more than half the queue
+  for (int i = 0; i < 20; ++i) {
+    out->Send(FirstClientOf(kN2), std::string(100 << 10, 'r'));
+    client->Send(kN2, std::string(100 << 10, 'q'));
+  }
+  out->Send(kN2, "last");
+  RunUntil([&] { return !ear.heard.empty() && ear.heard.back() == "last"; });
+  ASSERT_EQ(ear.heard.size(), 3u);
+  EXPECT_EQ(ear.heard[0], "first");
+}
+
 TEST_F(NetworkTest, ClientsOfANodeAreReachedThroughIt) {
   const auto n1 = Make(kN1);
   const auto n2 = Make(kN2);
