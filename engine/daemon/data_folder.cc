@@ -253,11 +253,17 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
   const std::string lock_path = path + "/lock";
   Fd lock = OpenFile(lock_path, O_RDWR | O_CREAT);
   if (!lock.ok()) return posix::ErrorOf(errno, lock_path);
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+  // Someone may have removed the file, so lock the folder too. Ignore other
+  // errors, because some network file systems cannot lock folders.
+  Fd folder = OpenFile(path, O_RDONLY | O_DIRECTORY);
+  if (!folder.ok()) return posix::ErrorOf(errno, path);
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 ||
+      (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)) {
     // The owner of the lock has written its process id into the file.
     const std::string holder(absl::StripSuffix(ReadLine(lock_path), "\n"));
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is in use by the wringerd with pid ", holder));
+    return absl::FailedPreconditionError(absl::StrCat(
+        path, " is in use by ",
+        holder.empty() ? "another process" : "the wringerd with pid ", holder));
   }
   const std::string pid = absl::StrCat(::getpid(), "\n");
   // The process id is only informative. Ignore errors.
@@ -270,10 +276,8 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
         absl::StrCat(path, ": ", identity.status().message()));
   }
   return std::unique_ptr<DataFolder>(
-      new DataFolder(path, lock.Release(), *identity));
+      new DataFolder(path, std::move(folder), std::move(lock), *identity));
 }
-
-DataFolder::~DataFolder() { ::close(lock_); }
 
 absl::Status DataFolder::CountStart() {
   ++identity_.lives;

@@ -3,7 +3,9 @@
 //
 //   node.id     the identity: two copies, written alternately, so that a crash
 //               during a write leaves one intact
-//   lock        locked while a process uses the folder; contains its process id
+//   lock        locked while a process uses the folder; contains its process
+//   id.
+//               The folder itself is locked too
 //   node.toml   options, edited by people
 //   secret      proves to other nodes that this one belongs to the cluster
 //   committed   a log entry that is known to be committed, see NoteCommitted;
@@ -43,6 +45,7 @@
 #include "engine/base/group.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "engine/posix/small_files.h"
 
 namespace wringer::daemon {
 
@@ -106,7 +109,6 @@ class DataFolder {
   static absl::StatusOr<std::unique_ptr<DataFolder>> Open(
       const std::string& path);
   static bool IsFormatted(const std::string& path);
-  ~DataFolder();
   DataFolder(const DataFolder&) = delete;
   DataFolder& operator=(const DataFolder&) = delete;
 
@@ -140,12 +142,17 @@ class DataFolder {
   }
 
  private:
-  DataFolder(std::string path, int lock, const Identity& identity)
-      : path_(std::move(path)), lock_(lock), identity_(identity) {}
+  DataFolder(std::string path, posix::Fd folder, posix::Fd lock,
+             const Identity& identity)
+      : path_(std::move(path)),
+        folder_(std::move(folder)),
+        lock_(std::move(lock)),
+        identity_(identity) {}
   absl::Status Write();
 
   const std::string path_;
-  const int lock_;
+  const posix::Fd folder_;
+  const posix::Fd lock_;
   Identity identity_;
   bool copied_ = false;
 };

@@ -67,6 +67,10 @@ class WringerdTest(unittest.TestCase):
                                 check=False)
         self.assertEqual(second.returncode, 3)
         self.assertIn(f"pid {self.node.process.pid}", second.stderr)
+        pathlib.Path(self.folder, "lock").unlink()
+        code, text = self.refuse("run", "--data", self.folder)
+        self.assertEqual(code, 3)
+        self.assertIn("in use by another process", text)
 
     def test_a_port_in_use_is_no_mistake(self):
         """systemd does not start a node again after a mistake (code 2)."""
