@@ -47,6 +47,14 @@ int Complain(int code, Slice what) {
   return code;
 }
 
+// Returns the exit code for a failed start: `code`, unless a later start may
+// succeed. systemd does not restart a node after kExitMistake or kExitNotOurs.
+int ExitCodeOf(const absl::Status& why, int code) {
+  const bool temporary =
+      absl::IsUnavailable(why) || absl::IsResourceExhausted(why);
+  return temporary ? kExitNotNow : code;
+}
+
 // Every connection and every open file needs a file descriptor.
 void RaiseDescriptorLimit() {
   rlimit limit{};
@@ -239,16 +247,21 @@ absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
 int Open(const CommandLine& line, Opened* opened) {
   absl::StatusOr<std::unique_ptr<DataFolder>> folder =
       DataFolder::Open(line.data);
-  if (!folder.ok()) return Complain(kExitNotOurs, folder.status().message());
+  if (!folder.ok()) {
+    return Complain(ExitCodeOf(folder.status(), kExitNotOurs),
+                    folder.status().message());
+  }
   absl::StatusOr<NodeFile> options = OptionsOf(line);
   if (!options.ok()) return Complain(kExitMistake, options.status().message());
   const absl::Status usable = CheckOptions(*options, (*folder)->identity());
   if (!usable.ok()) {
-    return Complain(kExitMistake,
+    return Complain(ExitCodeOf(usable, kExitMistake),
                     absl::StrCat(FileOf(line), ": ", usable.message()));
   }
   const absl::Status role = CheckWitness(line, *options, (*folder)->identity());
-  if (!role.ok()) return Complain(kExitMistake, role.message());
+  if (!role.ok()) {
+    return Complain(ExitCodeOf(role, kExitMistake), role.message());
+  }
   *opened = {*std::move(folder), *std::move(options)};
   return 0;
 }
@@ -325,11 +338,9 @@ int Serve(const CommandLine& line, Opened opened) {
   Process process(std::move(opened.options), std::move(opened.folder),
                   [&line] { return OptionsOf(line); });
   const absl::Status started = process.Start();
-  const int code =
-      started.ok()
-          ? process.Run()
-          : Complain(absl::IsUnavailable(started) ? kExitNotNow : kExitMistake,
-                     started.message());
+  const int code = started.ok() ? process.Run()
+                                : Complain(ExitCodeOf(started, kExitMistake),
+                                           started.message());
   RenewStamp(line.data);
   // Exit without running destructors: see process.h.
   std::fflush(stderr);
@@ -346,9 +357,10 @@ int RunNode(const CommandLine& line) {
   if (line.create && !DataFolder::IsFormatted(line.data)) {
     const absl::Status made = Create(line);
     if (!made.ok()) {
-      return Complain(
-          absl::IsInvalidArgument(made) ? kExitMistake : kExitNotOurs,
-          made.message());
+      return Complain(absl::IsInvalidArgument(made)
+                          ? kExitMistake
+                          : ExitCodeOf(made, kExitNotOurs),
+                      made.message());
     }
   }
   if (DataFolder::IsExported(line.data)) {

@@ -44,8 +44,8 @@ inline constexpr int kExitStopped = 0;
 // An invalid command line, option or address.
 inline constexpr int kExitMistake = 2;
 inline constexpr int kExitNotOurs = 3;  // the data folder cannot be used
-// A system error that may be temporary: the port is in use, or this machine
-// does not have the address yet.
+// A system error that may be temporary: the port is in use, this machine
+// does not have the address yet, DNS does not answer, or the disk is full.
 inline constexpr int kExitNotNow = 4;
 // The disk failed, or data is damaged.
 inline constexpr int kExitDiskFailed = 5;

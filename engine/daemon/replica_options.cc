@@ -99,8 +99,9 @@ absl::Status CheckListening(const NodeFile& file) {
   const auto resolve = [](Slice option, const std::string& text) {
     absl::StatusOr<posix::Address> address = posix::ResolveAddress(text);
     if (address.ok()) return address;
-    return absl::StatusOr<posix::Address>(absl::InvalidArgumentError(
-        absl::StrCat(option, ": ", address.status().message())));
+    return absl::StatusOr<posix::Address>(
+        absl::Status(address.status().code(),
+                     absl::StrCat(option, ": ", address.status().message())));
   };
   WR_ASSIGN_OR_RETURN(const posix::Address clients,
                       resolve("listen.clients", file.listen.clients));

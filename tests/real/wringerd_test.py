@@ -80,6 +80,14 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(code, 4)
         self.assertIn("Address already in use. Stop the program", text)
 
+    def test_a_lack_of_files_is_no_mistake(self):
+        self.node.end(signal.SIGKILL)
+        done = subprocess.run(
+            ["prlimit", "--nofile=8", WRINGERD, "run", "--data", self.folder],
+            capture_output=True, text=True, timeout=100, check=False)
+        self.assertIn("Too many open files", done.stderr)
+        self.assertEqual(done.returncode, 4)
+
     def test_sighup_applies_what_needs_no_restart(self):
         file = pathlib.Path(self.folder, "node.toml")
         text = file.read_text(encoding="utf-8")
