@@ -1,10 +1,13 @@
 // `wringerd`: one node of a cluster, on real disks and sockets.
+#include <fcntl.h>
 #include <malloc.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -273,6 +276,8 @@ constexpr int kMostRestarts = 3;
 constexpr Nanos kForgiveAfter = 3600 * kSecond;
 constexpr char kRestarts[] = "WRINGERD_RESTARTS";
 
+bool HasRestarted() { return ::getenv(kRestarts) != nullptr; }
+
 // Replaces this process by a new one with the same command line and the same
 // process id. Returns only if exec fails or there were too many restarts.
 void StartAgain(char** words, const Process& process) {
@@ -292,28 +297,51 @@ void StartAgain(char** words, const Process& process) {
   ::execv("/proc/self/exe", words);
 }
 
-// On a full disk a node would halt with its first write. So it waits until
-// there is space. Returns false if a signal has asked it to stop meanwhile.
-bool AwaitSpace(const std::string& folder) {
-  constexpr std::uint64_t kLeast = 32 << 20;
+// Waits a second. Returns false if a signal has asked the node to stop.
+bool Pause() {
   sigset_t ends;
   sigemptyset(&ends);
   sigaddset(&ends, SIGTERM);
   sigaddset(&ends, SIGINT);
-  const timespec pause{.tv_sec = 1, .tv_nsec = 0};
+  const timespec second{.tv_sec = 1, .tv_nsec = 0};
+  return ::sigtimedwait(&ends, nullptr, &second) < 0;
+}
+
+// Returns why the disk has no space for a node, or "" if it has.
+std::string WhyNoSpace(const std::string& folder) {
+  constexpr std::uint64_t kLeast = 32 << 20;
+  constexpr std::size_t kFiles = 16;
+  struct statvfs disk{};
+  if (::statvfs(folder.c_str(), &disk) != 0) return "";
+  const std::uint64_t free = disk.f_bavail * disk.f_frsize;
+  if (free < kLeast) {
+    return absl::StrCat("has only ", free >> 20,
+                        " MiB left: waiting until there are ", kLeast >> 20,
+                        " MiB");
+  }
+  if (!HasRestarted()) return "";
+  // The node may have halted for a quota or a lack of inodes. The free bytes do
+  // not show that, so create files. They vanish when they are closed.
+  std::vector<posix::Fd> files;
+  while (files.size() < kFiles) {
+    files.push_back(posix::OpenFile(folder, O_TMPFILE | O_WRONLY));
+    const posix::Fd& file = files.back();
+    if (file.ok() && ::fallocate(file.get(), 0, 0, kLeast / kFiles) == 0)
+      continue;
+    if (errno != ENOSPC && errno != EDQUOT) break;
+    return "has too few inodes left, or a quota is used up: waiting for space";
+  }
+  return "";
+}
+
+// On a full disk a node would halt with its first write. So it waits until
+// there is space. Returns false if a signal has asked it to stop meanwhile.
+bool AwaitSpace(const std::string& folder) {
   for (bool said = false;; said = true) {
-    struct statvfs disk{};
-    if (::statvfs(folder.c_str(), &disk) != 0) return true;
-    const std::uint64_t free = disk.f_bavail * disk.f_frsize;
-    if (free >= kLeast) return true;
-    if (!said) {
-      std::fprintf(stderr,
-                   "wringerd: the disk of %s has only %llu MiB left: waiting "
-                   "until there are %llu MiB\n",
-                   folder.c_str(), static_cast<unsigned long long>(free >> 20),
-                   static_cast<unsigned long long>(kLeast >> 20));
-    }
-    if (::sigtimedwait(&ends, nullptr, &pause) > 0) return false;
+    const std::string why = WhyNoSpace(folder);
+    if (why.empty()) return true;
+    if (!said) Complain(0, absl::StrCat("the disk of ", folder, " ", why));
+    if (!Pause()) return false;
   }
 }
 
@@ -352,6 +380,12 @@ int RunNode(const CommandLine& line) {
   // Block signals from the beginning, so that they cannot kill a node that is
   // still starting.
   posix::HoldSignals({SIGTERM, SIGINT, SIGHUP});
+  if (HasRestarted()) {
+    // StartAgain has named this process "exe".
+    ::prctl(PR_SET_NAME, program_invocation_short_name);
+    // The cause of the restart may last, so do not restart in a tight loop.
+    if (!Pause()) return kExitStopped;
+  }
   const absl::Status valid = CheckCommandLine(line);
   if (!valid.ok()) return Complain(kExitMistake, valid.message());
   if (line.create && !DataFolder::IsFormatted(line.data)) {

@@ -6,6 +6,7 @@ Ports are chosen by the system, data lies in a temporary folder.
 """
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -22,6 +23,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
 from real_cluster import Client, Node, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
+# They fill a small file of the log. The reads keep them in separate entries.
+WRITES = 8 * (b"SET k " + 6000 * b"v" + b"\r\nSTRLEN k\r\n")
 
 
 class WringerdTest(unittest.TestCase):
@@ -87,6 +90,53 @@ class WringerdTest(unittest.TestCase):
             capture_output=True, text=True, timeout=100, check=False)
         self.assertIn("Too many open files", done.stderr)
         self.assertEqual(done.returncode, 4)
+
+    def start_without_spare_files(self):
+        """A node that halts when its log needs a new file."""
+        self.node.cli("-x", "SET", "large", stdin="x" * 1_000_000)
+        self.node.end(signal.SIGKILL)
+        pathlib.Path(self.folder, "node.toml").write_text(
+            'wal = { segment = "16KiB", prefill = "0B" }\n', encoding="utf-8")
+        node = self.start()
+        client = Client(node.port)
+        self.addCleanup(client.close)
+        client.socket.sendall(b"SET k v\r\n")
+        self.assertEqual(client.take(), "OK")
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE,
+                         (8, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+        return node, client
+
+    def test_a_node_that_restarts_itself_keeps_its_name(self):
+        node, client = self.start_without_spare_files()
+        client.socket.sendall(WRITES)
+        wait_for("the restart", lambda: node.said().count("node.serving") == 2)
+        name = pathlib.Path(f"/proc/{node.process.pid}/comm")
+        self.assertEqual(name.read_text(encoding="utf-8"), "wringerd\n")
+
+    def test_a_node_that_halts_while_it_stops_does_not_restart(self):
+        node, client = self.start_without_spare_files()
+        # The writes wait until the client reads the long replies.
+        client.socket.sendall(40 * b"GET large\r\nLEVELS READ strong\r\n" + WRITES)
+        client.take()
+        node.process.terminate()
+        wait_for("the signal", lambda: "node.stopping" in node.said())
+        while client.socket.recv(1 << 20):
+            pass
+        wait_for("the end", lambda: node.process.poll() is not None)
+        self.assertEqual(node.said().count("node.serving"), 1)
+
+    def test_a_restarted_node_waits_for_free_inodes(self):
+        mount = ["unshare", "-rm", "sh", "-c",
+                 'mount -t tmpfs -o nr_inodes=12,size=1g x "$0" && exec "$@"', self.folder]
+        if subprocess.run([*mount, "true"], capture_output=True, check=False).returncode:
+            self.skipTest("this user cannot mount a file system")
+        with subprocess.Popen([*mount, "env", "WRINGERD_RESTARTS=0", WRINGERD, "run",
+                               "--data", self.folder, "--create"],
+                              stderr=subprocess.PIPE, text=True) as node:
+            line = node.stderr.readline()
+            node.terminate()
+        self.assertIn("too few inodes", line)
+        self.assertEqual(node.returncode, 0)
 
     def test_sighup_applies_what_needs_no_restart(self):
         file = pathlib.Path(self.folder, "node.toml")
