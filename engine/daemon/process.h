@@ -67,9 +67,10 @@ class Process final : private replica::ReplicaObserver,
   int Run();
   // Whether the process should restart after a failure, and why. kDamage: data
   // is damaged, and the next start may get it from the other nodes. kSpace: the
-  // disk was full, or too many files were open.
+  // disk was full, or too many files were open. A node that was asked to stop
+  // never restarts.
   enum class Again : std::uint8_t { kNo, kDamage, kSpace };
-  Again again() const { return again_; }
+  Again again() const { return drain_until_ == 0 ? again_ : Again::kNo; }
   Nanos uptime() const { return world_->loop().Monotonic() - started_; }
 
  private:
