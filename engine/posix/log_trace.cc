@@ -1,6 +1,10 @@
 #include "engine/posix/log_trace.h"
 
+#include <poll.h>
 #include <unistd.h>
+
+#include <algorithm>
+#include <climits>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -29,6 +33,20 @@ std::string Known() {
   return names;
 }
 
+// Returns false if stderr fails, or has no space for `wait_ms`.
+bool Write(Slice text, int wait_ms) {
+  while (!text.empty()) {
+    pollfd out{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    if (::poll(&out, 1, wait_ms) == 0) return false;
+    // A pipe that is ready takes this many bytes without blocking.
+    const std::size_t size = std::min<std::size_t>(text.size(), PIPE_BUF);
+    const ssize_t put = ::write(STDERR_FILENO, text.data(), size);
+    if (put <= 0) return false;
+    text.remove_prefix(std::size_t(put));
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::Status LogTrace::SetLevel(Slice level) {
@@ -51,12 +69,14 @@ void LogTrace::Say(Slice word, Slice detail) {
   const std::string time = absl::FormatTime(
       kTimeFormat, absl::FromUnixNanos(clock_->Wall()), absl::UTCTimeZone());
   line_.clear();
+  if (dropped_ > 0) {
+    absl::StrAppend(&line_, time, " ", name_, " log.dropped lines=", dropped_,
+                    "\n");
+  }
   absl::StrAppend(&line_, time, " ", name_, " ", word,
                   detail.empty() ? "" : " ", detail, "\n");
-  // The reader of the log may have closed the pipe. Ignore the error, because
-  // there is no other place to report it.
-  [[maybe_unused]] const ssize_t put =
-      ::write(STDERR_FILENO, line_.data(), line_.size());
+  // Wait briefly for a slow reader, but not again for one that is stuck.
+  dropped_ = Write(line_, dropped_ == 0 ? 10 : 0) ? 0 : dropped_ + 1;
 }
 
 }  // namespace wringer::posix

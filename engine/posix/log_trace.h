@@ -2,8 +2,11 @@
 //
 //   2026-12-19T18:09:38.120Z n1 raft.leader term=4
 //
-// Say() and Log() always write a line. The engine normally calls Log() only if
-// on() is true, that is, for the components chosen with SetLevel.
+// Say() and Log() write a line at every level. The engine normally calls Log()
+// only if on() is true, that is, for the components chosen with SetLevel.
+//
+// If nobody reads stderr, lines are dropped, because the event loop must not
+// block. The line `log.dropped` later says how many.
 #ifndef WR_ENGINE_POSIX_LOG_TRACE_H_
 #define WR_ENGINE_POSIX_LOG_TRACE_H_
 
@@ -42,6 +45,7 @@ class LogTrace final : public env::Trace {
   const std::string name_;
   std::array<bool, std::size_t(env::Component::kCount)> on_{};
   std::string line_;
+  std::size_t dropped_ = 0;  // lines since the last one that was written
 };
 
 }  // namespace wringer::posix

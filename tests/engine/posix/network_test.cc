@@ -1,6 +1,7 @@
 // Connections between processes that break, are refused, or are too slow.
 #include "engine/posix/network.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -245,6 +246,25 @@ TEST_F(NetworkTest, ClientsOfANodeAreReachedThroughIt) {
   in->SetReceiver(&ear);
   out->Send(client, "hello");
   RunUntil([&] { return !ear.heard.empty(); });
+}
+
+TEST(LogTrace, DropsAndCountsLinesThatNobodyReads) {
+  const auto loop = Loop::Create().value();
+  LogTrace log(loop.get(), "n1");
+  int ends[2];
+  ASSERT_EQ(::pipe(ends), 0);
+  const Fd in(ends[0]), out(ends[1]), saved(::dup(STDERR_FILENO));
+  std::string text(std::size_t(::fcntl(out.get(), F_GETPIPE_SZ)), 'x');
+  ASSERT_TRUE(WriteAll(out.get(), text, "pipe").ok());
+  ::dup2(out.get(), STDERR_FILENO);
+  log.Say("lost", "");
+  log.Say("lost", "");
+  EXPECT_GT(::read(in.get(), text.data(), text.size()), 0);
+  log.Say("kept", "");
+  ::dup2(saved.get(), STDERR_FILENO);
+  text.resize(std::size_t(::read(in.get(), text.data(), text.size())));
+  EXPECT_NE(text.find("n1 log.dropped lines=2\n"), std::string::npos) << text;
+  EXPECT_TRUE(text.ends_with("n1 kept\n")) << text;
 }
 
 TEST(Opening, AProofIsGoodForOneConnectionAndOneSide) {
