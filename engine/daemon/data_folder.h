@@ -3,9 +3,9 @@
 //
 //   node.id     the identity: two copies, written alternately, so that a crash
 //               during a write leaves one intact
-//   lock        locked while a process uses the folder; contains its process
-//   id.
-//               The folder itself is locked too
+//   lock        locked, like the folder itself, while a process uses the
+//   folder;
+//               contains its process id
 //   node.toml   options, edited by people
 //   secret      proves to other nodes that this one belongs to the cluster
 //   committed   a log entry that is known to be committed, see NoteCommitted;
