@@ -3,9 +3,8 @@
 //
 //   node.id     the identity: two copies, written alternately, so that a crash
 //               during a write leaves one intact
-//   lock        locked, like the folder itself, while a process uses the
-//   folder;
-//               contains its process id
+//   lock        contains the id of the process that uses the folder. That
+//               process locks this file and the folder
 //   node.toml   options, edited by people
 //   secret      proves to other nodes that this one belongs to the cluster
 //   committed   a log entry that is known to be committed, see NoteCommitted;

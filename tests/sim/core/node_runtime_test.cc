@@ -345,11 +345,11 @@ TEST_F(NodeRuntimeDeathTest, AFiberOfAnotherNodeMayNotWaitHere) {
 void DieWaitingForOneself() {
   World world(WorldOptions{});
   NodeRuntime node(&world, NodeId{1});
-  env::Mutex mutex(&node);
   node.Boot();
-  node.Spawn("holder", [&] {
-    mutex.Lock();
-    AtExit exit{[&] { mutex.Lock(); }};
+  node.Spawn("waiter", [&] {
+    AtExit exit{[&] {
+      for (;;) node.Park();
+    }};
     node.Park();
   });
   world.RunUntil(0);
