@@ -111,8 +111,9 @@ std::string ReadLine(const std::string& path) {
   return posix::ReadFile(path, 128).value_or("");
 }
 
-// True if the text of `stamp` describes another file (see RenewStamp). Ignores
-// an incomplete text, which a power failure can leave.
+// The file "stamp" holds its own inode number and creation time. True if they
+// are wrong, so that the file is a copy. Ignores an incomplete text, which a
+// power failure can leave.
 bool HasOtherStamp(const std::string& folder) {
   const std::string text = ReadLine(StampPath(folder));
   const std::string own = OriginOf(OpenFile(StampPath(folder), O_RDONLY));

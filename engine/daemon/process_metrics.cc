@@ -126,8 +126,9 @@ std::string Process::Metrics() const {
   AddReplica(text);
   std::uint64_t live_bytes = 0;
   std::uint64_t checkpoints = 0;
-  // This is no reason for /health to fail: the node has the data of the others
-  // again, and a load balancer should keep using it.
+  // If the cluster has lost writes that this node had executed, the node keeps
+  // them in log.damaged. It serves the same data as the other nodes, so /health
+  // stays ok, and only this metric reports the loss.
   text.Gauge("lost_writes",
              "1 while this node keeps writes that the cluster has lost");
   for (const auto& replica : node_->replicas()) {

@@ -101,7 +101,8 @@ Dots Decode(const Versioned& value) {
     part.value = std::string(r.Bytes());
   }
   if (!plain) return dots;
-  // A single register, or a value that was written without dots.
+  // No parts are encoded (see dotted.h), so build the only part from the fields
+  // of `value`.
   std::uint64_t& seen = dots.seen[value.version.node];
   seen = std::max(seen, value.version.time);
   dots.parts = {

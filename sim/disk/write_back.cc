@@ -1,5 +1,6 @@
-// Requests to the media: syncs, direct writes, write-back, commits, and the
-// flusher that starts them. Their effects are in completion.cc.
+// Starts requests to the simulated device: syncs, direct writes, write-back of
+// cached pages, and commits of the file system's journal. A timer (the flusher)
+// also starts the last two. Their effects are in completion.cc.
 #include <algorithm>
 #include <utility>
 
@@ -130,7 +131,8 @@ Nanos SimDisk::WriteBackDone(InodeId file, Nanos at) const {
 Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
                          bool full, UnitSeq upto) {
   Settle();
-  // A new size makes all data before it readable, so all of it must be written.
+  // This sync also makes the new size durable, and the data must be durable
+  // first. So write the whole file, not only the range.
   if (file.size_units > 0 && options_.profile.data_before_size) {
     low = 0;
     high = kWholeFile;

@@ -121,8 +121,8 @@ void ConfigOracle::CheckLeader(NodeId node, const replication::Status& status,
   if (seen.term == status.term && seen.version == status.voters_version) return;
   Voters now{status.term, status.voters_version, status.voters,
              status.voters_next};
-  // Within a term a leader's log only grows, so the voters seen now directly
-  // follow those seen before.
+  // Changes of the voters are log entries, and a leader removes no entries in
+  // its term. So `now` is the next configuration after `seen`.
   if (seen.term == now.term && !Meet(seen, now)) {
     log_->Add(node, "quorum",
               absl::StrCat(

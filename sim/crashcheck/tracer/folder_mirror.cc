@@ -69,8 +69,8 @@ std::string PathIn(const MirrorFile& folder, const std::string& name) {
   return absl::StrCat(above == "/" ? "" : above, "/", name);
 }
 
-// The program may still have such a folder open. The replay finds folders by
-// their path, and this path may now belong to another folder.
+// Calls on a removed folder are not recorded. The replay finds folders by their
+// path, and this path may now belong to another folder.
 bool IsRemovedFolder(const MirrorFile& file) {
   return file.type == Type::kFolder && file.folder != nullptr &&
          file.names == 0;
@@ -470,7 +470,8 @@ void FolderMirror::NoteExit() {
 void FolderMirror::NoteSync(MirrorFile* file, Kind kind, std::size_t covers,
                             ByteRange bytes) {
   if (file != nullptr && file->type == Type::kFolder) {
-    if (kind == Kind::kFailedSync) return;  // the names may be written later
+    // A failed sync loses no names: they can still reach the disk later.
+    if (kind == Kind::kFailedSync) return;
     if (IsRemovedFolder(*file)) return;
     kind = Kind::kSyncFolder;
   }
