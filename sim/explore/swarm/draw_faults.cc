@@ -336,7 +336,8 @@ void DrawJointChanges(std::uint64_t seed, Scenario* s) {
 }
 
 // Crashes the leader of the config service, and triggers `grant` right after a
-// new leader is elected.
+// new leader is elected. In odd rounds the primary is cut off at the same time,
+// so it cannot give up its lease.
 void AskSuccessor(Draw* draw, std::uint32_t round, FaultSpec* grant,
                   Scenario* s) {
   FaultSpec fails = At(absl::StrCat("swarm-judge-", round), FaultKind::kCrash,
@@ -349,7 +350,17 @@ void AskSuccessor(Draw* draw, std::uint32_t round, FaultSpec* grant,
   grant->trigger.mark = Mark::kConfigLeaderChanged;
   grant->trigger.count = 1 + round;  // skip the initial election
   grant->trigger.after = draw->Between(0, 50) * kMillisecond;
+  FaultSpec cut;
+  cut.id = absl::StrCat(kMomentPrefix, "with-", fails.id);
+  cut.kind = FaultKind::kPartition;
+  cut.trigger.kind = FaultTrigger::Kind::kFault;
+  cut.trigger.fault = fails.id;
+  cut.duration = NanosRange{kSecond, kSecond};
+  cut.partition.shape = PartitionShape::kIsolate;
+  cut.partition.isolate = {Target::Of(Role::kLeader)};
+  cut.partition.except = {Target::Of(Role::kClients)};
   s->faults.timeline.push_back(std::move(fails));
+  if (round % 2 == 1) s->faults.timeline.push_back(std::move(cut));
 }
 
 // An operator grants a new epoch: as a planned switch of the primary, or right
