@@ -56,6 +56,7 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
       states_(OraclePromisesOf(scenario), &findings_),
       lineage_(OraclePromisesOf(scenario).witness),
       onces_(&lineage_, &findings_),
+      locks_(OraclePromisesOf(scenario), &findings_),
       logs_(OraclePromisesOf(scenario), &findings_),
       leaders_(OraclePromisesOf(scenario), &findings_),
       fences_(OraclePromisesOf(scenario), &findings_),
@@ -123,6 +124,7 @@ void RunOracles::WatchReplicas() {
     Observe(&lineage_);
     Observe(&leader_logs_);
     Observe(&onces_);
+    if (cluster_->sharded()) Observe(&locks_);
     const std::size_t members = cluster_->FirstMembers(group_.group).size();
     claims_ = std::make_unique<ClaimOracle>(
         group_.nodes, ClaimedLevels(scenario_, members), this, &findings_);

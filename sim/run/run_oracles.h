@@ -37,6 +37,7 @@
 #include "sim/oracle/log/decision_oracle.h"
 #include "sim/oracle/log/leader_logs.h"
 #include "sim/oracle/log/lineage_oracle.h"
+#include "sim/oracle/log/lock_oracle.h"
 #include "sim/oracle/log/log_oracle.h"
 #include "sim/oracle/log/once_oracle.h"
 #include "sim/oracle/owner_oracle.h"
@@ -154,6 +155,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   LineageOracle lineage_;
   LeaderLogs leader_logs_;
   OnceOracle onces_;
+  LockOracle locks_;
   LogOracle logs_;
   LeaderOracle leaders_;
   FenceOracle fences_;

@@ -218,6 +218,8 @@ constexpr Slice kOfOracles[] = {
     "safety/rebuild",       // answered before its lost disk was rebuilt
     "safety/voters",        // uses voters that its log does not name
     "safety/departure",     // a member of a group deleted its replica
+    "safety/change",        // a leader changed the members too early
+    "safety/locks",         // a write of a key that a transaction has locked
     "safety/once",          // one request changed the data twice
     "safety/admission",     // joined the in-sync set, lacking a write
     "safety/recovery",      // a truncated log cannot be read back

@@ -94,6 +94,31 @@ void MembershipOracle::OnDeleted(const replica::ReplicaDeleted& deleted) {
             committed_);
 }
 
+// A leader's commit index only grows. So if it is too small after the event,
+// it was too small when the leader appended the change.
+void MembershipOracle::CheckChange(NodeId node,
+                                   const replication::Status& status) {
+  const replication::LogView& log = *probe_->ElectionOf(node).log;
+  int uncommitted = 0;
+  LogIndex own;  // the last uncommitted change that this leader has appended
+  for (auto it = changes_.upper_bound({status.commit, kLastTerm});
+       it != changes_.end(); ++it) {
+    const auto& [index, term] = it->first;
+    if (index <= log.base().index || !log.Holds({term, index})) continue;
+    ++uncommitted;
+    if (term == status.term) own = index;
+  }
+  if (own == LogIndex()) return;
+  const bool in_term = log.TermAt(status.commit) == status.term;
+  if (in_term && uncommitted == 1) return;
+  log_->Add(node, "change",
+            absl::StrCat(
+                "changed the members at entry ", own.value(),
+                " before it had committed ",
+                in_term ? "the previous change" : "an entry of its own term"),
+            own);
+}
+
 void MembershipOracle::AfterEvent(NodeId node,
                                   const replication::Status* status) {
   if (!holds_ || status == nullptr) return;
@@ -105,6 +130,10 @@ void MembershipOracle::AfterEvent(NodeId node,
     return;
   }
   ++checked_;
+  if (seen.voters_version != status->voters_version && !changes_.empty() &&
+      status->role == replication::Role::kLeader) {
+    CheckChange(node, *status);
+  }
   seen = {status->last, status->voters_version};
   const Voters& voters =
       changes_.empty() ? first_ : VotersBy(*probe_->ElectionOf(node).log);

@@ -5,6 +5,9 @@
 //
 //   voters     after each event, the voters that a replica counts for
 //              elections and commits match its log
+//   change     a leader appends a membership only after it has committed an
+//              entry of its own term, and the previous membership (Ongaro's
+//              correction of single-server changes, raft-dev, 10 July 2015)
 //   departure  a node deletes its replica only after the group has committed
 //              a membership without that node
 //
@@ -55,6 +58,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   };
 
   const Voters& VotersBy(const replication::LogView& log) const;
+  void CheckChange(NodeId node, const replication::Status& status);
   // False if a membership without `node` may have been committed.
   bool CountsOn(NodeId node) const;
 

@@ -102,6 +102,33 @@ TEST_F(MembershipOracleTest, BehindASnapshotExecutedChangesCount) {
   EXPECT_EQ(Found(), "counts the votes of n1 n2 n3, and by its log n1 n2 vote");
 }
 
+TEST_F(MembershipOracleTest, ANewLeaderCommitsBeforeItChangesTheMembers) {
+  Append(1, 1, all_);
+  status_.role = replication::Role::kLeader;
+  status_.term = Term(2);
+  status_.commit = LogIndex(1);
+  Append(2, 2, two_);
+  Count(two_);
+  EXPECT_EQ(Found(),
+            "changed the members at entry 2 before it had committed an entry "
+            "of its own term");
+}
+
+TEST_F(MembershipOracleTest, ALeaderMakesOneChangeAtATime) {
+  Append(1, 1, all_);
+  status_.role = replication::Role::kLeader;
+  status_.term = Term(1);
+  status_.commit = LogIndex(1);
+  Append(1, 2, two_);
+  Count(two_);
+  EXPECT_EQ(Found(), "");
+  Append(1, 3, all_);
+  Count(all_);
+  EXPECT_EQ(Found(),
+            "changed the members at entry 3 before it had committed the "
+            "previous change");
+}
+
 TEST_F(MembershipOracleTest, AVoterMustNotDeleteItsReplica) {
   oracle_.OnDeleted({.node = NodeId(3), .group = GroupId(2)});
   EXPECT_EQ(log_.findings().size(), 1u);

@@ -1,0 +1,48 @@
+// Checks that a group keeps the locks of a transaction from its vote to its
+// decision (strict two-phase locking; Bernstein, Hadzilacos and Goodman 1987,
+// section 3.2).
+//
+//   locks  while a transaction is prepared, no put and no other prepared
+//          transaction writes a key that it has read or written
+//
+// The oracle finds a missing lock at the first conflict. The checker of
+// histories finds it only if the conflict also closes a dependency cycle.
+#ifndef WR_SIM_ORACLE_LOG_LOCK_ORACLE_H_
+#define WR_SIM_ORACLE_LOG_LOCK_ORACLE_H_
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/txn/step.h"
+#include "sim/oracle/oracle.h"
+
+namespace wringer::sim {
+
+// One instance checks the replicas of one group. It looks at each entry once,
+// when the first replica executes it.
+class LockOracle final : public Oracle {
+ public:
+  LockOracle(const OraclePromises& promises, FindingLog* log)
+      : final_(promises.applied_is_final), log_(log) {}
+
+  void OnApplied(const replica::EntryApplied& applied) override;
+  void OnSilentLoss(NodeId) override { final_ = false; }
+  void OnUnsyncedLoss() override { final_ = false; }
+
+ private:
+  void OnPrepared(const replica::EntryApplied& applied, const txn::Step& step);
+  void CheckWrite(const replica::EntryApplied& applied, Slice key);
+
+  // False if executed entries may be replaced. The oracle then checks nothing.
+  bool final_;
+  FindingLog* const log_;
+  LogIndex executed_;  // the greatest index that any replica has executed
+  std::map<OpId, std::vector<std::string>> locked_;  // by prepared transaction
+  std::set<OpId> voted_;  // a repeated vote takes no locks
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_ORACLE_LOG_LOCK_ORACLE_H_
