@@ -151,10 +151,21 @@ bool RunsIn(int pid, const std::string& folder) {
   std::error_code error;
   fs::directory_iterator file(absl::StrCat("/proc/", pid, "/fd"), error);
   for (; !error && file != fs::directory_iterator(); file.increment(error)) {
-    if (fs::read_symlink(*file, error).filename() != "lock") continue;
-    return fs::equivalent(*file, folder + "/lock", error) || error;
+    const fs::path path = fs::read_symlink(*file, error);
+    if (path.filename() == "lock" || path.filename() == "lock (deleted)") {
+      return fs::equivalent(path.parent_path(), folder, error) || error;
+    }
   }
   return true;
+}
+
+// True if the wringerd `pid` uses the folder. Waits for one that is exiting.
+bool Uses(int pid, const std::string& folder) {
+  // Call RunsIn before IsExiting. If the process begins to exit between the two
+  // calls, IsExiting still notices it.
+  const bool runs = RunsIn(pid, folder);
+  if (!IsExiting(pid)) return runs;
+  return !WaitUntil(kPatienceSeconds, [pid] { return !IsExiting(pid); });
 }
 
 // When the node last noted a committed entry: the latest modification time of
@@ -291,15 +302,25 @@ absl::Status SendCommands(const std::string& folder, const std::string& file,
 int PidOf(const std::string& folder) {
   // Do not take the lock to test it: a node that is starting would then fail to
   // get it.
-  const absl::StatusOr<std::string> lock = posix::ReadFile(folder + "/lock");
+  const std::string lock = posix::ReadFile(folder + "/lock").value_or("");
   int pid = 0;
-  if (!lock.ok() || !absl::SimpleAtoi(*lock, &pid)) return 0;
-  // Call RunsIn before IsExiting. If the process begins to exit between the two
-  // calls, IsExiting still notices it.
-  const bool runs = RunsIn(pid, folder);
-  if (!IsExiting(pid)) return runs ? pid : 0;
-  return WaitUntil(kPatienceSeconds, [pid] { return !IsExiting(pid); }) ? 0
-                                                                        : pid;
+  if (absl::SimpleAtoi(lock, &pid) && Uses(pid, folder)) return pid;
+  // Someone may have removed or replaced that file. A node locks its folder
+  // too, and the kernel lists all locks: "1: FLOCK ADVISORY WRITE PID
+  // 08:01:INODE".
+  struct stat info{};
+  if (::stat(folder.c_str(), &info) != 0) return 0;
+  const std::string locks = posix::ReadFile("/proc/locks").value_or("");
+  for (const Slice line : absl::StrSplit(locks, '\n')) {
+    const std::vector<Slice> words =
+        absl::StrSplit(line, ' ', absl::SkipEmpty());
+    if (words.size() > 5 &&
+        absl::EndsWith(words[5], absl::StrCat(":", info.st_ino)) &&
+        absl::SimpleAtoi(words[4], &pid) && Uses(pid, folder)) {
+      return pid;
+    }
+  }
+  return 0;
 }
 
 NodeState LookAt(const std::string& binary, const std::string& folder,

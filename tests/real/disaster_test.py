@@ -151,9 +151,12 @@ class FolderTest(RealTest):
         shutil.copytree(copy, self.n1, dirs_exist_ok=True)  # keeps the inodes
         self.expect_n1_to_wait_for_n2()
 
-    def test_chown_and_mv_are_no_restore(self):
+    def test_a_removed_lock_chown_and_mv_do_no_harm(self):
         cluster = self.cluster
-        cluster.deploy("down")
+        pid = cluster.status()["n1"]["pid"]
+        (self.n1 / "lock").unlink()
+        self.assertEqual(cluster.status()["n1"]["pid"], pid)
+        self.assertIn("n1 stopped", cluster.deploy("down")[1])
         subprocess.run(["chown", "-R", str(os.getuid()), self.n1], check=True)
         self.n1.rename(f"{self.n1}.moved").rename(self.n1)
         (self.n1.parent / "n2/stamp").write_bytes(b"")  # after a power failure
