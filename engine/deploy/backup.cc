@@ -190,7 +190,7 @@ Outcome BackUp(const Order& order) {
     }
     return false;
   };
-  if (!WaitUntil(kElectionSeconds, has_leader)) {
+  if (!WaitUntil(WithElections(order, kElectionSeconds), has_leader)) {
     return order.Refuse(
         "there is no leader that could write a backup",
         absl::StrCat("see ", order.CommandFor("status"),

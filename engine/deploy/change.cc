@@ -64,7 +64,7 @@ class Changer {
       int seconds,
       const std::function<bool(Slice group, const NodeState& leader,
                                const DeployedNode& node)>& done) {
-    return WaitUntil(seconds, [&] {
+    return WaitUntil(WithElections(order_, seconds), [&] {
       states_ = deployment_.LookAtAll();
       return AskLeaders(states_, [&](Slice group, std::size_t leader) {
         return done(group, states_[leader], deployment_.nodes[leader]);
@@ -255,7 +255,8 @@ std::optional<Refusal> CheckLeader(const Order& order) {
     }
     return serves || down.size() > Spare(order, states.size());
   };
-  const bool decided = WaitUntil(kElectionSeconds, has_leader);
+  const bool decided =
+      WaitUntil(WithElections(order, kElectionSeconds), has_leader);
   if (decided && down.size() <= Spare(order, order.deployment.nodes.size())) {
     return {};
   }

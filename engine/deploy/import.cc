@@ -43,7 +43,7 @@ absl::Status Import(const Deployment& deployment, const DeployedNode& node,
 void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
   for (const std::string& index : indexes) {
     std::string reply;
-    WaitUntil(kRetrySeconds, [&] {
+    WaitUntil(WithElections(order, kRetrySeconds), [&] {
       reply = order.deployment
                   .Do(order.deployment.nodes.front(), "order",
                       {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")})
@@ -135,7 +135,8 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
       done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
       return !absl::StrContains(done.message(), "-TRYAGAIN");
     };
-    if (up && !imported()) WaitUntil(kRetrySeconds, imported);
+    if (up && !imported())
+      WaitUntil(WithElections(order, kRetrySeconds), imported);
     if (!done.ok()) {
       order.Complain(done.message());
       Down(fresh);  // clients must not see incomplete data

@@ -23,6 +23,15 @@ Outcome Order::Fail(const absl::Status& status) const {
   return Outcome::kFailed;
 }
 
+int WithElections(const Order& order, int seconds) {
+  if (order.settings.model() != "raft") return seconds;
+  // After a split vote, the nodes wait for another timeout.
+  constexpr int kRounds = 8;
+  const Nanos timeout =
+      std::min(order.settings.replication.raft.election.high, 86'400 * kSecond);
+  return std::max(seconds, int(kRounds * timeout / kSecond));
+}
+
 std::size_t Spare(const Order& order, std::size_t nodes) {
   const replication::QuorumOptions& copies = order.settings.replication.quorum;
   if (order.settings.model() == "raft") return (nodes - 1) / 2;

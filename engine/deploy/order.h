@@ -17,7 +17,7 @@
 
 namespace wringer::deploy {
 
-// How long commands wait for a leader.
+// How long commands wait for a leader, at least: see WithElections.
 inline constexpr int kElectionSeconds = 10;
 
 enum class Outcome : std::uint8_t {
@@ -53,6 +53,10 @@ struct Order {
   Outcome Refuse(Slice what, Slice remedy) const;
   Outcome Fail(const absl::Status& status) const;
 };
+
+// The limit for a wait that may include elections: `seconds`, or more if the
+// election timeout is long.
+int WithElections(const Order& order, int seconds);
 
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Order& order, std::size_t nodes);

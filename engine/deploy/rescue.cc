@@ -169,7 +169,7 @@ bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
       !absl::c_all_of(states, runs)) {
     return false;
   }
-  return !WaitUntil(kElectionSeconds, [&] {
+  return !WaitUntil(WithElections(order, kElectionSeconds), [&] {
     return absl::c_any_of(order.deployment.LookAtAll(),
                           [](const NodeState& now) { return now.serves(); });
   });

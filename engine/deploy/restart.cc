@@ -64,7 +64,7 @@ std::string AwaitOthers(const Order& order, std::size_t except) {
     }
     return reason.empty();
   };
-  return WaitUntil(kCatchUpSeconds, ready) ? "" : reason;
+  return WaitUntil(WithElections(order, kCatchUpSeconds), ready) ? "" : reason;
 }
 
 absl::Status RestartOne(const Order& order, std::size_t i) {

@@ -67,7 +67,7 @@ void AwaitRecovery(const Order& order,
       const NodeState state = order.deployment.Look(i);
       return !state.metrics.empty() && !state.recovers();
     };
-    if (WaitUntil(kServeSeconds, recovered)) continue;
+    if (WaitUntil(WithElections(order, kServeSeconds), recovered)) continue;
     order.say(absl::StrCat("  ! ", order.deployment.nodes[i].name,
                            " still copies lost data; to see when it is done: ",
                            order.CommandFor("status"), "\n"));
@@ -81,7 +81,8 @@ Outcome AwaitService(const Order& order,
   const auto begin = std::chrono::steady_clock::now();
   std::uint64_t leader = 0;
   std::size_t dead = deployment.nodes.size();
-  const bool done = WaitUntil(kServeSeconds, [&] {
+  const int seconds = WithElections(order, kServeSeconds);
+  const bool done = WaitUntil(seconds, [&] {
     for (const std::size_t i : started) {
       const NodeState state = deployment.Look(i);
       NoteServed(order, state);
@@ -105,7 +106,7 @@ Outcome AwaitService(const Order& order,
           return state.restored() && state.recovers();
         });
     order.Complain(
-        absl::StrCat("the nodes do not serve after ", kServeSeconds, " s"),
+        absl::StrCat("the nodes do not serve after ", seconds, " s"),
         absl::StrCat(copies ? "nodes that were restored from copies may wait "
                               "until all nodes run: "
                             : "most of them must run: ",

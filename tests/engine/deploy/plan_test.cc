@@ -4,6 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/deploy/deployment.h"
+#include "engine/deploy/order.h"
 
 namespace wringer::deploy {
 namespace {
@@ -228,6 +229,13 @@ TEST(Roster, ANodeThatIsBeingAddedCanBeGivenUp) {
   EXPECT_TRUE(Begin({.adds = true, .removes = 4}, &roster));
   EXPECT_FALSE(Begin({.removes = 4}, &roster));
   EXPECT_EQ(roster.Voters(), (Numbers{1, 2, 3}));
+}
+
+TEST(Waits, GrowWithTheElectionTimeout) {
+  Order order;
+  EXPECT_EQ(WithElections(order, kElectionSeconds), kElectionSeconds);
+  order.settings.replication.raft.election = {20 * kSecond, 40 * kSecond};
+  EXPECT_EQ(WithElections(order, kElectionSeconds), 320);
 }
 
 TEST(Roster, WhatIsImpossibleIsRefused) {
