@@ -39,5 +39,6 @@ wringer_library(
     absl::status
     absl::statusor
   PRIVATE_DEPS
+    engine_resp
     absl::strings
     absl::time)

@@ -1,6 +1,7 @@
 #include "engine/deploy/import.h"
 
 #include <filesystem>
+#include <fstream>
 #include <numeric>
 
 #include "absl/algorithm/container.h"
@@ -13,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/deploy/notes.h"
 #include "engine/deploy/tasks.h"
+#include "engine/resp/parser.h"
 
 namespace wringer::deploy {
 
@@ -20,6 +22,50 @@ namespace {
 
 // How long commands are repeated while the new cluster has no leader.
 constexpr int kRetrySeconds = 30;
+
+constexpr std::size_t kPieceBytes = 1 << 20;
+
+using Words = std::vector<Slice>;
+
+// Calls `take` for each command of the file, until it returns an error.
+absl::Status ReadCommands(const std::string& file,
+                          absl::FunctionRef<absl::Status(const Words&)> take) {
+  using Result = resp::Parser::Result;
+  std::ifstream in(file, std::ios::binary);
+  resp::Parser parser;
+  std::string bytes(kPieceBytes, '\0');
+  Words words;
+  for (Result next = Result::kMore; next == Result::kMore && in;) {
+    in.read(bytes.data(), std::streamsize(bytes.size()));
+    parser.Feed(Slice(bytes.data(), std::size_t(in.gcount())));
+    while ((next = parser.Next()) == Result::kCommand && parser.size() > 1) {
+      words.clear();
+      for (std::size_t i = 0; i < parser.size(); ++i)
+        words.push_back(parser[i]);
+      WR_RETURN_IF_ERROR(take(words));
+    }
+  }
+  if (in.eof() && parser.buffered() == 0 && parser.error().empty())
+    return absl::OkStatus();
+  return absl::DataLossError(file + " cannot be read to its end");
+}
+
+// Returns an error if the file has a command that a leaderless cluster refuses
+// (gateway/single_run.h).
+absl::Status CheckForQuorum(const replication::QuorumOptions& quorum,
+                            const std::string& file) {
+  const bool has_times = quorum.versions == replication::VersionScheme::kLww ||
+                         quorum.versions == replication::VersionScheme::kAbd;
+  return ReadCommands(file, [&](const Words& words) {
+    const bool hash = words[0] == "HSET";
+    const bool expires = words[0] == "SET" && words.size() > 3;
+    if (!hash && (has_times || !expires)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat(file, ": the key \"", absl::CHexEscape(words[1]), "\" ",
+                     hash ? "is a hash" : "has a time to live",
+                     ", which this leaderless cluster cannot store"));
+  });
+}
 
 // Executes the Redis commands of the file on the node.
 absl::Status Import(const Deployment& deployment, const DeployedNode& node,
@@ -110,6 +156,15 @@ Deployment OldAndNewNodes(const Order& order) {
 
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
                   Slice why) {
+  for (const Commands& commands : files) {
+    if (order.settings.model() == "raft") break;
+    const absl::Status fits =
+        CheckForQuorum(order.settings.replication.quorum, commands.file);
+    if (fits.ok()) continue;
+    return order.Refuse(
+        fits.message(),
+        "restore it into a cluster with replication.model = \"raft\"");
+  }
   Order fresh = order;
   fresh.roster = NewRoster(order);
   const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);

@@ -28,7 +28,8 @@ absl::Status WriteManifest(const std::string& folder, const Commands& commands);
 // Renames the folder of the deployment to FOLDER.`why`-N on all machines.
 // Creates a cluster with the initial number of nodes, and imports `files` in
 // order; each is the data of a backup. The cluster gets the indexes of the last
-// file. REQUIRES: no node runs.
+// file. Changes nothing if the replication model cannot store the data.
+// REQUIRES: no node runs.
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
                   Slice why);
 

@@ -90,6 +90,25 @@ class RealTest(unittest.TestCase):
             time.sleep(0.1)
         self.fail(f"{node} does not answer {words}")
 
+    def write_backup(self, name, commands):
+        """Returns the folder of a new backup with these commands."""
+        data = "".join(
+            f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+            for words in commands).encode()
+        table = list(range(256))
+        for _ in range(8):
+            table = [crc >> 1 ^ 0x82F63B78 * (crc & 1) for crc in table]
+        crc = 0xFFFFFFFF
+        for byte in data:
+            crc = table[(crc ^ byte) & 255] ^ crc >> 8
+        folder = pathlib.Path(self.cluster.folder).with_name(name)
+        folder.mkdir()
+        (folder / "data.resp").write_bytes(data)
+        (folder / "backup.toml").write_text(
+            f"format = 1\nkeys = {len({words[1] for words in commands})}\n"
+            f"bytes = {len(data)}\ncrc32c = {crc ^ 0xFFFFFFFF}\n", encoding="utf-8")
+        return folder
+
     def back_up(self, *names):
         """Copies the folders of stopped nodes."""
         for name in names:

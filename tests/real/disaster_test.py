@@ -230,6 +230,17 @@ class QuorumTest(RealTest):
         text = cluster.deploy("up", check=False)[1]
         self.assertIn(f"wringerd format --data {cluster.folder}/n3 --node 3", text)
 
+    def test_a_backup_that_the_model_cannot_store_changes_nothing(self):
+        cluster = self.cluster
+        cluster.settings.append('replication.quorum.versions="keep"')
+        for words, why in ((("HSET", "k", "f", "v"), "is a hash"),
+                           (("SET", "k", "v", "PXAT", "9"), "has a time to live")):
+            saved = self.write_backup(words[0], [("SET", "a", "HSET"), words])
+            code, text = cluster.deploy("restore", saved, check=False)
+            self.assertEqual(code, 2, text)
+            self.assertIn(f'"k" {why}', text)
+        self.assertEqual(sorted(os.listdir(saved.parent)), ["HSET", "SET", "cluster"])
+
     def test_new_settings_must_find_the_stored_keys(self):
         def up(**numbers):
             words = [f"--set=replication.quorum.{key}={value}"
