@@ -13,8 +13,8 @@
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/deploy/notes.h"
-#include "engine/deploy/tasks.h"
 #include "engine/resp/parser.h"
+#include "engine/resp/reply.h"
 
 namespace wringer::deploy {
 
@@ -22,7 +22,9 @@ namespace {
 
 // How long commands are repeated while the new cluster has no leader.
 constexpr int kRetrySeconds = 30;
-
+// How often the cluster is restarted for one piece of a file.
+constexpr int kMostRestarts = 3;
+// A file is imported in pieces of about this size.
 constexpr std::size_t kPieceBytes = 1 << 20;
 
 using Words = std::vector<Slice>;
@@ -67,17 +69,65 @@ absl::Status CheckForQuorum(const replication::QuorumOptions& quorum,
   });
 }
 
-// Executes the Redis commands of the file on the node.
-absl::Status Import(const Deployment& deployment, const DeployedNode& node,
-                    const Commands& commands) {
-  WR_ASSIGN_OR_RETURN(
-      const std::string done,
-      node.host.empty()
-          ? deployment.Do(node, "import", {commands.file})
-          : SendTo(node.host, {"import", node.folder, "/dev/stdin"},
-                   commands.file));
+// Executes the commands, and returns their number. Repeats all of them after a
+// failure that may pass.
+absl::StatusOr<std::string> ImportPiece(const Order& order,
+                                        const std::string& piece) {
+  absl::StatusOr<std::string> done;
+  const auto says = [&done](Slice error) {
+    return absl::StrContains(done.status().message(), error);
+  };
+  const auto send = [&] {
+    done = order.deployment.Do(order.deployment.nodes.front(), "import",
+                               {"/dev/stdin"}, piece);
+    return !says("-TRYAGAIN");  // not executed, so it is safe to repeat
+  };
+  // After other failures, a command could still take effect and overwrite later
+  // data. A restart of all nodes ends that: the command is then lost, or
+  // ordered before all later ones, by the log or by its time. Other versions of
+  // a leaderless cluster have no such order.
+  const bool ordered = order.settings.model() == "raft" ||
+                       order.settings.replication.quorum.versions ==
+                           replication::VersionScheme::kLww;
+  for (int restarts = 0;; ++restarts) {
+    if (!send()) WaitUntil(WithElections(order, kRetrySeconds), send);
+    const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
+    if (done.ok() || refused || !ordered || restarts == kMostRestarts)
+      return done;
+    order.warn(absl::StrCat("  the import goes on after a restart: ",
+                            done.status().message(), "\n"));
+    if (Down(order) != Outcome::kDone || Up(order) != Outcome::kDone)
+      return done;
+  }
+}
+
+// Executes the Redis commands of the file, one piece after the other.
+absl::Status Import(const Order& order, const Commands& commands) {
+  std::string piece;
+  StringSet hashes;  // the keys that the piece writes with HSET
   std::uint64_t executed = 0;
-  if (!absl::SimpleAtoi(done, &executed)) return absl::UnavailableError(done);
+  const auto flush = [&]() -> absl::Status {
+    if (piece.empty()) return absl::OkStatus();
+    WR_ASSIGN_OR_RETURN(const std::string done, ImportPiece(order, piece));
+    std::uint64_t count = 0;
+    if (!absl::SimpleAtoi(done, &count)) return absl::UnavailableError(done);
+    executed += count;
+    piece.clear();
+    hashes.clear();
+    return absl::OkStatus();
+  };
+  const auto add = [&](const Words& words) {
+    // A repeated HSET would fail if its piece has made the key a string.
+    if (piece.size() >= kPieceBytes ||
+        (words[0] == "SET" && hashes.contains(words[1]))) {
+      WR_RETURN_IF_ERROR(flush());
+    }
+    if (words[0] == "HSET") hashes.emplace(words[1]);
+    resp::AppendCommand(words, &piece);
+    return absl::OkStatus();
+  };
+  WR_RETURN_IF_ERROR(ReadCommands(commands.file, add));
+  WR_RETURN_IF_ERROR(flush());
   // A key may need several commands, so `executed` can be higher.
   if (executed >= commands.keys) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(
@@ -181,17 +231,9 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   const bool up = Up(fresh) == Outcome::kDone;
   if (up) CreateIndexes(fresh, files.back().indexes);
   for (const Commands& commands : files) {
-    absl::Status done =
-        absl::UnavailableError("the new cluster does not serve");
-    // -TRYAGAIN means that a command was not executed, so send the whole file
-    // again. Do not retry after -UNKNOWN: that command could still take effect,
-    // and overwrite the data of a later file.
-    const auto imported = [&] {
-      done = Import(fresh.deployment, fresh.deployment.nodes.front(), commands);
-      return !absl::StrContains(done.message(), "-TRYAGAIN");
-    };
-    if (up && !imported())
-      WaitUntil(WithElections(order, kRetrySeconds), imported);
+    const absl::Status done =
+        up ? Import(fresh, commands)
+           : absl::UnavailableError("the new cluster does not serve");
     if (!done.ok()) {
       order.Complain(done.message());
       Down(fresh);  // clients must not see incomplete data

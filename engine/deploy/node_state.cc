@@ -12,7 +12,7 @@
 #include <array>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
+#include <istream>
 #include <optional>
 #include <utility>
 
@@ -260,12 +260,11 @@ std::string GiveOrder(const std::string& folder, Slice order) {
   return std::string(absl::StripSuffix(reply, "\r\n"));
 }
 
-absl::Status SendCommands(const std::string& folder, const std::string& file,
+absl::Status SendCommands(const std::string& folder, std::istream& in,
                           const std::function<void(Slice reply)>& on_reply) {
   constexpr std::size_t kPiece = 256 << 10;
   // Sent last; its reply marks the end of all replies.
   constexpr Slice kLast = "ECHO end-of-file\r\n";
-  std::ifstream in(file, std::ios::binary);
   const Fd fd = ConnectToSocketFile(folder);
   std::string out;
   std::string replies;

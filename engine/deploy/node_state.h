@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <vector>
@@ -102,11 +103,11 @@ bool AskLeaders(const std::vector<NodeState>& states,
 // run.
 std::string GiveOrder(const std::string& folder, Slice order);
 
-// Sends the commands in `file` through the node's admin.sock, pipelined. Calls
+// Sends the commands in `in` through the node's admin.sock, pipelined. Calls
 // `on_reply` with each reply, which must be a single line. Returns kUnavailable
-// if the file cannot be opened, the connection fails, or the node is silent for
+// if `in` cannot be read, the connection fails, or the node is silent for
 // 10 s.
-absl::Status SendCommands(const std::string& folder, const std::string& file,
+absl::Status SendCommands(const std::string& folder, std::istream& in,
                           const std::function<void(Slice reply)>& on_reply);
 
 // Parses the folder's node.toml. Returns nullopt if it is missing or damaged.

@@ -89,13 +89,6 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                     .in_file = "/dev/null"}));
 }
 
-absl::StatusOr<std::string> SendTo(const std::string& host,
-                                   const std::vector<std::string>& words,
-                                   const std::string& file) {
-  return ResultOf(
-      host, RunProgram({.words = Ssh(host, TaskLine(words)), .in_file = file}));
-}
-
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to) {
   return ResultOf(host, RunProgram({.words = Ssh(host, {"cat", "--", from}),

@@ -10,6 +10,8 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -288,15 +290,24 @@ Result GiveOrders(const Task& task) {
 Result ImportFile(const Task& task) {
   std::uint64_t executed = 0;
   std::string error;
-  WR_RETURN_IF_ERROR(
-      SendCommands(task.folder, std::string(task.Word(0)), [&](Slice reply) {
-        if (reply[0] != '-') {
-          ++executed;
-        } else if (error.empty() || error.starts_with("-TRYAGAIN")) {
-          // Prefer any other error to -TRYAGAIN, which makes the caller retry.
-          error = std::string(reply);
-        }
-      }));
+  // A remote task connects to the node before it reads its stdin. So if ssh
+  // hangs, old commands cannot reach the node after its restart.
+  std::ifstream file;
+  if (task.input.empty())
+    file.open(std::string(task.Word(0)), std::ios::binary);
+  std::istringstream text(task.input);
+  std::istream& in =
+      task.input.empty() ? static_cast<std::istream&>(file) : text;
+  WR_RETURN_IF_ERROR(SendCommands(task.folder, in, [&](Slice reply) {
+    if (reply[0] != '-') {
+      ++executed;
+    } else if (error.empty() || (error.starts_with("-TRYAGAIN") &&
+                                 !absl::StartsWith(reply, "-WRONGTYPE"))) {
+      // Prefer other errors to -TRYAGAIN, which makes the caller retry. But
+      // an HSET gets -WRONGTYPE if the DEL before it was not executed.
+      error = std::string(reply);
+    }
+  }));
   if (!error.empty()) return absl::UnavailableError(error);
   return absl::StrCat(executed);
 }

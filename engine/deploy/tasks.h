@@ -17,7 +17,8 @@
 //   start FOLDER [systemd]    stores node.toml (input) and starts the node
 //   stop FOLDER [systemd]     stops the node and waits for it
 //   order FOLDER ORDER        sends an admin command and returns the reply
-//   import FOLDER FILE        executes the commands in the file
+//   import FOLDER FILE        executes the commands in the input or, if there
+//                             is none, in the file
 //   backup FOLDER [PLACE]     writes FOLDER/backup and waits for it. PLACE is a
 //                             point in the logs (BackupPlace); if it is given,
 //                             only later changes are written
@@ -49,13 +50,9 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                      const std::string& input,
                                      const std::string& binary);
 
-// Fetch copies a file from a remote host. SendTo runs a task on a remote host
-// with `file` as its /dev/stdin.
+// Copies a file from a remote host.
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to);
-absl::StatusOr<std::string> SendTo(const std::string& host,
-                                   const std::vector<std::string>& words,
-                                   const std::string& file);
 
 std::string EncodeState(const NodeState& state);
 NodeState DecodeState(Slice text);

@@ -91,6 +91,24 @@ class RemoteTest(HostsTest):
         self.assertIn("1 key imported", cluster.deploy("restore", saved)[1])
         self.assertEqual(self.cli("n4", "GET", "k"), "old")
 
+    def test_an_import_repeats_only_the_piece_that_has_failed(self):
+        cluster = self.cluster
+        # The second piece is executed, but the answer says that this is unknown.
+        log = self.tools / "log"
+        self.add_tool("ssh", "while [ $# -gt 2 ]; do shift; done\n"
+                      'case "$2" in *" import "*) ;; *) exec sh -c "$2";; esac\n'
+                      'said=$(sh -c "$2") || { echo "$said"; exit 1; }\n'
+                      f'echo "$said" >>{log}\n'
+                      f'[ $(wc -l <{log}) != 2 ] || {{ echo -UNKNOWN; exit 1; }}\n'
+                      'printf %s "$said"\n')
+        saved = self.write_backup("saved", [
+            ("SET", "large", "v" * 2**20), ("SET", "a", "1"), ("HSET", "k", "f", "old"),
+            ("SET", "k", "new"), ("SET", "b", "2"), ("DEL", "a")])
+        text = cluster.deploy("restore", saved)[1]
+        self.assertIn("n1 stopped", text)
+        self.assertEqual(log.read_text(encoding="utf-8").split(), ["1", "2", "2", "3"])
+        self.assertEqual(self.cli("n2", "MGET", "k", "a", "b"), "new\n\n2")
+
     def test_a_service_of_systemd_is_enabled_and_disabled(self):
         log = self.tools / "log"
         for name, reply in (("systemctl", ""), ("chown", ""),
