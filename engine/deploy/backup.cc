@@ -102,7 +102,6 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
   std::error_code error;
   if (!node.host.empty()) {
-    fs::create_directories(to, error);
     // Fetch backup.toml last, because it marks the folder as complete.
     for (const Slice file : {"/data.resp", "/backup.toml"}) {
       WR_RETURN_IF_ERROR(
@@ -210,6 +209,14 @@ Outcome BackUp(const Order& order) {
   if (!done.ok()) {
     return order.Fail(absl::UnavailableError(
         absl::StrCat(node.name, " wrote no backup: ", done.message())));
+  }
+  // Writing may have taken hours. If another program has created the folder in
+  // that time, its files must not be overwritten or removed below.
+  if (!fs::create_directories(folder, error)) {
+    order.deployment.Do(node, "fetched").IgnoreError();
+    return order.Refuse(absl::StrCat("cannot create ", folder, ": ",
+                                     error ? error.message() : "it exists now"),
+                        "name another folder");
   }
   done = Take(node, folder);
   order.deployment.Do(node, "fetched").IgnoreError();  // only frees space

@@ -75,6 +75,12 @@ class RemoteTest(HostsTest):
         self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
         self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
 
+        # Another backup gets the name while the leader writes this one.
+        ssh = (self.tools / "ssh").read_text(encoding="utf-8")
+        self.add_tool("ssh", f'case "$*" in *"task backup"*) cp -r {saved} {saved}2;; esac\n{ssh}')
+        self.assertIn("exists now", cluster.deploy("backup", saved + "2", check=False)[1])
+        self.assertIn(b"old", pathlib.Path(saved + "2/data.resp").read_bytes())
+
         # One machine is lost for good.
         (self.tools / "down-c@127.0.0.1").touch()
         os.kill(int(pathlib.Path(cluster.folder, "n3/lock").read_text()),
