@@ -93,14 +93,18 @@ bool ComplainAboutUnfinished(const Order& order) {
   const absl::StatusOr<std::string> backups =
       posix::ReadFile(UnfinishedPath(order));
   if (!backups.ok()) return false;
+  const std::optional<std::string> former = NotedFormer(order);
   order.Complain(
       "a `rescue` or `restore` of this cluster has not finished",
-      absl::StrCat("to finish it, and lose all writes since then: ",
-                   order.CommandFor("down"), "; ",
-                   order.CommandFor(backups->empty() ? "rescue" : "restore"),
-                   backups->substr(0, backups->find('\n')),
-                   ". To keep the cluster as it is, remove ",
-                   UnfinishedPath(order)));
+      absl::StrCat(
+          "to finish it, and lose all writes since then: ",
+          order.CommandFor("down"), "; ",
+          order.CommandFor(backups->empty() ? "rescue" : "restore"),
+          backups->substr(0, backups->find('\n')),
+          ". To keep the cluster as it is, remove ", UnfinishedPath(order),
+          former ? "; but its data may be incomplete" : "",
+          former && !former->empty() ? ", and the former data are in " + *former
+                                     : ""));
   return true;
 }
 

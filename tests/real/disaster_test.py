@@ -87,6 +87,7 @@ class ClusterTest(RealTest):
             code, text = cluster.deploy(verb, check=False)
             self.assertNotEqual(code, 0)
             self.assertIn(backup, text)
+            self.assertIn(f"incomplete, and the former data are in {cluster.folder}.lost-1", text)
         inside = shutil.copytree(backup, cluster.folder + "/saved")
         self.assertIn("inside", cluster.deploy("restore", inside, check=False)[1])
         # The advice has the --set flags, without which it means another cluster.
