@@ -52,6 +52,9 @@ struct ComparedRun {
   bool client_decides = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
+  // True if the run was repeated with a longer load (`run --longer-load`). The
+  // outages are then those of the longer run, and losses count from both runs.
+  bool repeated = false;
 };
 
 struct ComparedCell {

@@ -86,6 +86,13 @@ function Row({ doc, design, columns, by, first, at, show }: {
   );
 }
 
+function Command({ label, command }: { label: string; command: string }) {
+  return (
+    <div class="repro"><span>{label}</span><code>{command}</code>
+      <button type="button" onClick={() => navigator.clipboard?.writeText(command)}>Copy</button></div>
+  );
+}
+
 // Shows all runs behind one number, and the command that repeats the selected run.
 function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparison; place: Place }) {
   const [chosen, choose] = useState(rule ? [...design.guarantees[rule.id]].findIndex((sign) => '-?'.includes(sign)) : worstRun(design, measure));
@@ -106,8 +113,11 @@ function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparis
         </button>))}
       </div>
       <p class="note">{design.defects[doc.seeds[chosen]] ?? design.dead[doc.seeds[chosen]] ?? (faults.length ? `Violated: ${faults.join(', ')}.` : 'No guarantee was violated.')}</p>
-      <div class="repro"><span>See this run</span><code>{command}</code>
-        <button type="button" onClick={() => navigator.clipboard?.writeText(command)}>Copy</button></div>
+      <Command label="See this run" command={command} />
+      {design.repeated.includes(doc.seeds[chosen]) && <>
+        <p class="note">Its load ended in an outage, so it was repeated with a longer load. The outages are those of the longer run, and its losses count too.</p>
+        <Command label="See the longer run" command={`${command} --longer-load`} />
+      </>}
     </section>
   );
 }

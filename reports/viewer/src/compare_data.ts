@@ -17,6 +17,7 @@ export interface Design {
   guarantees: Record<string, string>;
   defects: Record<string, string>;  // by seed
   dead: Record<string, string>;  // why the cluster did not recover, by seed
+  repeated: string[];  // seeds whose run was repeated with a longer load
   risk: string;   // "may lose acknowledged writes after a power loss"
   loses: number;  // bit mask of fault classes that may lose writes
   risk_ranks: number[];  // for each kind of weakness, the number of better designs

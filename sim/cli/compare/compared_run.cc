@@ -36,10 +36,10 @@ using reports::kNoValue;
 using reports::Measure;
 
 // How many numbers EncodeComparedRun writes before the texts: seed, digest,
-// three fault fields, two flags, the lengths of the first two texts, guarantees
-// and measures.
+// three fault fields, three flags, the lengths of the first two texts,
+// guarantees and measures.
 constexpr std::size_t kNumbers =
-    9 + reports::kGuaranteeCount + reports::kMeasureCount;
+    10 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -392,16 +392,10 @@ void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
       absl::c_none_of(streams.all(), waits)) {
     return;
   }
-  sim::Scenario longer = sim::WithPlannedFaults(scenario, result.seed);
-  std::erase_if(longer.faults.timeline, [&](const sim::FaultSpec& fault) {
-    // Add no damage that the first run lacked, but keep what answers a fault.
-    return !result.ledger.Find(fault.id)->fired &&
-           !WaitsForFault(fault.trigger);
-  });
-  longer.run.length +=
-      std::clamp(RepairTimeOf(scenario), 4 * kSecond, 10 * kSecond);
+  const sim::Scenario longer = sim::WithLongerLoad(scenario, result);
   const auto more = sim::Run(longer, options);
   if (!more.ok() || more->load_ended <= result.load_ended) return;
+  run->repeated = true;
   const sim::Streams later(*more);
   ComparedRun whole;
   whole.values.fill(kNoValue);
@@ -468,11 +462,11 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text =
-      absl::StrCat(run.seed, " ", run.digest, " ", run.faults_planned, " ",
-                   run.faults_effective, " ", run.faults_hash, " ",
-                   run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0,
-                   " ", run.dead.size(), " ", run.unmet.size());
+  std::string text = absl::StrCat(
+      run.seed, " ", run.digest, " ", run.faults_planned, " ",
+      run.faults_effective, " ", run.faults_hash, " ",
+      run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
+      run.repeated ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size());
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
@@ -490,13 +484,14 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   ComparedRun run;
   std::uint64_t client_decides = 0;
   std::uint64_t ends_in_outage = 0;
+  std::uint64_t repeated = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
-                                 &ends_in_outage,     &dead_bytes,
-                                 &unmet_bytes};
+                                 &ends_in_outage,     &repeated,
+                                 &dead_bytes,         &unmet_bytes};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -514,10 +509,11 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1)
+      client_decides > 1 || ends_in_outage > 1 || repeated > 1)
     return damaged;
   run.client_decides = client_decides == 1;
   run.ends_in_outage = ends_in_outage == 1;
+  run.repeated = repeated == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);
   run.defect = texts.substr(dead_bytes + unmet_bytes);

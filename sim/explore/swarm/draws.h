@@ -94,6 +94,8 @@ void FitGroups(Scenario* scenario);
 void Reconcile(const SwarmOptions& options, Scenario* scenario);
 // The part of Reconcile that deals with faults.
 void ReconcileFaults(const SwarmOptions& options, Scenario* scenario);
+// Removes faults that wait for a removed fault, or heal only removed faults.
+void DropDependents(std::vector<FaultSpec>* timeline);
 
 }  // namespace wringer::sim::swarm
 

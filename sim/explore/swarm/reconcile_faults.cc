@@ -34,19 +34,6 @@ bool IsDamage(const FaultSpec& fault) {
          fault.id.starts_with("swarm-reboot") || IsLostWrite(fault);
 }
 
-// Removes faults that wait for a removed fault, or heal only removed faults.
-void DropDependents(std::vector<FaultSpec>* timeline) {
-  std::set<std::string> ids;
-  for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
-  const auto removed = [&](const std::string& id) { return !ids.contains(id); };
-  const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
-    return (WaitsForFault(fault.trigger) && removed(fault.trigger.fault)) ||
-           (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
-  });
-  for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
-  if (dropped > 0) DropDependents(timeline);
-}
-
 bool HasOtherThanDamage(const std::vector<FaultSpec>& timeline) {
   return absl::c_any_of(timeline, [](const FaultSpec& f) {
     return GroupOf(f) != SwarmGroup::kDamage;
@@ -354,6 +341,18 @@ void OneAbsence(std::vector<FaultSpec>* timeline) {
         });
     if (overlaps) timeline->erase(timeline->begin() + std::ptrdiff_t(i));
   }
+}
+
+void DropDependents(std::vector<FaultSpec>* timeline) {
+  std::set<std::string> ids;
+  for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
+  const auto removed = [&](const std::string& id) { return !ids.contains(id); };
+  const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
+    return (WaitsForFault(fault.trigger) && removed(fault.trigger.fault)) ||
+           (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
+  });
+  for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
+  if (dropped > 0) DropDependents(timeline);
 }
 
 void ReconcileFaults(const SwarmOptions& options, Scenario* s) {

@@ -6,6 +6,7 @@ Usage: compare_test.py PATH_OF_WRINGER SOURCE_DIR
 import json
 import pathlib
 import re
+import shlex
 import sys
 import unittest
 
@@ -292,12 +293,18 @@ class Cases(house.InScratch):
         self.assertEqual(data["cells"][0]["dead"], {})
 
     def test_the_losses_of_a_late_failover_count(self):
-        _, data = compare(
+        args = (
             self.tiny, "--seeds", "1", "--set", "run.length=1s", "--set", "workload.levels.read=leader",
             "--set", 'faults.timeline.a={at="700ms",do="link",from="n1",to=["n2","n3"],hold=true,for="150ms"}',
             "--set", 'faults.timeline.b={at="800ms",do="power-loss",node="n1"}',
             "--axis", "replication.primary_backup.ack=async,semi-sync")
+        _, data = compare(*args)
         self.assertEqual([max(cell["values"]["lost_acks"]) > 0 for cell in data["cells"]], [True, False])
+        # The printed command shows these losses.
+        self.assertEqual(data["cells"][0]["repeated"], ["1"])
+        command = re.search(r" (run .* --longer-load)\n", house.wringer("compare", *args).stdout)
+        shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
+        self.assertRegex(shown, rf"write lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
 
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
