@@ -4,7 +4,7 @@
 import { render } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  broken, cost, difference, differenceText, meets, questionable, resultText, safest, spread, valueText, worstRun,
+  broken, cost, difference, differenceText, meets, questionable, resultText, safest, spread, valueText, wasHit, worstRun,
   type Comparison, type Design, type Measure,
 } from './compare_data';
 import { Differences, Scatter } from './compare_plots';
@@ -35,6 +35,7 @@ function Advice({ doc, best, next, by }: { doc: Comparison; best?: Design; next?
       {next && d && (d.clear ? ` (${differenceText(by, d.median)} against ${next.name})`
         : ` (no clear difference to ${next.name})`)}.
       {best.risk && ` It ${best.risk}.`}
+      {!wasHit(best) && doc.cells.some(wasHit) && ` The faults had no effect on ${best.name}, so the comparison may be unfair.`}
     </p>
   );
 }

@@ -17,6 +17,7 @@ export interface Design {
   guarantees: Record<string, string>;
   defects: Record<string, string>;  // by seed
   dead: Record<string, string>;  // why the cluster did not recover, by seed
+  faults: number[];  // for each seed, how many faults had an effect
   repeated: string[];  // seeds whose run was repeated with a longer load
   risk: string;   // "may lose acknowledged writes after a power loss"
   loses: number;  // bit mask of fault classes that may lose writes
@@ -108,6 +109,8 @@ export function cost(design: Design, measure: Measure): number {
   const s = spread(design, measure);
   return s === null ? Infinity : measure.more ? -s.figure : s.figure;
 }
+
+export const wasHit = (design: Design) => design.faults.some((effective) => effective > 0);
 
 export const meets = (design: Design, needed: ReadonlySet<string>) =>
   !design.missed && Object.keys(design.defects).length === 0 && Object.keys(design.dead).length === 0 &&
