@@ -126,6 +126,13 @@ bool NamesMissingNode(FaultSpec fault, const Scenario& s) {
   });
 }
 
+// True if the link leads from a node to the same node.
+template <typename Link>
+bool IsLoop(const Link& link) {
+  return link.from.size() == 1 && link.from == link.to &&
+         link.from[0].kind == Target::Kind::kNode;
+}
+
 // Removes missing nodes from zones and links, and what is then left empty.
 void FitLinks(Scenario* s) {
   std::erase_if(s->cluster.zones, [s](Zone& zone) {
@@ -139,7 +146,8 @@ void FitLinks(Scenario* s) {
     }
   }
   std::erase_if(s->network.links, [](const LinkSpec& link) {
-    return link.between.size() < 2 && (link.from.empty() || link.to.empty());
+    return link.between.size() < 2 &&
+           (link.from.empty() || link.to.empty() || IsLoop(link));
   });
 }
 
@@ -160,6 +168,9 @@ void FitTimeline(bool beyond, Scenario* s) {
     const auto same = std::unique(fault.nodes.begin(), fault.nodes.end());
     fault.nodes.erase(same, fault.nodes.end());
   }
+  std::erase_if(s->faults.timeline,
+                [](const FaultSpec& fault) { return IsLoop(fault.link); });
+  DropDependents(&s->faults.timeline);
 }
 
 // Leases assume a maximum clock drift. Raises this maximum to the drift that
@@ -360,13 +371,11 @@ void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
   FitTimeline(options.beyond, s);
   LoseNoUnnoticedPages(s);
   OneAbsence(&s->faults.timeline);
+  if (s->faults.random) OnePartition(&s->faults.timeline);
+  if (s->cluster.nodes == 1) FitOneNode(&s->faults.timeline);
   if (!s->faults.random) return;
   RandomFaultsSpec& random = *s->faults.random;
-  OnePartition(&s->faults.timeline);
-  if (s->cluster.nodes == 1) {
-    FitOneNode(&random);
-    FitOneNode(&s->faults.timeline);
-  }
+  if (s->cluster.nodes == 1) FitOneNode(&random);
   if (Fitted(NodeId(kConfigNodeBase + 1), *s) == kNoNode) random.config = 0;
   if (options.beyond && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};

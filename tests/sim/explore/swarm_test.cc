@@ -257,19 +257,24 @@ TEST(Swarm, WhatTheBaseStatesStays) {
 }
 
 TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
-  for (const Slice tables : {
-           R"(cluster.config_service = "raft"
+  for (
+      const Slice tables : {
+          R"(cluster.config_service = "raft"
            faults.timeline = [
              { id = "config", at = "1s", do = "crash", node = "m1" },
              { id = "h", at = "2s", do = "heal", faults = ["config"] }])",
-           R"(faults.timeline = [
+          R"(faults.timeline = [
              { id = "a", at = "1s", do = "link", between = ["c8", "n3"], hold = true },
              { id = "b", at = "8s", do = "partition", from = "n1", to = "n3" }])",
-           R"(network.regions = "three-continents")",
-           R"(cluster.zones = { east = ["n1"], west = ["n3"] }
+          R"(faults.timeline = [
+             { id = "a", at = "1s", do = "link", from = "c7", to = "c8", hold = true },
+             { id = "b", at = "2s", do = "partition", isolate = "leader" }])",
+          R"(network.links = [{ from = ["n1", "n2"], to = ["n1", "n3"], loss = "1%" }])",
+          R"(network.regions = "three-continents")",
+          R"(cluster.zones = { east = ["n1"], west = ["n3"] }
            network.links = [{ between = ["zone:east", "zone:west"], loss = "1%" }])",
-           R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
-       }) {
+          R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
+      }) {
     const ParseResult base = ParseScenario(
         absl::StrCat("format = 1\nname = \"base\"\n", tables), "base");
     ASSERT_TRUE(base.ok()) << Render(base.diagnostics);
