@@ -54,6 +54,10 @@ Group Changed(const replication::Status& now, MembershipAction action,
   return group;
 }
 
+std::vector<NodeId> VotersOf(const replication::Status& now) {
+  return Changed(now, MembershipAction::kRemove, {}).voters;
+}
+
 // Tells `watch` the current state of the replica in `process`. `process` is
 // null for a scripted config service, which has no replica.
 void ShowState(const SimNode* process, GroupWatch* watch) {
@@ -335,6 +339,11 @@ OrderResult Cluster::ChangeMembership(MembershipAction action,
     if (members.empty()) continue;
     const OrderResult one = ChangeGroup(action, members, group.group);
     all.done |= one.done;
+    if (one.happened) {
+      all.happened = [here = one.happened, elsewhere = all.happened] {
+        return here() || (elsewhere && elsewhere());
+      };
+    }
     absl::StrAppend(&all.text, all.text.empty() ? "" : "; ", "group ",
                     group.group.value(), ": ", one.text);
   }
@@ -369,7 +378,31 @@ OrderResult Cluster::ChangeGroup(MembershipAction action,
       // Go through the directory, because new members may first need a replica
       // and its data.
       operator_->SetVoters(group, FirstMembers(group), members.voters);
-      return Done(absl::StrCat("the directory asks for ", members.Text()));
+      // True if a node has joined or left `voters` as this command asks.
+      const auto follows = [before = VotersOf(*replica.status()),
+                            wanted = members.voters](const auto& voters) {
+        std::vector<NodeId> asked;
+        absl::c_set_symmetric_difference(before, wanted,
+                                         std::back_inserter(asked));
+        return absl::c_any_of(asked, [&](NodeId node) {
+          return absl::c_linear_search(voters, node) ==
+                 absl::c_linear_search(wanted, node);
+        });
+      };
+      const std::size_t known = directory_.Members().size();
+      const auto happened = [this, group, follows, known] {
+        const std::vector<DatedMembers> rows = directory_.Members();
+        for (std::size_t i = known; i < rows.size(); ++i) {
+          if (rows[i].group == group && follows(rows[i].members)) return true;
+        }
+        // The directory learns of a change later than the group's leader.
+        const SimNode* node = FindProcess(WatchOf(group).leader());
+        const auto* now = node == nullptr ? nullptr : node->Find(group);
+        return now != nullptr && now->status() != nullptr &&
+               follows(VotersOf(*now->status()));
+      };
+      return {true, absl::StrCat("the directory asks for ", members.Text()),
+              happened};
     }
     refused = replica.ChangeMembers(
         {.ticket = {}, .voters = members.voters, .learners = members.learners});

@@ -30,6 +30,10 @@ class ConfigInjector : public Injector {
 
   void End() override {}
   FaultEffect effect() const override {
+    if (happened_ && !happened_()) {
+      return {
+          .count = 0, .text = "", .masked = told_ + ", but nothing changed"};
+    }
     // Refused commands appear in the text, but only executed commands count as
     // an effect.
     if (done_ > 0) return {.count = done_, .text = told_, .masked = ""};
@@ -39,12 +43,14 @@ class ConfigInjector : public Injector {
  private:
   void Note(const OrderResult& result) {
     if (result.done) ++done_;
+    happened_ = result.happened;
     absl::StrAppend(&told_, told_.empty() ? "" : ", ", result.text);
   }
 
   InjectorContext context_;
   std::uint64_t done_ = 0;
   std::string told_;  // results of all commands, executed or refused
+  std::function<bool()> happened_;  // see OrderResult
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 #define WR_SIM_FAULT_FAULT_TARGET_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,9 @@ struct DeathReport {
 struct OrderResult {
   bool done = false;
   std::string text;  // what was changed, or why nothing was
+  // Set if the command only asks for a change that the cluster makes later.
+  // Returns true if the change, or a part of it, has happened by now.
+  std::function<bool()> happened{};
 };
 
 class FaultTarget {
