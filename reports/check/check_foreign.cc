@@ -1,6 +1,7 @@
 #include "reports/check/check_foreign.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -461,22 +462,6 @@ void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
       "not judged, because they prove nothing: ", absl::StrJoin(parts, ", ")));
 }
 
-// The check uses the order of the lines. Adds a note if :time says that an
-// operation returned before one of an earlier line was called.
-void HintAtTimes(const ForeignHistory& history, CheckResult* result) {
-  const ForeignOp* latest = nullptr;
-  for (const ForeignOp& op : history.ops) {
-    if (latest == nullptr || op.call_ns > latest->call_ns) latest = &op;
-    if (op.unknown || op.ret_ns < 0 || op.ret_ns >= latest->call_ns) continue;
-    result->notes.push_back(absl::StrCat(
-        "line ", op.ret_line, " has an earlier :time than line ",
-        latest->call_line,
-        "; the check uses the order of the lines, so sort them by :time if "
-        "that is the real order"));
-    return;
-  }
-}
-
 // If the first finding is about a value that was never written, the register
 // probably did not start with the usual value of its model. Checks again with
 // that value as the initial one, and adds a note if no violation is left.
@@ -513,7 +498,7 @@ CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget) {
   CheckResult result = CheckForeign(history, budget);
   HintAtInitialValue(history, &result);
-  HintAtTimes(history, &result);
+  absl::c_copy(history.notes, std::back_inserter(result.notes));
   NoteLeftOut(history, &result);
   return result;
 }

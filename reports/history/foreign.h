@@ -104,6 +104,7 @@ struct ForeignHistory {
   bool initial_assumed = false;
   LeftOut left_out{};
   std::vector<NemesisEvent> nemesis{};  // in order of line
+  std::vector<std::string> notes{};     // doubts about the order of the lines
 };
 
 // "cas-register", "multi-register", "mutex", "kv".

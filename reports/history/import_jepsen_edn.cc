@@ -131,7 +131,6 @@ class EdnImporter {
 
   absl::Status ClientEvent(const JepsenEvent& event, EventType type) {
     ForeignOp op;
-    op.process = history_.processes.Intern(Text(*event.process));
     if (event.f == nullptr || !ParseKind(*event.f, &op.kind)) {
       return LineError(event.line, UnknownKind(event.f));
     }
@@ -157,11 +156,10 @@ class EdnImporter {
 
   absl::Status Record(const JepsenEvent& event, EventType type, ForeignOp* op,
                       bool known) {
-    const bool timed =
-        event.time != nullptr && event.time->type == Edn::Type::kInteger;
-    const std::int64_t ns = timed ? event.time->integer : -1;
     ForeignOp* call = nullptr;
-    const absl::Status added = pairing_.Add(type, *op, ns, event.line, &call);
+    const absl::Status added =
+        pairing_.Add(type, Text(*event.process), event.f->text, event.time,
+                     event.line, *op, &call);
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kFail) {
       pairing_.Drop(call, &history_.left_out.failed);

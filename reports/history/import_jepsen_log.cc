@@ -46,7 +46,6 @@ class LogImporter {
     if (!absl::SimpleAtoi(fields[0], &number)) {
       return LineError(line, "the process is not a number");
     }
-    op.process = history_.processes.Intern(fields[0]);
     EventType type;
     if (fields.size() < 4 || fields[1][0] != ':' ||
         !ParseEventType(fields[1].substr(1), &type)) {
@@ -55,8 +54,7 @@ class LogImporter {
     if (!ParseKind(fields[2], &op.kind)) {
       return LineError(line, absl::StrCat("unknown operation ", fields[2]));
     }
-    const std::vector<Slice> rest(fields.begin() + 3, fields.end());
-    return Event(type, absl::StrJoin(rest, " "), &op, line);
+    return Event(type, fields, &op, line);
   }
 
   // True if `text` is the beginning of a longer value of the file.
@@ -96,8 +94,10 @@ class LogImporter {
     return true;
   }
 
-  absl::Status Event(EventType type, Slice value, ForeignOp* op,
-                     std::uint32_t line) {
+  absl::Status Event(EventType type, const std::vector<Slice>& fields,
+                     ForeignOp* op, std::uint32_t line) {
+    const std::string value =
+        absl::StrJoin(fields.begin() + 3, fields.end(), " ");
     const bool read = op->kind == ForeignKind::kRead;
     const bool has_value =
         type == EventType::kInvoke || (type == EventType::kOk && read);
@@ -105,7 +105,8 @@ class LogImporter {
       return LineError(line, absl::StrCat("bad value ", value));
     }
     ForeignOp* call = nullptr;
-    const absl::Status added = pairing_.Add(type, *op, -1, line, &call);
+    const absl::Status added = pairing_.Add(type, fields[0], fields[2],
+                                            /*time=*/nullptr, line, *op, &call);
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kOk && read) call->value = op->value;
     if (type != EventType::kFail) return added;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/utf8.h"
 
@@ -66,60 +67,110 @@ absl::Status ForEachEvent(Slice text, EdnDialect dialect,
   return events.status();
 }
 
-absl::Status ForEachClientEvent(
+absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
+                                              Slice f, const Edn* time,
+                                              std::uint32_t line) {
+  const std::uint32_t id = processes_->Intern(process);
+  if (id >= open_.size()) open_.resize(id + 1);
+  Open& open = open_[id];
+  const bool call = type == EventType::kInvoke;
+  const bool first = open.line == 0;
+  const auto error = [&](const auto&... what) {
+    return LineError(
+        line, absl::StrCat("process ",
+                           process.empty() ? "nil" : PrintableText(process),
+                           what...));
+  };
+  if (call && !first) {
+    return error(" calls again; its call of line ", open.line,
+                 " is still open");
+  }
+  if (!call && first && needs_call_) {
+    return error(
+        " completes, but nothing is open; every operation needs its :invoke "
+        "event");
+  }
+  if (!first && f != open.f && !f.empty() && !open.f.empty()) {
+    return error(" completes another :f than line ", open.line, " called");
+  }
+  if (first) open = {.line = line, .op = ops_++, .f = std::string(f)};
+  if (!call) open.line = 0;
+  without_call_ += !call && first;
+  // The times of :fail and :info do not order operations.
+  if (time != nullptr && (call || type == EventType::kOk)) {
+    CompareTime(call, *time, line);
+  }
+  return PairedEvent{type, line, id, ++events_, open.op, first};
+}
+
+// Only the order of a call and a return matters, not that of two calls or of
+// two returns.
+void EventPairing::CompareTime(bool call, const Edn& time, std::uint32_t line) {
+  auto now = static_cast<double>(time.integer);
+  if (time.type != Edn::Type::kInteger && !absl::SimpleAtod(time.text, &now))
+    return;
+  Latest& same = call ? latest_call_ : latest_return_;
+  const Latest& other = call ? latest_return_ : latest_call_;
+  if (same.line == 0 || now > same.time) same = {line, now};
+  if (other.line == 0 || now >= other.time || !time_note_.empty()) return;
+  time_note_ = absl::StrCat(
+      "line ", line, " has an earlier :time than line ", other.line,
+      "; the check uses the order of the lines, so sort them by :time if "
+      "that is the real order");
+}
+
+absl::Status EventPairing::AddAll(
     Slice text, EdnDialect dialect,
-    absl::FunctionRef<absl::Status(const Edn&, EventType)> handle) {
+    absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle) {
   return ForEachEvent(text, dialect, [&](const Edn& event) {
-    if (IsNemesis(event.Find("process"))) return absl::OkStatus();
+    const Edn* const process = event.Find("process");
+    const Edn* const f = event.Find("f");
+    if (IsNemesis(process)) return absl::OkStatus();
     EventType type{};
     const absl::Status read =
         ReadEventType(event.Find("type"), event.line, &type);
-    return read.ok() ? handle(event, type) : read;
+    if (!read.ok()) return read;
+    const absl::StatusOr<PairedEvent> paired =
+        Add(type, process == nullptr ? "" : EdnText(*process),
+            f == nullptr ? Slice() : Slice(f->text), event.Find("time"),
+            event.line);
+    return paired.ok() ? handle(event, *paired) : paired.status();
   });
 }
 
-absl::Status OpPairing::Add(EventType type, const ForeignOp& op,
-                            std::int64_t ns, std::uint32_t line,
-                            ForeignOp** finished) {
+std::vector<std::string> EventPairing::Notes() const {
+  std::vector<std::string> notes;
+  if (!time_note_.empty()) notes.push_back(time_note_);
+  if (without_call_ > 0) {
+    notes.push_back(absl::StrCat(
+        "operations without an :invoke event: ", without_call_,
+        "; the check assumes that they took no time, so add these events if "
+        "operations overlapped"));
+  }
+  return notes;
+}
+
+absl::Status OpPairing::Add(EventType type, Slice process, Slice f,
+                            const Edn* time, std::uint32_t line,
+                            const ForeignOp& op, ForeignOp** finished) {
   *finished = nullptr;
-  ++time_;
-  if (op.process >= open_.size()) open_.resize(op.process + 1, kNothing);
-  std::size_t& open = open_[op.process];
-  const auto who = [&] {
-    return absl::StrCat("process ",
-                        PrintableText(history_->processes.Text(op.process)));
-  };
-  if (type == EventType::kInvoke) {
-    if (open != kNothing) {
-      return LineError(
-          line, absl::StrCat(who(), " calls again; its call of line ",
-                             history_->ops[open].call_line, " is still open"));
-    }
-    open = history_->ops.size();
-    history_->ops.push_back(op);
-    ForeignOp& call = history_->ops.back();
-    call.unknown = true;
-    call.call = time_;
+  const auto event = events_.Add(type, process, f, time, line);
+  if (!event.ok()) return event.status();
+  const bool timed = time != nullptr && time->type == Edn::Type::kInteger;
+  const std::int64_t ns = timed ? time->integer : -1;
+  if (event->first) history_->ops.push_back(op);
+  ForeignOp& call = history_->ops[event->op];
+  call.unknown = type == EventType::kInvoke || type == EventType::kInfo;
+  if (event->first) {
+    call.process = event->process;
+    call.call = event->position;
     call.call_ns = ns;
     call.call_line = line;
     return absl::OkStatus();
   }
-  if (open == kNothing) {
-    return LineError(line,
-                     absl::StrCat(who(),
-                                  " completes, but nothing is open; every "
-                                  "operation needs its :invoke event"));
-  }
-  ForeignOp& call = history_->ops[open];
-  if (call.kind != op.kind) {
-    return LineError(line, absl::StrCat("completes another :f than line ",
-                                        call.call_line, " called"));
-  }
   call.ret_ns = ns;
   call.ret_line = line;
-  call.unknown = type == EventType::kInfo;
-  call.ret = call.unknown ? ForeignOp::kNever : time_;
-  open = kNothing;
+  call.ret = call.unknown ? ForeignOp::kNever : event->position;
   *finished = &call;
   return absl::OkStatus();
 }
@@ -130,6 +181,7 @@ void OpPairing::Drop(ForeignOp* op, std::size_t* reason) {
 }
 
 void OpPairing::Finish() {
+  history_->notes = events_.Notes();
   std::vector<ForeignOp>& ops = history_->ops;
   std::vector<bool> drop(ops.size(), false);
   for (const std::size_t i : dropped_) drop[i] = true;

@@ -8,10 +8,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "reports/history/edn_reader.h"
 #include "reports/history/foreign.h"
 #include "reports/history/slice.h"
@@ -36,21 +38,73 @@ bool IsNemesis(const Edn* process);
 // that is not a map is an error.
 absl::Status ForEachEvent(Slice text, EdnDialect dialect,
                           absl::FunctionRef<absl::Status(const Edn&)> handle);
-// Like ForEachEvent, but skips the events of the nemesis, and reads the :type.
-absl::Status ForEachClientEvent(
-    Slice text, EdnDialect dialect,
-    absl::FunctionRef<absl::Status(const Edn&, EventType)> handle);
 
+// An event of a client, and the operation that it belongs to.
+struct PairedEvent {
+  EventType type{};
+  std::uint32_t line = 0;
+  std::uint32_t process = 0;
+  std::uint64_t position = 0;  // among the events of clients, from 1
+  std::size_t op = 0;          // operations are numbered from 0
+  bool first = false;          // the first event of its operation
+};
+
+class EventPairing {
+ public:
+  // Without `needs_call`, a completion may be the only event of its operation.
+  EventPairing(Interner* processes, bool needs_call)
+      : processes_(processes), needs_call_(needs_call) {}
+
+  // Adds one event, in file order. If the event does not have them, `process`
+  // and `f` are empty, and `time` is null.
+  absl::StatusOr<PairedEvent> Add(EventType type, Slice process, Slice f,
+                                  const Edn* time, std::uint32_t line);
+  // Reads a file, and calls `handle` for each event of a client.
+  absl::Status AddAll(
+      Slice text, EdnDialect dialect,
+      absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle);
+
+  // Says why the order of the lines may not be the real order, if there is a
+  // sign of that. Each check shows these notes with its result.
+  std::vector<std::string> Notes() const;
+
+ private:
+  struct Open {
+    std::uint32_t line = 0;  // 0: the process has no open operation
+    std::size_t op = 0;
+    std::string f{};
+  };
+  struct Latest {
+    std::uint32_t line = 0;  // 0: no event with a :time yet
+    double time = 0;
+  };
+
+  void CompareTime(bool call, const Edn& time, std::uint32_t line);
+
+  Interner* processes_;
+  bool needs_call_;
+  std::vector<Open> open_;  // by process
+  std::uint64_t events_ = 0;
+  std::size_t ops_ = 0;
+  std::size_t without_call_ = 0;
+  Latest latest_call_;
+  Latest latest_return_;
+  std::string time_note_;
+};
+
+// Collects the operations of a ForeignHistory.
 class OpPairing {
  public:
-  explicit OpPairing(ForeignHistory* history) : history_(history) {}
+  explicit OpPairing(ForeignHistory* history)
+      : history_(history), events_(&history->processes, /*needs_call=*/true) {}
 
   // Adds one event, in file order. `op` holds only the fields of this event:
-  // kind, key, values, process. If the event completes an operation,
+  // kind, key, values. If the event completes an operation,
   // `*finished` points to that operation, so that the caller can fill in the
   // result. Otherwise `*finished` is null.
-  absl::Status Add(EventType type, const ForeignOp& op, std::int64_t ns,
-                   std::uint32_t line, ForeignOp** finished);
+  absl::Status Add(EventType type, Slice process, Slice f, const Edn* time,
+                   std::uint32_t line, const ForeignOp& op,
+                   ForeignOp** finished);
 
   // Marks `op` for removal by Finish(), because it says nothing about the
   // state. Increments the counter `*reason`.
@@ -62,9 +116,7 @@ class OpPairing {
 
  private:
   ForeignHistory* history_;
-  std::uint64_t time_ = 0;
-  static constexpr std::size_t kNothing = ~std::size_t{0};
-  std::vector<std::size_t> open_;  // by process: index of its open operation
+  EventPairing events_;
   std::vector<std::size_t> dropped_;
 };
 

@@ -425,18 +425,8 @@ void Merge(Slice key, CheckResult one, CheckResult* all) {
   Finish(all);
 }
 
-}  // namespace
-
-bool ParseCollection(Slice name, Collection* out) {
-  const auto* const found =
-      std::find(std::begin(kNames), std::end(kNames), name);
-  if (found == std::end(kNames)) return false;
-  *out = Collection(found - std::begin(kNames));
-  return true;
-}
-
-absl::StatusOr<CheckResult> CheckCollection(
-    const std::vector<ForeignCall>& calls, Collection collection) {
+absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
+                                         Collection collection) {
   if (calls.empty() || calls[0].key.empty()) {
     return CollectionChecker(calls, collection).Run();
   }
@@ -464,6 +454,24 @@ absl::StatusOr<CheckResult> CheckCollection(
   all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
                              calls.size(), " operations");
   return all;
+}
+
+}  // namespace
+
+bool ParseCollection(Slice name, Collection* out) {
+  const auto* const found =
+      std::find(std::begin(kNames), std::end(kNames), name);
+  if (found == std::end(kNames)) return false;
+  *out = Collection(found - std::begin(kNames));
+  return true;
+}
+
+absl::StatusOr<CheckResult> CheckCollection(const ForeignCalls& history,
+                                            Collection collection) {
+  absl::StatusOr<CheckResult> result = CheckEachKey(history.calls, collection);
+  if (result.ok())
+    absl::c_copy(history.notes, std::back_inserter(result->notes));
+  return result;
 }
 
 }  // namespace wringer::reports

@@ -13,7 +13,6 @@
 #define WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 
 #include <cstdint>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "reports/check/check_result.h"
@@ -28,10 +27,9 @@ enum class Collection : std::uint8_t { kBank, kSet, kCounter, kQueue };
 bool ParseCollection(Slice name, Collection* out);
 
 // Checks each key separately. Returns InvalidArgument "line N: ..." if an
-// operation does not belong to the model. REQUIRES: `calls` is sorted as
-// ImportCalls does it.
-absl::StatusOr<CheckResult> CheckCollection(
-    const std::vector<ForeignCall>& calls, Collection collection);
+// operation does not belong to the model.
+absl::StatusOr<CheckResult> CheckCollection(const ForeignCalls& history,
+                                            Collection collection);
 
 }  // namespace wringer::reports
 

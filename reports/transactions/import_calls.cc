@@ -1,6 +1,6 @@
 #include "reports/transactions/import_calls.h"
 
-#include <map>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "reports/history/op_pairing.h"
@@ -57,44 +57,32 @@ absl::Status ReadValue(const Edn& event, bool tuples, ForeignCall* call) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
-                                                     EdnDialect dialect) {
+absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect) {
   std::vector<ForeignCall> calls;
-  std::map<std::string, std::size_t> open;  // by process
-  std::uint64_t time = 0;
+  Interner processes;
+  EventPairing pairing(&processes, /*needs_call=*/false);
   const bool tuples = HasTuples(text, dialect);
-  const auto add = [&](const Edn& event, EventType type) {
-    const Edn* const process = event.Find("process");
-    const Edn* const f = event.Find("f");
+  const auto add = [&](const Edn& map, const PairedEvent& event) {
+    const Edn* const f = map.Find("f");
     if (f == nullptr || !f->IsName()) {
       return LineError(event.line, "no :f, which names the operation");
     }
-    ++time;
-    const std::string who = process == nullptr ? "nil" : EdnText(*process);
-    const auto begun = open.find(who);
-    if (type == EventType::kInvoke && begun != open.end()) {
-      return LineError(event.line,
-                       "this process has called before, and has no answer");
+    if (event.first) {
+      const Slice who = processes.Text(event.process);
+      calls.push_back({.process = std::string(who.empty() ? "nil" : who),
+                       .f = f->text,
+                       .call = event.position});
     }
-    const bool is_new = begun == open.end();
-    if (is_new) {
-      open[who] = calls.size();
-      calls.push_back({.process = who, .f = f->text, .call = time});
-    }
-    ForeignCall& call = calls[open[who]];
+    ForeignCall& call = calls[event.op];
     call.line = event.line;
-    if (is_new || type == EventType::kOk) {
-      const absl::Status read = ReadValue(event, tuples, &call);
-      if (!read.ok()) return read;
+    const bool ok = event.type == EventType::kOk;
+    if (ok || event.type == EventType::kFail) {
+      call.ret = event.position;
+      call.outcome = ok ? Outcome::kOk : Outcome::kFail;
     }
-    if (type == EventType::kInvoke) return absl::OkStatus();
-    open.erase(who);
-    if (type == EventType::kInfo) return absl::OkStatus();
-    call.ret = time;
-    call.outcome = type == EventType::kOk ? Outcome::kOk : Outcome::kFail;
-    return absl::OkStatus();
+    return event.first || ok ? ReadValue(map, tuples, &call) : absl::OkStatus();
   };
-  const absl::Status read = ForEachClientEvent(text, dialect, add);
+  const absl::Status read = pairing.AddAll(text, dialect, add);
   if (!read.ok()) return read;
   absl::c_stable_sort(calls, [](const ForeignCall& a, const ForeignCall& b) {
     return a.key < b.key;
@@ -104,7 +92,7 @@ absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
     return LineError(calls.front().line,
                      "no :key, which other operations of the file have");
   }
-  return calls;
+  return ForeignCalls{std::move(calls), pairing.Notes()};
 }
 
 }  // namespace wringer::reports

@@ -30,12 +30,15 @@ struct ForeignCall {
   Edn value{};
 };
 
-// Returns the operations sorted by key, and then by call. The key is in :key,
-// or in :value [key value] as in jepsen.independent. An answer without a call
-// counts as an operation that took no time. Returns InvalidArgument "line N:
-// ..." if `text` is malformed.
-absl::StatusOr<std::vector<ForeignCall>> ImportCalls(Slice text,
-                                                     EdnDialect dialect);
+struct ForeignCalls {
+  std::vector<ForeignCall> calls{};  // sorted by key, and then by call
+  std::vector<std::string> notes{};  // doubts about the order of the lines
+};
+
+// The key of an operation is in :key, or in :value [key value] as in
+// jepsen.independent. An answer without a call counts as an operation that took
+// no time. Returns InvalidArgument "line N: ..." if `text` is malformed.
+absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect);
 
 }  // namespace wringer::reports
 

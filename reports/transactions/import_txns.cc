@@ -12,8 +12,6 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::uint32_t kNotOpen = std::numeric_limits<std::uint32_t>::max();
-
 class TxnImporter {
  public:
   explicit TxnImporter(bool lists) {
@@ -21,25 +19,14 @@ class TxnImporter {
     history_.values.Intern("nil");
   }
 
-  absl::Status Event(const Edn& event, EventType type) {
-    const Edn* const process = event.Find("process");
-    const Edn* const value = event.Find("value");
-    ++time_;
-    const std::uint32_t who = history_.processes.Intern(
-        process == nullptr ? std::string() : EdnText(*process));
-    if (who >= open_.size()) open_.resize(who + 1, kNotOpen);
-    std::uint32_t& open = open_[who];
-    if (type == EventType::kInvoke) {
-      if (open != kNotOpen) {
-        return LineError(event.line,
-                         "this process has called before, and has no answer");
-      }
-      open = Begin(who, event.line);
-      return Steps(value, event.line, /*answered=*/false, open);
-    }
-    const std::uint32_t txn = open != kNotOpen ? open : Begin(who, event.line);
-    open = kNotOpen;
-    return End(type, value, event.line, txn);
+  absl::Status Read(Slice text, EdnDialect dialect) {
+    EventPairing pairing(&history_.processes, /*needs_call=*/false);
+    const absl::Status read = pairing.AddAll(
+        text, dialect, [this](const Edn& map, const PairedEvent& event) {
+          return Event(map.Find("value"), event);
+        });
+    history_.notes = pairing.Notes();
+    return read;
   }
 
   ForeignTxns Finish() {
@@ -67,36 +54,29 @@ class TxnImporter {
     }
   }
 
-  std::uint32_t Begin(std::uint32_t process, std::uint32_t line) {
-    history_.txns.push_back({.process = process, .call = time_, .line = line});
-    return static_cast<std::uint32_t>(history_.txns.size() - 1);
-  }
-
-  absl::Status End(EventType type, const Edn* value, std::uint32_t line,
-                   std::uint32_t place) {
-    ForeignTxn& txn = history_.txns[place];
-    txn.line = line;
-    if (type == EventType::kInfo) {
-      if (txn.count > 0) return absl::OkStatus();
-      return Steps(value, line, /*answered=*/false, place);
+  absl::Status Event(const Edn* value, const PairedEvent& event) {
+    if (event.first) {
+      history_.txns.push_back(
+          {.process = event.process, .call = event.position});
     }
-    txn.ret = time_;
-    txn.outcome = type == EventType::kOk ? Outcome::kOk : Outcome::kFail;
-    if (type == EventType::kFail && txn.count > 0) return absl::OkStatus();
-    return Steps(value, line, /*answered=*/type == EventType::kOk, place);
-  }
-
-  absl::Status Steps(const Edn* value, std::uint32_t line, bool answered,
-                     std::uint32_t place) {
+    ForeignTxn& txn = history_.txns[event.op];
+    txn.line = event.line;
+    const bool answered = event.type == EventType::kOk;
+    if (answered || event.type == EventType::kFail) {
+      txn.ret = event.position;
+      txn.outcome = answered ? Outcome::kOk : Outcome::kFail;
+    }
+    // The :value of :fail and :info may be an error text.
+    if (!answered && txn.count > 0) return absl::OkStatus();
     if (value == nullptr || !value->IsSequence()) {
-      return LineError(line, "a transaction needs :value [[:r key value] ...]");
+      return LineError(txn.line,
+                       "a transaction needs :value [[:r key value] ...]");
     }
-    ForeignTxn& txn = history_.txns[place];
     txn.first = static_cast<std::uint32_t>(history_.steps.size());
     txn.count = static_cast<std::uint32_t>(value->items.size());
     for (const Edn& item : value->items) {
       const Slice problem = Step(item, answered);
-      if (!problem.empty()) return LineError(line, problem);
+      if (!problem.empty()) return LineError(txn.line, problem);
     }
     return absl::OkStatus();
   }
@@ -145,8 +125,6 @@ class TxnImporter {
   }
 
   ForeignTxns history_;
-  std::uint64_t time_ = 0;
-  std::vector<std::uint32_t> open_;  // by process
 };
 
 }  // namespace
@@ -154,10 +132,7 @@ class TxnImporter {
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
                                        bool lists) {
   TxnImporter importer(lists);
-  const absl::Status read =
-      ForEachClientEvent(text, dialect, [&](const Edn& event, EventType type) {
-        return importer.Event(event, type);
-      });
+  const absl::Status read = importer.Read(text, dialect);
   if (!read.ok()) return read;
   return importer.Finish();
 }

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -55,8 +56,9 @@ struct ForeignTxns {
   std::vector<TxnStep> steps{};
   std::vector<std::uint32_t> elements{};
   Interner keys;
-  Interner values;     // nil is number 0
-  Interner processes;  // "": the file names no process
+  Interner values;                   // nil is number 0
+  Interner processes;                // "": the file names no process
+  std::vector<std::string> notes{};  // doubts about the order of the lines
 };
 
 // Returns InvalidArgument "line N: ..." if `text` is malformed.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -814,6 +815,7 @@ class ForeignTxnChecker {
                            : absl::StrCat(unknown_sources_, " values were"),
                        " read that no transaction of the file wrote"));
     }
+    absl::c_copy(history_.notes, std::back_inserter(result_.notes));
     if (!dependent) {
       SetUntested("no transaction saw what another did", &result_);
     }

@@ -4,6 +4,7 @@
 #include <random>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
@@ -105,6 +106,15 @@ TEST(JepsenEdn, ANoteSaysIfTimesContradictTheLines) {
   };
   EXPECT_EQ(notes(60), 0u);
   EXPECT_EQ(notes(40), 1u);
+  // The recorder wrote both events of an operation when it was answered.
+  const auto history = ImportJepsenEdn(
+      "{:process 0 :type :invoke :f :read :time 0.1}\n"
+      "{:process 0 :type :ok :f :read :value 1 :time 0.3}\n"
+      "{:process 1 :type :invoke :f :write :value 1 :time 0.2}\n"
+      "{:process 1 :type :ok :f :write :value 1 :time 0.4}",
+      {});
+  EXPECT_TRUE(absl::StartsWith(JudgeForeign(*history).notes.back(),
+                               "line 3 has an earlier :time than line 2"));
 }
 
 TEST(JepsenEdn, AFailedCompareAndSetTellsNothing) {

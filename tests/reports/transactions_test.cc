@@ -575,8 +575,9 @@ TEST(Collections, AnAnswerOfNilKeepsTheArgument) {
 }
 
 TEST(Collections, ASetNeedsItsFinalRead) {
-  const std::string text =
-      Op("ok", "add", "1") + Op("ok", "read", "#{1}") + Op("ok", "add", "2");
+  const std::string text = Answered("add", "1", "1") +
+                           Answered("read", "nil", "#{1}") +
+                           Answered("add", "2", "2");
   EXPECT_EQ(ResultOf(Collection::kSet, text)->notes.size(), 1u);
   EXPECT_EQ(
       ResultOf(Collection::kSet, text + Op("info", "read", "nil"))->status,
@@ -588,6 +589,32 @@ TEST(Collections, AnElementThatWasReadStays) {
                                           Op("ok", "read", "#{1}") +
                                           Op("ok", "read", "#{}")),
             "lost-ack");
+}
+
+TEST(Collections, AnAnswerToAnotherCallIsRefused) {
+  EXPECT_FALSE(ResultOf(Collection::kCounter,
+                        Op("invoke", "read", "nil") + Op("ok", "add", "1"))
+                   .ok());
+}
+
+bool HasNote(const CheckResult& result, Slice text) {
+  return absl::StrContains(absl::StrJoin(result.notes, "\n"), text);
+}
+
+TEST(ForeignOrder, NotesSayWhyTheLinesMayBeInTheWrongOrder) {
+  const auto late_call = [](Slice f, Slice value) {
+    return Op("invoke", f, value) +
+           Op("ok", f, absl::StrCat(value, " :time 9")) +
+           Op("invoke", f, absl::StrCat(value, " :time 5"));
+  };
+  const Slice time = "line 3 has an earlier :time than line 2";
+  const Slice call = "without an :invoke event: 1";
+  EXPECT_TRUE(HasNote(Judge(late_call("txn", "[[:r x nil]]"), true), time));
+  EXPECT_TRUE(
+      HasNote(*ResultOf(Collection::kSet, late_call("add", "1")), time));
+  EXPECT_TRUE(HasNote(Judge(Done("[:r x nil]"), true), call));
+  EXPECT_TRUE(HasNote(*ResultOf(Collection::kSet, Op("ok", "add", "1")), call));
+  EXPECT_FALSE(HasNote(Judge(Events({"[:r x nil]"}), true), ":invoke"));
 }
 
 TEST(Collections, SumsDoNotOverflow) {

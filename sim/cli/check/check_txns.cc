@@ -61,7 +61,7 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
                                                : reports::EdnDialect::kEdn;
   reports::Collection collection;
   if (reports::ParseCollection(model, &collection)) {
-    WR_ASSIGN_OR_RETURN(const std::vector<reports::ForeignCall> calls,
+    WR_ASSIGN_OR_RETURN(const reports::ForeignCalls calls,
                         reports::ImportCalls(text, dialect));
     return reports::CheckCollection(calls, collection);
   }
