@@ -33,8 +33,9 @@ std::string TextOf(const ForeignCall& call) {
 // Checks the operations of one key.
 class CollectionChecker {
  public:
-  CollectionChecker(absl::Span<const ForeignCall> calls, Collection collection)
-      : calls_(calls), collection_(collection) {
+  CollectionChecker(absl::Span<const ForeignCall> calls, Collection collection,
+                    std::optional<std::int64_t> initial)
+      : calls_(calls), collection_(collection), initial_(initial) {
     result_.name = std::string(kNames[std::size_t(collection)]);
     result_.id = result_.name;
     result_.method = "counts";
@@ -98,7 +99,7 @@ class CollectionChecker {
   // ---- bank ----
 
   absl::Status Bank() {
-    std::optional<absl::int128> total;
+    std::optional<absl::int128> total = initial_;
     std::size_t reads = 0;
     for (const ForeignCall& call : calls_) {
       if (call.f != "read" && call.f != "transfer") return Unknown(call);
@@ -123,12 +124,20 @@ class CollectionChecker {
       if (!total) total = sum;
       if (sum == *total) continue;
       Add("changed-sum", &call,
-          absl::StrFormat("Together they have %d; the first read found %d.",
-                          sum, *total),
+          absl::StrFormat(
+              "Together they have %d; %s %d.", sum,
+              initial_ ? "they started with" : "the first read found", *total),
           "the sum of all accounts never changes");
     }
     result_.summary = absl::StrCat(reads, " reads of all accounts");
     if (reads == 0) SetUntested("no account was read", &result_);
+    if (initial_ || reads == 0) return absl::OkStatus();
+    if (reads == 1)
+      SetUntested("one read cannot show that the sum changed", &result_);
+    result_.notes.push_back(
+        absl::StrFormat("the check assumes that the sum of the first read, %d, "
+                        "is right; give the real sum with --initial",
+                        *total));
     return absl::OkStatus();
   }
 
@@ -277,8 +286,9 @@ class CollectionChecker {
         continue;
       }
       ++reads;
-      const absl::int128 low = returned_at_call[call].up + called.down;
-      const absl::int128 high = returned_at_call[call].down + called.up;
+      const std::int64_t start = initial_.value_or(0);
+      const absl::int128 low = start + returned_at_call[call].up + called.down;
+      const absl::int128 high = start + returned_at_call[call].down + called.up;
       if (number >= low && number <= high) continue;
       Add("stale-read", call,
           absl::StrFormat("It must be from %d to %d.", low, high),
@@ -401,6 +411,7 @@ class CollectionChecker {
 
   const absl::Span<const ForeignCall> calls_;
   const Collection collection_;
+  const std::optional<std::int64_t> initial_;
   CheckResult result_;
 };
 
@@ -426,9 +437,10 @@ void Merge(Slice key, CheckResult one, CheckResult* all) {
 }
 
 absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
-                                         Collection collection) {
+                                         Collection collection,
+                                         std::optional<std::int64_t> initial) {
   if (calls.empty() || calls[0].key.empty()) {
-    return CollectionChecker(calls, collection).Run();
+    return CollectionChecker(calls, collection, initial).Run();
   }
   const std::string name(kNames[std::size_t(collection)]);
   CheckResult all{.name = name,
@@ -442,7 +454,8 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
        begin = end, ++keys) {
     while (end < calls.size() && calls[end].key == calls[begin].key) ++end;
     absl::StatusOr<CheckResult> one =
-        CollectionChecker({&calls[begin], end - begin}, collection).Run();
+        CollectionChecker({&calls[begin], end - begin}, collection, initial)
+            .Run();
     if (!one.ok()) return one;
     Merge(calls[begin].key, *std::move(one), &all);
   }
@@ -466,9 +479,11 @@ bool ParseCollection(Slice name, Collection* out) {
   return true;
 }
 
-absl::StatusOr<CheckResult> CheckCollection(const ForeignCalls& history,
-                                            Collection collection) {
-  absl::StatusOr<CheckResult> result = CheckEachKey(history.calls, collection);
+absl::StatusOr<CheckResult> CheckCollection(
+    const ForeignCalls& history, Collection collection,
+    std::optional<std::int64_t> initial) {
+  absl::StatusOr<CheckResult> result =
+      CheckEachKey(history.calls, collection, initial);
   if (result.ok())
     absl::c_copy(history.notes, std::back_inserter(result->notes));
   return result;

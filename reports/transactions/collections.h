@@ -13,6 +13,7 @@
 #define WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "reports/check/check_result.h"
@@ -27,9 +28,12 @@ enum class Collection : std::uint8_t { kBank, kSet, kCounter, kQueue };
 bool ParseCollection(Slice name, Collection* out);
 
 // Checks each key separately. Returns InvalidArgument "line N: ..." if an
-// operation does not belong to the model.
-absl::StatusOr<CheckResult> CheckCollection(const ForeignCalls& history,
-                                            Collection collection);
+// operation does not belong to the model. `initial` is the sum of a bank
+// (default: that of its first read), or the first value of a counter (default:
+// 0).
+absl::StatusOr<CheckResult> CheckCollection(
+    const ForeignCalls& history, Collection collection,
+    std::optional<std::int64_t> initial = std::nullopt);
 
 }  // namespace wringer::reports
 

@@ -346,7 +346,8 @@ void AddCheck(CommandLine* line) {
       "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv; detected by "
       "default. The file may be packed by gzip or zstd");
   app->add_option("--initial", options->initial,
-                  "Initial value of a register; nil by default");
+                  "Initial value of a register (nil by default) or a counter "
+                  "(0), or the sum of a bank");
   app->add_option(
       "--nil-reads", options->nil_reads,
       "What a Jepsen read of nil means: any value (any, the default), or no "

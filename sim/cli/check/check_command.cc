@@ -184,6 +184,7 @@ int PrintForeign(const CommonOptions& common,
 int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
               Slice model, Slice format, Slice text) {
   std::vector<Slice> used = {"--model"};
+  if (model == "bank" || model == "counter") used.push_back("--initial");
   if (model == "list-append") used = {"--model", "--isolation"};
   if (model == "rw-register") used = {"--model", "--isolation", "--budget"};
   if (HasUnusedOption(options, model, used)) return kUsage;

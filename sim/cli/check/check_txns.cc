@@ -1,8 +1,11 @@
 #include "sim/cli/check/check_txns.h"
 
+#include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -63,7 +66,12 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
   if (reports::ParseCollection(model, &collection)) {
     WR_ASSIGN_OR_RETURN(const reports::ForeignCalls calls,
                         reports::ImportCalls(text, dialect));
-    return reports::CheckCollection(calls, collection);
+    std::optional<std::int64_t> initial;
+    if (options.initial &&
+        !absl::SimpleAtoi(*options.initial, &initial.emplace())) {
+      return absl::InvalidArgumentError("--initial must be a whole number");
+    }
+    return reports::CheckCollection(calls, collection, initial);
   }
   WR_ASSIGN_OR_RETURN(const TxnLevel level, TxnLevelOf(options));
   WR_ASSIGN_OR_RETURN(

@@ -366,7 +366,7 @@ class Files(unittest.TestCase):
 
     def test_an_option_that_the_model_does_not_use_is_refused(self):
         for model, option, value in (("set", "--level", "linearizable"),
-                                     ("bank", "--initial", "500"),
+                                     ("queue", "--initial", "500"),
                                      ("rw-register", "--initial", "0"),
                                      ("list-append", "--budget", "9"),
                                      ("mutex", "--nil-reads", "absent"),
@@ -374,6 +374,19 @@ class Files(unittest.TestCase):
             done = self.check([("read", 1)], "--model", model, option, value)
             self.assertEqual(done.returncode, 2, model)
             self.assertIn(f"does not use {option}", done.stderr)
+
+    def test_a_bank_and_a_counter_have_an_initial_value(self):
+        read = [("read", "{0 10, 1 20}")]
+        counted = [("add", 1), ("read", 6)]
+        for code, calls, words in ((4, read, "bank"),
+                                   (0, read * 2, "bank"),
+                                   (0, read, "bank --initial 30"),
+                                   (1, read * 2, "bank --initial 100"),
+                                   (2, read, "bank --initial many"),
+                                   (1, counted, "counter"),
+                                   (0, counted, "counter --initial 5")):
+            done = self.check(calls, "--model", *words.split())
+            self.assertEqual(done.returncode, code, words)
 
     def test_the_budget_reaches_the_search_for_an_order(self):
         calls = [("txn", "[[:w 1 1]]"), ("txn", "[[:w 1 2]]"),
