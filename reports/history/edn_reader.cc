@@ -327,8 +327,8 @@ class EdnStream::Parser {
   }
 
   bool Number(Slice token, Edn* out) {
-    const Slice digits =
-        token.back() == 'N' ? token.substr(0, token.size() - 1) : token;
+    // JSON has only one type of number, so 1.0 is the same value as 1.
+    const Slice digits = absl::StripSuffix(token, json_ ? ".0" : "N");
     const bool hex = !json_ && absl::StartsWith(digits, "0x");
     if (hex ? absl::SimpleHexAtoi(digits, &out->integer)
             : absl::SimpleAtoi(digits, &out->integer)) {

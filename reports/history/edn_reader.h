@@ -52,6 +52,11 @@ struct Edn {
   bool IsSequence() const {
     return type == Type::kList || type == Type::kVector;
   }
+  // True for a positive integer whose `text` is what EdnText returns.
+  bool IsPlainInteger() const {
+    return type == Type::kInteger && text[0] >= '1' && text[0] <= '9' &&
+           text.back() != 'N' && text.find('.') == std::string::npos;
+  }
   // Value of keyword `name` in this map, or null.
   const Edn* Find(Slice name) const;
 };

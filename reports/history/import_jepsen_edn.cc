@@ -144,7 +144,24 @@ class EdnImporter {
         return LineError(event.line, problem);
       }
     }
+    if (type == EventType::kOk && SaysFalse(event, op.kind)) {
+      return LineError(
+          event.line,
+          ":type :ok means that the operation took effect, but its :value is "
+          "false; write :type :fail if it was refused");
+    }
     return Record(event, type, &op, known);
+  }
+
+  // True if an operation that can be refused has the result `false`.
+  bool SaysFalse(const JepsenEvent& event, ForeignKind kind) const {
+    const Edn* value = event.value;
+    if (key_place_ == KeyPlace::kTuple && IsPair(value))
+      value = &value->items[1];
+    return (kind == ForeignKind::kCas ||
+            options_.model == ForeignModel::kMutex) &&
+           value != nullptr && value->type == Edn::Type::kBool &&
+           value->text == "false";
   }
 
   std::string UnknownKind(const Edn* f) const {
@@ -309,10 +326,7 @@ class EdnImporter {
   // Like EdnText, but makes no copy of a plain positive integer. The next call
   // may invalidate the result.
   Slice Text(const Edn& value) {
-    const std::string& text = value.text;
-    const bool plain = value.type == Edn::Type::kInteger && text[0] >= '1' &&
-                       text[0] <= '9' && text.back() != 'N';
-    if (plain) return text;
+    if (value.IsPlainInteger()) return value.text;
     spelled_ = EdnText(value);
     return spelled_;
   }
@@ -331,6 +345,10 @@ class EdnImporter {
 
 absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
                                             ImportOptions options) {
+  if (dialect == EdnDialect::kJson && options.initial == "null" &&
+      options.model != ForeignModel::kKv) {
+    options.initial = "nil";
+  }
   if (options.initial && options.model != ForeignModel::kKv) {
     const absl::StatusOr<std::vector<Edn>> forms = ParseEdn(*options.initial);
     if (!forms.ok() || forms->size() != 1) {

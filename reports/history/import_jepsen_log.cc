@@ -38,7 +38,7 @@ class LogImporter {
     ForeignOp op;
     if (fields.empty()) return LineError(line, "an event without a process");
     // Fault lines: "INFO  jepsen.util - :nemesis :info :start ...".
-    if (fields[0][0] == ':') {
+    if (fields[0] == ":nemesis") {
       Nemesis(fields, line);
       return absl::OkStatus();
     }
@@ -73,7 +73,7 @@ class LogImporter {
 
  private:
   void Nemesis(const std::vector<Slice>& fields, std::uint32_t line) {
-    if (fields[0] != ":nemesis" || fields.size() < 3) return;
+    if (fields.size() < 3) return;
     const std::vector<Slice> rest(fields.begin() + 3, fields.end());
     history_.nemesis.push_back(
         {.name = std::string(absl::StripPrefix(fields[2], ":")),

@@ -179,6 +179,11 @@ class CollectionChecker {
             "an element that was added stays");
       }
     }
+    if (const std::size_t extra = last->value.items.size() - found.size();
+        extra > 0) {
+      result_.notes.push_back(
+          absl::StrCat("duplicate elements in the last read: ", extra));
+    }
     CheckElementsRead(added, *last, found, &reported);
     result_.summary = absl::StrCat(added.size(), " elements added, ",
                                    found.size(), " in the last read");
@@ -331,12 +336,16 @@ class CollectionChecker {
       };
       if (call.f == "enqueue") {
         if (call.outcome == Outcome::kFail) continue;
+        if (ok && call.value.IsNil()) {
+          return LineError(call.line,
+                           "an enqueue needs a :value other than nil");
+        }
         Element& element = elements[EdnText(call.value)];
         ++element.tried;
         element.enqueued += ok && drain != nullptr && call.ret < drain->call;
         element.first_in = std::min(element.first_in, call.call);
       } else if (call.f == "dequeue") {
-        if (ok) take(call.value);
+        if (ok && !call.value.IsNil()) take(call.value);  // nil: it was empty
       } else if (call.f == "drain") {
         if (ok) absl::c_for_each(call.value.items, take);
       } else {

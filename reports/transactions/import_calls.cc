@@ -49,7 +49,7 @@ absl::Status ReadValue(const Edn& event, bool tuples, ForeignCall* call) {
     }
     call->key = EdnText(*key);
   }
-  if (value != nullptr && !(value->IsNil() && TakesArgument(call->f))) {
+  if (value != nullptr && (call->value.IsNil() || !TakesArgument(call->f))) {
     call->value = *value;
   }
   return absl::OkStatus();

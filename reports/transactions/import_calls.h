@@ -25,8 +25,8 @@ struct ForeignCall {
   std::uint64_t call = 0;  // positions of the events in the file
   std::uint64_t ret = kNever;
   std::uint32_t line = 0;  // line of the answer, else of the call
-  // From the answer if it is ok, else from the call. An answer of nil does not
-  // replace an argument.
+  // The result of a read, dequeue or drain. For other operations the argument
+  // of the call; the answer names it only if the call has nil.
   Edn value{};
 };
 

@@ -118,10 +118,8 @@ class TxnImporter {
 
   std::uint32_t Value(const Edn& value) {
     if (value.IsNil()) return 0;
-    const bool plain = value.type == Edn::Type::kInteger &&
-                       !value.text.empty() && value.text[0] >= '1' &&
-                       value.text[0] <= '9' && value.text.back() != 'N';
-    return history_.values.Intern(plain ? value.text : EdnText(value));
+    return history_.values.Intern(value.IsPlainInteger() ? value.text
+                                                         : EdnText(value));
   }
 
   ForeignTxns history_;

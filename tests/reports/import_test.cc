@@ -123,6 +123,23 @@ TEST(JepsenEdn, AFailedCompareAndSetTellsNothing) {
             kNotTested);
 }
 
+TEST(JepsenEdn, AnOkWithTheResultFalseIsRefused) {
+  const auto refused = [](Slice f, Slice call, Slice answer) {
+    const ForeignModel model =
+        f == "acquire" ? ForeignModel::kMutex : ForeignModel::kCasRegister;
+    const std::string text =
+        absl::StrCat("{:process 0 :type :invoke :f :", f, " :value ", call,
+                     "}{:process 0 :type :ok :f :", f, " :value ", answer, "}");
+    return absl::StrContains(ErrorOf(ImportJepsenEdn(text, {.model = model})),
+                             ":type :fail");
+  };
+  EXPECT_TRUE(refused("cas", "[1 2]", "false"));
+  EXPECT_TRUE(refused("cas", "[7 [1 2]]", "[7 false]"));
+  EXPECT_TRUE(refused("acquire", "nil", "false"));
+  EXPECT_FALSE(refused("cas", "[true false]", "[true false]"));
+  EXPECT_FALSE(refused("write", "false", "false"));
+}
+
 TEST(JepsenEdn, ANilReadSaysNothingUnlessAsked) {
   const std::string text =
       "{:process 0 :type :invoke :f :write :value 3}"
@@ -366,6 +383,17 @@ TEST(JepsenJson, TheSameEventsAsObjects) {
   EXPECT_EQ(GuessFormat(text("3", "\n")), "jepsen-json");
 }
 
+TEST(JepsenJson, NullIsNilAndOneIsOnePointZero) {
+  EXPECT_EQ(
+      Verdict(ImportJepsenJson(
+          R"({"process": 0, "type": "invoke", "f": "cas", "value": [null, 1]}
+         {"process": 0, "type": "ok", "f": "cas"}
+         {"process": 0, "type": "invoke", "f": "read"}
+         {"process": 0, "type": "ok", "f": "read", "value": 1.0})",
+          {.initial = "null"})),
+      kLegal);
+}
+
 TEST(Unpack, NamesWhatItDoesNotRead) {
   const auto error = [](const std::string& bytes) {
     return std::string(UnpackHistory(bytes).status().message());
@@ -438,6 +466,8 @@ TEST(JepsenLog, MistakesNameTheirLine) {
   };
   EXPECT_EQ(error("INFO ok\nrubbish\n"), "line 2: not a line of a Jepsen log");
   EXPECT_EQ(error("INFO  jepsen.util - x\t:ok\t:read\t1"),
+            "line 1: the process is not a number");
+  EXPECT_EQ(error("INFO  jepsen.util - :client\t:ok\t:read\t1"),
             "line 1: the process is not a number");
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:steal\t1"),
             "line 1: unknown operation :steal");

@@ -568,10 +568,22 @@ TEST(Collections, AScalarIsNoEmptyCollection) {
   EXPECT_FALSE(ResultOf(Collection::kQueue, Op("ok", "drain", "1")).ok());
 }
 
-TEST(Collections, AnAnswerOfNilKeepsTheArgument) {
-  EXPECT_EQ(Collect(Collection::kSet,
-                    Answered("add", "1", "nil") + Op("ok", "read", "#{1}")),
-            "");
+TEST(Collections, AnAnswerDoesNotReplaceTheArgument) {
+  const std::string read = Op("ok", "read", "#{1}");
+  EXPECT_EQ(Collect(Collection::kSet, Answered("add", "1", "nil") + read), "");
+  EXPECT_EQ(Collect(Collection::kSet, Answered("add", "1", "true") + read), "");
+  EXPECT_EQ(Collect(Collection::kSet, Answered("add", "nil", "1") + read), "");
+  // Each answer has the new sum, as with INCR of Redis.
+  const std::string adds =
+      Answered("add", "1", "1") + Answered("add", "1", "2");
+  EXPECT_EQ(Collect(Collection::kCounter, adds + Op("ok", "read", "2")), "");
+  EXPECT_EQ(Collect(Collection::kCounter, adds + Op("ok", "read", "3")),
+            "stale-read");
+}
+
+TEST(Collections, ADequeueOfNilFoundNoElement) {
+  EXPECT_EQ(Collect(Collection::kQueue, Op("ok", "dequeue", "nil")), "");
+  EXPECT_FALSE(ResultOf(Collection::kQueue, Op("ok", "enqueue", "nil")).ok());
 }
 
 TEST(Collections, ASetNeedsItsFinalRead) {
@@ -615,6 +627,11 @@ TEST(ForeignOrder, NotesSayWhyTheLinesMayBeInTheWrongOrder) {
   EXPECT_TRUE(HasNote(Judge(Done("[:r x nil]"), true), call));
   EXPECT_TRUE(HasNote(*ResultOf(Collection::kSet, Op("ok", "add", "1")), call));
   EXPECT_FALSE(HasNote(Judge(Events({"[:r x nil]"}), true), ":invoke"));
+}
+
+TEST(Collections, DuplicatesInASetGiveANote) {
+  const std::string text = Op("ok", "add", "1") + Op("ok", "read", "[1 1]");
+  EXPECT_TRUE(HasNote(*ResultOf(Collection::kSet, text), "duplicate"));
 }
 
 TEST(Collections, SumsDoNotOverflow) {
