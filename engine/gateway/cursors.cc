@@ -4,12 +4,6 @@
 
 namespace wringer::gateway {
 
-// Cursors count up from the start time in seconds (32 bits), shifted left by 20
-// bits. So a restarted process is unlikely to reuse the old cursors.
-Cursors::Cursors(const env::Clock* clock)
-    : clock_(clock),
-      last_((std::uint64_t(clock->Wall() / kSecond) & 0xffff'ffff) << 20) {}
-
 void Cursors::Expire() {
   const Nanos now = clock_->Monotonic();
   while (!places_.empty() &&

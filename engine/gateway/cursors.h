@@ -1,9 +1,9 @@
 // The cursors of SCAN: numbers that stand for the next key to read.
 //
 // A cursor can be used many times. It is dropped after ten minutes, or when
-// there are too many. Its high bits are the start time of the process, so that
-// a cursor of an earlier process is not mistaken for a new one. Cursors stay
-// below 2^53, up to which JavaScript represents integers exactly.
+// there are too many. Cursors count up from a random number, so that a node
+// refuses the cursors of other nodes and of its earlier starts. They stay below
+// 2^53, up to which JavaScript represents integers exactly.
 #ifndef WR_ENGINE_GATEWAY_CURSORS_H_
 #define WR_ENGINE_GATEWAY_CURSORS_H_
 
@@ -13,7 +13,7 @@
 #include <string>
 
 #include "engine/base/types.h"
-#include "engine/env/clock.h"
+#include "engine/env/env.h"
 
 namespace wringer::gateway {
 
@@ -22,7 +22,8 @@ class Cursors {
   static constexpr Nanos kKeptFor = 600 * kSecond;
   static constexpr std::size_t kMost = 10'000;
 
-  explicit Cursors(const env::Clock* clock);
+  explicit Cursors(const env::Env& env)
+      : clock_(env.clock), last_(env.entropy >> 12) {}
   // Returns the cursor, which is never 0.
   std::uint64_t Keep(std::string next_key);
   // Null if the cursor is unknown or was dropped.

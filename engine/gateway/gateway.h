@@ -122,7 +122,7 @@ struct Gateway {
         env(gateway_env),
         host(gateway_host),
         cluster(gateway_cluster),
-        cursors(gateway_env->clock) {}
+        cursors(*gateway_env) {}
 
   GatewayOptions options;  // only `password`, `users` and `config` change
   env::Env* const env;

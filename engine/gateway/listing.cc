@@ -35,8 +35,8 @@ std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   if (cursor == 0) return {};
   const std::string* const next = cursors->Find(cursor);
   if (next == nullptr) {
-    return "ERR unknown cursor: this node keeps the newest 10,000 cursors of "
-           "all its clients, for 10 minutes; begin again with 0";
+    return "ERR unknown cursor: this node knows only the newest 10,000 cursors "
+           "that it has returned itself, for 10 minutes; begin again with 0";
   }
   listing->from = *next;
   return {};

@@ -713,6 +713,18 @@ TEST(Scan, CursorsAreForgottenAndNeverMistaken) {
   EXPECT_EQ(client.Ask({"SCAN", "x"}), "-ERR invalid cursor\r\n");
 }
 
+TEST(Scan, NodesThatStartTogetherHaveDifferentCursors) {
+  FakeClock clock;
+  env::Env env;
+  env.clock = &clock;
+  env.entropy = 0x1234'5678'9abc'def0;
+  Gateway one({}, &env, nullptr, nullptr);
+  env.entropy = ~std::uint64_t{0};
+  Gateway other({}, &env, nullptr, nullptr);
+  EXPECT_LT(other.cursors.Keep("z"), std::uint64_t{1} << 53);
+  EXPECT_EQ(other.cursors.Find(one.cursors.Keep("a")), nullptr);
+}
+
 TEST(Limits, CommandsWaitWhileTheClientReadsNothing) {
   FakeClient client;
   client.reads = false;
