@@ -373,12 +373,20 @@ void Connection::ControlTransaction(const CommandInfo& command) {
     if (transaction_) return ReplyError("ERR MULTI calls can not be nested");
     Transaction begun;
     begun.run.transaction = true;
+    begun.broken = watch_refused_;
     transaction_ = std::move(begun);
     return Reply("+OK\r\n");
   }
-  if (command.id == CommandId::kWatch) return Watch();
+  if (command.id == CommandId::kWatch) {
+    if (transaction_)
+      return ReplyError("ERR WATCH inside MULTI is not allowed");
+    const std::string error = Watch();
+    if (error.empty()) return;
+    watch_refused_ = true;
+    return ReplyError(error);
+  }
   if (command.id == CommandId::kUnwatch) {
-    watched_ = nullptr;
+    Unwatch();
     return Reply("+OK\r\n");
   }
   if (!transaction_) {
@@ -388,26 +396,28 @@ void Connection::ControlTransaction(const CommandInfo& command) {
   }
   if (command.id == CommandId::kExec) return Exec();
   transaction_.reset();
-  watched_ = nullptr;
+  Unwatch();
   Reply("+OK\r\n");
 }
 
-void Connection::Watch() {
-  if (transaction_) return ReplyError("ERR WATCH inside MULTI is not allowed");
-  if (gateway_->options.leaderless) return ReplyError(WhyNoTransaction());
+void Connection::Unwatch() {
+  watched_ = nullptr;
+  watch_refused_ = false;
+}
+
+std::string Connection::Watch() {
+  if (gateway_->options.leaderless) return WhyNoTransaction();
   std::vector<std::string> keys;
   for (std::size_t i = 1; i < parser_.size(); ++i) {
     if (parser_[i].size() > gateway_->options.limits.key_bytes) {
-      return ReplyError(absl::StrCat("ERR key of ", parser_[i].size(),
-                                     " bytes: at most ",
-                                     gateway_->options.limits.key_bytes));
+      return absl::StrCat("ERR key of ", parser_[i].size(), " bytes: at most ",
+                          gateway_->options.limits.key_bytes);
     }
     keys.emplace_back(parser_[i]);
   }
   const std::size_t before = watched_ == nullptr ? 0 : watched_->size();
   if (before + keys.size() > kMostQueued) {
-    return ReplyError(
-        absl::StrCat("ERR too many watched keys: at most ", kMostQueued));
+    return absl::StrCat("ERR too many watched keys: at most ", kMostQueued);
   }
   if (watched_ == nullptr) {
     watched_ = std::make_shared<Watched>();
@@ -418,12 +428,13 @@ void Connection::Watch() {
   }
   Await(StartWatch(gateway_, AsCaller(), std::move(keys), watched_),
         Work::kRead);
+  return {};
 }
 
 void Connection::Exec() {
   Transaction transaction = *std::exchange(transaction_, std::nullopt);
-  const std::shared_ptr<Watched> watched = std::exchange(watched_, nullptr);
-  if (watched != nullptr) transaction.run.watched = Unchanged(*watched);
+  if (watched_ != nullptr) transaction.run.watched = Unchanged(*watched_);
+  Unwatch();
   const Run& run = transaction.run;
   if (transaction.broken) {
     return ReplyError(

@@ -131,7 +131,9 @@ class Connection final : private TaskOwner {
 
   void ControlTransaction(const resp::CommandInfo& command);
   void Exec();
-  void Watch();
+  // Starts WATCH. Returns the error if that is not possible, else "".
+  std::string Watch();
+  void Unwatch();
   // Keeps a command for EXEC. Returns the error if that is not possible.
   std::string Enqueue(const resp::CommandInfo& command);
 
@@ -221,6 +223,8 @@ class Connection final : private TaskOwner {
   std::optional<Transaction> transaction_;
   std::shared_ptr<Watched> watched_;  // null if no key is watched
   std::size_t watched_bytes_ = 0;     // size of the watched keys
+  // Makes the next EXEC fail, because many clients ignore an error of WATCH.
+  bool watch_refused_ = false;
 };
 
 }  // namespace wringer::gateway

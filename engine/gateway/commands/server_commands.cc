@@ -134,7 +134,7 @@ std::string Connection::Answer(const CommandInfo& command) {
       read_level_ = gateway_->options.read_level;
       write_level_ = gateway_->options.write_level;
       transaction_.reset();
-      watched_ = nullptr;
+      Unwatch();
       out.Simple("RESET");
       break;
     case CommandId::kSelect:

@@ -182,6 +182,31 @@ TEST(Run, ATransactionDoesNothingAfterAFailedWatch) {
   EXPECT_EQ(client.Ask({"EXEC"}), "*-1\r\n");
 }
 
+TEST(Run, ATransactionDoesNothingAfterARefusedWatch) {
+  std::vector<std::string> many(Connection::kMostQueued + 2, "a");
+  many.front() = "WATCH";
+  const std::vector<std::pair<bool, std::vector<std::string>>> cases = {
+      {true, {"WATCH", "a"}},
+      {false, {"WATCH", "a", std::string(5000, 'k')}},
+      {false, many}};
+  for (const auto& [leaderless, watch] : cases) {
+    FakeClient client;
+    client.options().leaderless = leaderless;
+    const auto transaction = [&client] {
+      client.Ask({"MULTI"});
+      client.Ask({"SET", "a", "1"});
+      return client.Ask({"EXEC"});
+    };
+    EXPECT_TRUE(absl::StartsWith(client.Ask(watch), "-ERR"));
+    EXPECT_TRUE(absl::StartsWith(transaction(), "-EXECABORT"));
+    EXPECT_TRUE(client.cluster.data.empty());
+    EXPECT_EQ(transaction(), "*1\r\n+OK\r\n");
+    client.Ask(watch);
+    client.Ask({"UNWATCH"});
+    EXPECT_EQ(transaction(), "*1\r\n+OK\r\n");
+  }
+}
+
 TEST(Run, EachPlainSetHasItsPlaceAmongOtherCommands) {
   FakeClient client;
   const std::string pipeline =
