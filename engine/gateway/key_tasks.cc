@@ -232,7 +232,7 @@ class Renames final : public KeyTask {
   }
 
   void Done(const std::vector<txn::OpResult>& results) {
-    ReplyStream replies(&plan_, protocol());
+    ReplyStream replies(&plan_, protocol(), gateway_->env->clock);
     for (const txn::OpResult& result : results) replies.Add(result);
     std::string text;
     replies.Write(&text);

@@ -61,7 +61,7 @@ bool ReplyStream::WriteItem(const Run::Item& item, std::size_t* used,
   }
   WriteReply(item.request,
              absl::Span<const OpResult>(results_).subspan(*used, count),
-             writer);
+             *clock_, writer);
   *used += count;
   return true;
 }

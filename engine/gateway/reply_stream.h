@@ -16,7 +16,8 @@ namespace wringer::gateway {
 class ReplyStream {
  public:
   // `run` must outlive this object, and must not change.
-  ReplyStream(const Run* run, int protocol) : run_(run), protocol_(protocol) {}
+  ReplyStream(const Run* run, int protocol, const env::Clock* clock)
+      : run_(run), protocol_(protocol), clock_(clock) {}
 
   // Takes the result of the next operation.
   void Add(txn::OpResult result) { results_.push_back(std::move(result)); }
@@ -39,6 +40,7 @@ class ReplyStream {
 
   const Run* const run_;
   const int protocol_;
+  const env::Clock* const clock_;
   std::vector<txn::OpResult> results_;  // not yet used in a reply
   std::size_t item_ = 0;                // index of the current item
   std::size_t given_ = 0;               // written elements of the item's array

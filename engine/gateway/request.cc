@@ -423,8 +423,7 @@ std::int64_t CountFound(absl::Span<const OpResult> results) {
 std::string ReadRequest(const CommandInfo& command, const Parser& arguments,
                         const RequestLimits& limits, std::int64_t now,
                         Request* request) {
-  *request = {
-      .command = &command, .ops = {}, .bytes = 0, .fields = {}, .now = now};
+  *request = {.command = &command, .ops = {}, .bytes = 0, .fields = {}};
   std::string error = CheckSizes(command, arguments, limits, &request->bytes);
   if (!error.empty()) return error;
   Op op;
@@ -474,7 +473,7 @@ void WriteValue(const OpResult& result, resp::Writer& out) {
 }
 
 void WriteReply(const Request& request, absl::Span<const OpResult> results,
-                resp::Writer& out) {
+                const env::Clock& clock, resp::Writer& out) {
   const CommandId id = request.command->id;
   if (id == CommandId::kMsetnx) return out.Integer(results.empty() ? 0 : 1);
   WR_CHECK(results.size() == request.ops.size());
@@ -494,7 +493,7 @@ void WriteReply(const Request& request, absl::Span<const OpResult> results,
     case CommandId::kPexpiretime:
     case CommandId::kPttl:
     case CommandId::kTtl:
-      out.Integer(EndOf(id, request.now, first));
+      out.Integer(EndOf(id, clock.Wall() / kMillisecond, first));
       break;
     case CommandId::kGetrange:
     case CommandId::kSubstr:

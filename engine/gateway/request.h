@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "engine/env/clock.h"
 #include "engine/resp/commands.h"
 #include "engine/resp/parser.h"
 #include "engine/resp/writer.h"
@@ -63,7 +64,6 @@ struct Request {
   // The arguments after the key, if the reply depends on them: the fields of
   // HGET, the range of GETRANGE.
   std::vector<std::string> fields;
-  std::int64_t now = 0;  // arrival time in ms since 1970, for TTL
 
   bool writes() const {
     return command->access == resp::Access::kWrite || IsUpdate(command->id) ||
@@ -85,9 +85,10 @@ std::string ReadRequest(const resp::CommandInfo& command,
 // Writes one element of the reply to MGET.
 void WriteValue(const txn::OpResult& result, resp::Writer& out);
 // `results` has one result for each operation. It is empty if the request
-// needs_absence() and one of its keys exists.
+// needs_absence() and one of its keys exists. `clock` is read only for TTL and
+// its variants.
 void WriteReply(const Request& request, absl::Span<const txn::OpResult> results,
-                resp::Writer& out);
+                const env::Clock& clock, resp::Writer& out);
 
 }  // namespace wringer::gateway
 

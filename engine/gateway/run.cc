@@ -123,7 +123,7 @@ class RunTask final : public ClusterTask {
   RunTask(Gateway* gateway, const Caller& caller, Run run)
       : ClusterTask(gateway, caller),
         run_(std::move(run)),
-        replies_(&run_, caller.protocol) {}
+        replies_(&run_, caller.protocol, gateway->env->clock) {}
 
   void Start() {
     if (!run_.writes && run_.watched.empty()) return Read();

@@ -31,7 +31,7 @@ class SingleRun final : public ClusterTask {
   SingleRun(Gateway* gateway, const Caller& caller, Run run)
       : ClusterTask(gateway, caller),
         run_(std::move(run)),
-        replies_(&run_, caller.protocol) {}
+        replies_(&run_, caller.protocol, gateway->env->clock) {}
 
   // Begins the next operation, or ends the task if `run_` has no more.
   void Next() {

@@ -86,6 +86,15 @@ TEST(Times, CommandsAnswerAsInRedis) {
   }
 }
 
+TEST(Times, ATransactionReturnsTheTimeThatIsLeftAtExec) {
+  FakeClient client;
+  client.Ask({"SET", "k", "v", "EX", "100"});
+  client.Ask({"MULTI"});
+  client.Ask({"TTL", "k"});
+  client.clock.now += 30 * kSecond;
+  EXPECT_EQ(client.Ask({"EXEC"}), "*1\r\n:70\r\n");
+}
+
 TEST(Run, AWriteBeforeResetKeepsItsLevel) {
   GatewayOptions options;
   options.write_levels = {wire::WriteLevelKind::kAll};
