@@ -20,10 +20,12 @@ bool InSet(Slice pattern, std::size_t* at, unsigned char c) {
   if (not_in) ++i;
   bool hit = false;
   while (i < pattern.size() && pattern[i] != ']') {
-    if (pattern[i] == '\\' && i + 1 < pattern.size()) ++i;
+    // As in Redis, an escaped character does not begin a range.
+    const bool escaped = pattern[i] == '\\' && i + 1 < pattern.size();
+    if (escaped) ++i;
     const unsigned char from = Byte(pattern, i++);
     unsigned char to = from;
-    if (i + 1 < pattern.size() && pattern[i] == '-') {
+    if (!escaped && i + 1 < pattern.size() && pattern[i] == '-') {
       to = Byte(pattern, i + 1);
       i += 2;
     }

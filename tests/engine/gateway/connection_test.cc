@@ -932,6 +932,8 @@ TEST(Glob, MatchesAsRedisDoes) {
   EXPECT_TRUE(Glob("\\*?").Matches("*x"));
   EXPECT_FALSE(Glob("\\*").Matches("x"));
   EXPECT_FALSE(Glob("[").Matches("x"));
+  EXPECT_TRUE(Glob("a[\\.-]*").Matches("a-b"));
+  EXPECT_FALSE(Glob("a[\\.-]*").Matches("a7"));
   Glob longest("k*" + std::string(254, 'a') + "b");
   EXPECT_TRUE(longest.Matches("k" + std::string(5000, 'a') + "b"));
   EXPECT_FALSE(longest.Matches("k" + std::string(253, 'a') + "b"));
