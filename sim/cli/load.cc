@@ -115,6 +115,12 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
              "give the path of a file");
     return false;
   }
+  // In `sweep --html *.toml`, the first scenario becomes the value of the flag.
+  if (path.ends_with(".toml") && std::filesystem::exists(path, error)) {
+    Complain(absl::StrCat(flag, " would overwrite the scenario \"", path, "\""),
+             absl::StrCat("give the name of the output file after ", flag));
+    return false;
+  }
   // Do not open `path` itself, so that an existing file is kept until the new
   // content is ready. ENOENT is accepted, because `path` may be a link to a
   // file that does not exist yet.

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "sim/cli/campaign/subprocess.h"
@@ -49,7 +51,8 @@ std::string EndOfLog(const sim::ResultsDir& results, const sim::Shard& shard) {
     const std::size_t skipped =
         lines.size() - std::min(lines.size(), kLogLinesShown);
     lines.erase(lines.begin(), lines.begin() + std::ptrdiff_t(skipped));
-    return absl::StrCat("  ", absl::StrJoin(lines, "\n  "), "\n");
+    return absl::StrCat("\n  ", absl::StrJoin(lines, "\n  "), "\n  see ",
+                        results.File("logs"));
   }
   return "";
 }
@@ -147,6 +150,29 @@ absl::StatusOr<std::vector<sim::Shard>> RunShards(
   return missing;
 }
 
+std::vector<sim::Shard> UnendedShards(const sim::ResultsDir& results) {
+  std::set<std::uint64_t> counts;
+  for (const std::filesystem::path file : results.RecordFiles()) {
+    const std::string name = file.filename().string();
+    const auto shard = sim::ParseShard(
+        absl::StrReplaceAll(name.substr(0, name.find('.')), {{"-of-", "/"}}));
+    if (shard.ok()) counts.insert(shard->count);
+  }
+  // If the runs were divided in several ways, one complete division is enough.
+  std::vector<sim::Shard> missing;
+  for (const std::uint64_t count : counts) {
+    missing.clear();
+    for (sim::Shard shard{1, count}; shard.number <= count; ++shard.number) {
+      std::error_code error;
+      if (!std::filesystem::exists(results.EndPath(shard), error)) {
+        missing.push_back(shard);
+      }
+    }
+    if (missing.empty()) break;
+  }
+  return missing;
+}
+
 void ComplainOfMissing(const std::vector<sim::Shard>& missing,
                        const ShardedCampaign& sharded) {
   if (missing.empty()) return;
@@ -163,9 +189,8 @@ void ComplainOfMissing(const std::vector<sim::Shard>& missing,
   absl::StrAppend(&help, "\n    ", sharded.collect);
   Complain(absl::StrCat(missing.size(), " of ", missing[0].count,
                         missing.size() == 1 ? " shards has" : " shards have",
-                        " not ended: ", absl::StrJoin(numbers, ", "), "\n",
-                        EndOfLog(*sharded.results, missing[0]), "  see ",
-                        sharded.results->File("logs")),
+                        " not ended: ", absl::StrJoin(numbers, ", "),
+                        EndOfLog(*sharded.results, missing[0])),
            help);
 }
 

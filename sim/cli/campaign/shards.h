@@ -55,6 +55,10 @@ absl::StatusOr<std::vector<sim::Shard>> RunShards(
     const sim::Campaign::OnRecord& on_record,
     const sim::ShardRunner::OnShards& tick);
 
+// For shards that another scheduler started: returns those that have not ended.
+// The names of the record files tell the number of shards.
+std::vector<sim::Shard> UnendedShards(const sim::ResultsDir& results);
+
 // Prints which shards are missing, why, and the commands that repeat them.
 void ComplainOfMissing(const std::vector<sim::Shard>& missing,
                        const ShardedCampaign& sharded);

@@ -90,8 +90,12 @@ class Sweep {
     const bool sharded = options_.shards.shards > 0;
     if (!options_.resume.empty() || sharded) {
       const absl::Status resumed = campaign_->Resume(
-          options_.force,
-          [this](const sim::RunRecord& record, bool) { Sample(record); });
+          options_.force, [this](const sim::RunRecord& record, bool) {
+            Sample(record);
+            if (IsOutdated(record)) {
+              outdated_.emplace(record.seed, record.scenario);
+            }
+          });
       if (!resumed.ok()) return ExitCodeOf(resumed);
     }
     if (ShardOf(options_.shards)) {
@@ -112,12 +116,20 @@ class Sweep {
                                        });
     screen.Clear();
     if (!ran.ok()) return ExitCodeOf(ran);
+    if (OnlyCollects() && campaign_->tally().runs != plan_->size()) {
+      missing_ = UnendedShards(*results_);
+    }
     const int code = Conclude(screen.real_ns());
     if (interrupted == 0) ComplainOfMissing(missing_, Sharded());
     return code;
   }
 
  private:
+  bool OnlyCollects() const {
+    return options_.shards.shards == 0 &&
+           (options_.real_ns == 0 || options_.runs == 0u);
+  }
+
   int PrintFolder() const {
     std::string json;
     reports::JsonWriter(&json)
@@ -127,6 +139,16 @@ class Sweep {
         .End();
     Out((common_.json ? json : results_->path()) + "\n");
     return kHeld;
+  }
+
+  // True for a failed run of another build or scenario, which --force accepts.
+  bool IsOutdated(const sim::RunRecord& record) const {
+    if (record.verdict != sim::RunVerdict::kFailed) return false;
+    return record.build != BuildId() ||
+           std::ranges::none_of(plan_->scenarios(), [&](const auto& planned) {
+             return planned.path == record.scenario &&
+                    planned.identity == record.identity;
+           });
   }
 
   // Keeps the runs with the lowest seeds, so that the sample does not depend on
@@ -167,8 +189,18 @@ class Sweep {
     if (options_.run_ns)
       add("--run-limit", absl::StrCat(*options_.run_ns, "ns"));
     if (options_.force) sharded.words.push_back("--force");
+    // If this process only collects, a missing shard uses the stored budget.
+    if (OnlyCollects()) {
+      sharded.collect += " --for 0s";
+      return sharded;
+    }
     if (options_.real_ns) {
-      add("--for", absl::StrCat(*options_.real_ns, "ns"));
+      // Local shards run one after another, so they share the time.
+      const ShardFlags& flags = options_.shards;
+      const bool local = flags.runner.empty() || flags.runner == "local";
+      const auto turns =
+          local && flags.shards > 0 ? std::int64_t(flags.shards) : 1;
+      add("--for", absl::StrCat(*options_.real_ns / turns, "ns"));
       absl::StrAppend(&sharded.collect, " --for 0s");
     }
     if (options_.runs) {
@@ -235,6 +267,15 @@ class Sweep {
       std::error_code error;
       const auto real = std::filesystem::canonical(options_.baseline, error);
       if (!error) options_.baseline = real.string();
+      const auto own = [&](const char* name) {
+        return std::filesystem::equivalent(real, results_->File(name), error);
+      };
+      if (results_ && (own("") || own("findings.json"))) {
+        return Complain(
+            "--baseline is the resumed sweep itself, so it would excuse every "
+            "failure",
+            "omit --baseline: --resume uses that of the first start");
+      }
     }
     if (!CanWriteTo(options_.junit, "--junit") ||
         !CanWriteTo(options_.html, "--html")) {
@@ -340,8 +381,13 @@ class Sweep {
   void Verify(SweepOutcome* outcome) {
     std::vector<const sim::FailureKind*> kinds;
     for (const auto& [name, kind] : outcome->tally->kinds) {
-      // If the run killed its worker, there is no digest to compare.
-      if (kind.digest != 0) kinds.push_back(&kind);
+      if (outdated_.contains({kind.seed, kind.scenario})) {
+        Err(absl::StrCat("warning: ", name,
+                         " was found before the build or the scenario changed, "
+                         "so its replay may differ\n"));
+      } else if (kind.digest != 0) {  // 0: the run killed its worker
+        kinds.push_back(&kind);
+      }
     }
     kinds.resize(std::min(kinds.size(), kVerifiedKinds));
     sim::WorkerPool pool(CampaignLimits().pool, [&](std::uint64_t job) {
@@ -399,11 +445,14 @@ class Sweep {
       Out(SweepJson(outcome) + "\n");
     } else if (!options_.jsonl) {
       Out(SweepText(outcome, StyleFor(common_, 1)));
-      if (options_.github) Out(SweepAnnotations(outcome));
       if (outcome.interrupted) {
         Out(absl::StrCat("  ", ResumeLine(), ShardWords(options_.shards),
                          "\n"));
       }
+    }
+    if (options_.github) {
+      // GitHub reads annotations from both streams. JSON needs stdout alone.
+      (common_.json || options_.jsonl ? Err : Out)(SweepAnnotations(outcome));
     }
     return outcome.exit_code();
   }
@@ -439,7 +488,8 @@ class Sweep {
   std::unique_ptr<sim::Campaign> campaign_;
   std::vector<sim::Shard> missing_;  // shards that did not end
   fiber::StackReserve stacks_;       // used in workers
-  std::set<std::pair<std::uint64_t, std::string>> sample_;  // seed and path
+  std::set<std::pair<std::uint64_t, std::string>> sample_;    // seed and path
+  std::set<std::pair<std::uint64_t, std::string>> outdated_;  // see IsOutdated
 };
 
 }  // namespace

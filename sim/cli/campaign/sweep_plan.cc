@@ -121,7 +121,9 @@ void ReadBudget(const Json& json, SweepOptions* options) {
   std::uint64_t runs = 0;
   std::int64_t real_ns = 0;
   const Json* value = json.Find("runs");
-  if (value != nullptr && value->GetUint(&runs)) options->runs = runs;
+  if (!options->last_seed && value != nullptr && value->GetUint(&runs)) {
+    options->runs = runs;
+  }
   value = json.Find("for_ns");
   if (value != nullptr && value->GetInt(&real_ns)) options->real_ns = real_ns;
 }
@@ -231,8 +233,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   options->last_seed.reset();
   std::uint64_t last = 0;
   if (Seed(json->Find("last_seed"), &last)) options->last_seed = last;
-  const bool budget = options->runs || options->real_ns;
-  if (!options->last_seed && !budget) ReadBudget(*json, options);
+  if (!options->runs && !options->real_ns) ReadBudget(*json, options);
   ReadLimits(*json, options);
   const auto flag = [&](const char* name) {
     const Json* value = json->Find(name);

@@ -26,9 +26,9 @@ std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
 // The text of invocation.json, from which --resume restores the plan.
 std::string InvocationJson(const SweepOptions& options,
                            const sim::SeedPlan& plan);
-// Copies scenarios, seeds and settings from the file into `options`. Copies the
-// budget (--runs, --for) if the sweep had no last seed and `options` has no
-// budget. --runs includes the runs already made; --for starts again. The limits
+// Copies scenarios, seeds and settings from the file into `options`. If
+// `options` has no budget, copies --for, and --runs unless the sweep had a last
+// seed. --runs includes the runs already made; --for starts again. The limits
 // of time and memory, the baseline, and the paths of --junit and --html are
 // copied only if `options` lacks them. Errors: kNotFound, kInvalidArgument.
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options);

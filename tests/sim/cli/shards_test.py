@@ -6,8 +6,10 @@ another. scripts/slurm-test tests the real Slurm.
 
 Usage: shards_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import glob
 import json
 import os
+import re
 import signal
 import sqlite3
 import subprocess
@@ -141,6 +143,29 @@ class Sweep(WithFakes):
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("30 runs", done.stdout)
         self.assertIn("30 were done before", done.stdout)
+
+    def test_collecting_does_not_pass_while_a_shard_is_missing(self):
+        # The shards get --for from the first start, or they would never end.
+        self.sweep(self.tiny, "--seeds", "1..99999999", "--for", "200ms", "--runs", "0")
+        self.sweep("--resume", self.latest(), "--shard", "1/2", "-j", "1")
+        done = self.sweep("--resume", self.latest(), "--for", "0s")
+        self.assertEqual(done.returncode, 5, done.stdout)
+        self.assertIn("1 of 2 shards has not ended: 2", done.stderr)
+        before = len(records(self.latest())[0])
+        commands = [line.split()[1:] for line in done.stderr.splitlines()
+                    if " sweep --resume " in line]
+        self.assertEqual([house.wringer(*c).returncode for c in commands], [0, 0])
+        self.assertGreater(len(records(self.latest())[0]), before)
+
+    def test_local_shards_share_the_time(self):
+        code, doc = self.sweep_json(self.tiny, "--for", "500ms", "--shards", "5", "-j", "1")
+        self.assertEqual(code, 0, doc)
+        # Only the last run of a shard may end after the shard's time.
+        for k in range(1, 6):
+            [path] = glob.glob(self.latest(f"shards/{k}-of-5.*.jsonl"))
+            with open(path, encoding="utf-8") as file:
+                times = re.findall(r'"real_ns":(\d+)', file.read())
+            self.assertLess(sum(map(int, times[:-1])), 100e6)
 
     def test_an_interrupted_sweep_cancels_its_jobs(self):
         with subprocess.Popen(

@@ -184,6 +184,16 @@ class Resume(InScratch):
         self.sweep(self.tiny, *MUTANT, "--seeds", "1..4", "--baseline",
                    self.latest("findings.json"))
         self.assertEqual(self.sweep("--resume", self.latest()).returncode, 1)
+        for own in (self.latest(), self.latest("findings.json")):
+            done = self.sweep("--resume", self.latest(), "--baseline", own)
+            self.assertEqual(done.returncode, 2, done.stdout)
+
+    def test_a_forced_resume_does_not_blame_determinism_for_the_change(self):
+        self.sweep(self.tiny, *MUTANT, "--seeds", "1..2")
+        self.write("tiny.toml", TINY.replace("clients = 4", "clients = 5"))
+        done = self.sweep("--resume", self.latest(), "--force")
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("its replay may differ", done.stderr)
 
     def test_a_guided_sweep_takes_one_scenario(self):
         done = self.sweep("--swarm", "--guided", "--runs", "2",
@@ -438,6 +448,10 @@ class ForCi(InScratch):
         self.assertIn("%0A", notes[0])
         with open(page, encoding="utf-8") as file:
             self.assertIn("wringer sweep", file.read())
+        done = self.sweep("--resume", self.latest(), "--github", "--json",
+                          env={"GITHUB_STEP_SUMMARY": page})
+        self.assertFalse(json.loads(done.stdout)["passed"])
+        self.assertIn("::error title=", done.stderr)
 
     def test_seeds_of_a_commit_are_its_own(self):
         a = self.sweep_json(self.tiny, "--seeds-from", "commit", "--runs",
@@ -485,6 +499,7 @@ class ForCi(InScratch):
                      [self.tiny, "--baseline", "no/where"], ["no/such.toml"],
                      [self.tiny, "--seeds", "9..1"], [self.tiny, "--for", "3"],
                      [self.tiny, "--worker-memory", "lots"],
+                     ["--html", self.write("a.toml", TINY), self.tiny, "--runs", "1"],
                      [self.tiny, "--runs", "-1"], [self.tiny, "-j", "-2"],
                      [self.tiny, "--seeds", "1..2", "--seeds-from", "commit"]):
             done = self.sweep(*args)
