@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "reports/history/json_writer.h"
 #include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/commands.h"
@@ -159,8 +160,16 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   const auto own = ReadFile(file);
   if (!own.ok()) return Complain(own.status().message());
   std::string text = *own;
+  sim::Scenario wanted = scenario;
+  if (wanted.regression && !options.fixed_in.empty()) {
+    wanted.regression->fixed_in = options.fixed_in;
+    constexpr char kTable[] = "\n[regression]\n";
+    absl::StrReplaceAll({{kTable, absl::StrCat(kTable, "fixed_in = \"",
+                                               options.fixed_in, "\"\n")}},
+                        &text);
+  }
   if (!scenario.regression ||
-      sim::ParseScenario(text, file).scenario != scenario) {
+      sim::ParseScenario(text, file).scenario != wanted) {
     text = RegressionText(scenario, seed, violation, options.fixed_in);
   }
   const sim::ParseResult parsed = sim::ParseScenario(text, file);
@@ -264,9 +273,26 @@ std::string VerifiedJson(const std::vector<Verified>& all, std::size_t showing,
   return out + "\n";
 }
 
+// Complains and returns false if the scenario of a seed exists but has errors.
+// Such a seed cannot run, so it is not known whether it still fails.
+bool SourcesLoad(const Corpus& corpus) {
+  for (const CorpusSeed& seed : corpus.seeds) {
+    if (corpus.sources.count(SourceOf(seed)) > 0) continue;
+    std::error_code error;
+    const bool gone = !fs::exists(seed.scenario, error) && !error;
+    if (gone && seed.scenario != kSwarmPath) continue;
+    Complain(absl::StrCat("cannot load ", SourceOf(seed),
+                          ", so its seeds cannot run"),
+             "correct the scenario or its flags, or delete the lines of its "
+             "seeds");
+    return false;
+  }
+  return true;
+}
+
 int Verify(const CommonOptions& common, const CorpusOptions& options) {
   const auto corpus = LoadCorpus(common, options);
-  if (!corpus) return kUsage;
+  if (!corpus || !SourcesLoad(*corpus)) return kUsage;
   const auto runs = RunCorpus(*corpus, /*seeds_only=*/false);
   if (!runs.ok()) return FailTool(runs.status());
   std::vector<Verified> all;
@@ -308,23 +334,6 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   return code;
 }
 
-// Complains and returns false if the scenario of a seed exists but has errors.
-// Such a seed cannot run, so it is not known whether it still fails.
-bool SourcesLoad(const Corpus& corpus) {
-  for (const CorpusSeed& seed : corpus.seeds) {
-    if (corpus.sources.count(SourceOf(seed)) > 0) continue;
-    std::error_code error;
-    const bool gone = !fs::exists(seed.scenario, error) && !error;
-    if (gone && seed.scenario != kSwarmPath) continue;
-    Complain(absl::StrCat("cannot load ", SourceOf(seed),
-                          ", so no seed was dropped"),
-             "correct the scenario or its flags, or delete the lines of its "
-             "seeds");
-    return false;
-  }
-  return true;
-}
-
 int Prune(const CommonOptions& common, const CorpusOptions& options) {
   auto corpus = LoadCorpus(common, options);
   if (!corpus || !SourcesLoad(*corpus)) return kUsage;
@@ -335,10 +344,12 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
   std::erase_if(corpus->seeds, [&](const CorpusSeed& seed) {
     const auto run = runs->find({SourceOf(seed), seed.seed});
     // If the scenario exists but the run has no record, its worker was killed
-    // from outside. The seed may still fail, so keep it.
+    // from outside. The seed may still fail, so keep it. Also keep a seed that
+    // fails in another way or has no verdict, because that may hide the bug.
     const bool keep = run == runs->end()
                           ? corpus->sources.count(SourceOf(seed)) > 0
-                          : StillShows(seed, run->second);
+                          : StillShows(seed, run->second) ||
+                                run->second.verdict != RunVerdict::kPassed;
     if (keep) return false;
     dropped.push_back(absl::StrCat(
         SourceOf(seed), " seed ", SeedText(seed.seed), ": ",
@@ -373,8 +384,12 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
 }  // namespace
 
 int CorpusTool(const CommonOptions& common, const CorpusOptions& options) {
-  if (options.verb == "list") return List(common, options);
   if (options.verb == "add") return Add(common, options);
+  if (!options.files.empty() || options.seed) {
+    return Complain("only `corpus add` takes files and --seed",
+                    "name the corpus with --dir FOLDER and --seeds-file FILE");
+  }
+  if (options.verb == "list") return List(common, options);
   if (options.verb == "verify") return Verify(common, options);
   if (options.verb == "prune") return Prune(common, options);
   return Complain(absl::StrCat("unknown verb \"", options.verb, "\" of corpus"),

@@ -164,10 +164,23 @@ class Corpus(InScratch):
         self.write("bug.toml", BROKEN.replace("clients", "clinets"))
         done = self.corpus("prune")
         self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertEqual(self.corpus("verify").returncode, 2)
         self.write("bug.toml", BROKEN)
         self.assertIn("1 of 2 seeds dropped", self.corpus("prune").stdout)
         with open(self.path("seeds"), encoding="utf-8") as file:
             self.assertRegex(file.read(), r"^# mine\n\S+bug.toml 0x9 \S+\n$")
+
+    def test_prune_keeps_a_seed_that_fails_in_another_way(self):
+        self.write("seeds", self.write("bug.toml", BROKEN) + " 0x9 safety/stale-read\n")
+        self.assertIn("0 of 1 seeds dropped", self.corpus("prune").stdout)
+
+    def test_no_argument_is_ignored(self):
+        fixed = self.write("fixed.toml", "# the story\n" + TINY + ONCE)
+        self.corpus("add", fixed, "--fixed-in", "abc123")
+        with open(self.path("kept/fixed.toml"), encoding="utf-8") as file:
+            self.assertRegex(file.read(), '(?s)^# the story.*fixed_in = "abc123"')
+        done = self.corpus("verify", self.write("back.toml", BROKEN + ONCE))
+        self.assertEqual(done.returncode, 2, done.stdout)
 
     def test_a_passing_seed_is_not_kept(self):
         fine = self.write("fine.toml", BROKEN.replace("mutants =", "tags ="))
