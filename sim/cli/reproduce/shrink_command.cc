@@ -1,6 +1,5 @@
 // wringer shrink: finds the smallest scenario that still fails in the same
 // way.
-#include <signal.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -47,16 +46,17 @@ sim::RunOptions OptionsOf(const sim::Scenario& scenario) {
 }
 
 // Runs one job in a worker, so that a crash of the engine does not end this
-// process. The result has no output if `tick` returned false.
+// process. The result has no output if `tick` returned false. If another
+// program kills the worker, the job runs once more.
 sim::JobResult RunInWorker(const std::function<std::string()>& job,
                            const sim::WorkerPool::Tick& tick) {
   sim::WorkerPool pool({.workers = 1}, [&](std::uint64_t) { return job(); });
   sim::JobResult result;
-  bool given = false;
+  int given = 0;
   pool.Run(
       [&]() -> std::optional<std::uint64_t> {
-        if (std::exchange(given, true)) return std::nullopt;
-        return 0;
+        if (given >= (sim::KilledFromOutside(result) ? 2 : 1)) return {};
+        return given++;
       },
       [&](const sim::JobResult& answer) { result = answer; }, tick);
   return result;
@@ -73,12 +73,14 @@ class ShrinkSession {
         seed_(run.seed),
         status_(common) {
     scenario_.seed = seed_;
+    if (scenario_.capsule) recorded_ = scenario_.capsule->violation;
     scenario_.capsule.reset();
   }
 
   int Run() {
-    ::signal(SIGINT, OnInterrupt);
+    CatchInterrupts();
     if (const int code = FindFailure(); code != kHeld) return code;
+    if (!PrepareOutput()) return kUsage;
     MakeProber();
     PrintTarget();
     sim::Shrinker shrinker(
@@ -164,6 +166,11 @@ class ShrinkSession {
   }
 
   void PrintTarget() const {
+    if (!recorded_.empty() && recorded_ != failure_.id) {
+      Err(absl::StrCat("warning: the capsule recorded ", recorded_,
+                       ", but its run now shows ", failure_.id,
+                       "; that failure is shrunk\n"));
+    }
     if (common_.json) return;
     Out(absl::StrCat("  target       ", failure_.id, ", fingerprint ",
                      failure_.fingerprint, "   budget ",
@@ -205,6 +212,9 @@ class ShrinkSession {
   // returns an error code.
   int Verify(const std::string& path);
   std::string OutputPath() const;
+  // Makes the folder of the output. Complains and returns false if the file
+  // cannot be written, or is the input.
+  bool PrepareOutput() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
                  bool verified) const;
 
@@ -220,6 +230,7 @@ class ShrinkSession {
   std::unique_ptr<sim::ParallelProber> prober_;
   const sim::Shrinker* shrinker_ = nullptr;
   sim::Failure failure_;
+  std::string recorded_;  // the violation that the capsule names
   // Starting points for shrinking, tried in this order: a scenario that lists
   // all operations and faults of the run, one that lists only the faults, and
   // the original scenario. The first is left out if the run broke a limit of
@@ -240,6 +251,10 @@ int ShrinkSession::FindFailure() {
   first_real_ns_ = answer.real_ns;
   status_.Clear();
   if (interrupted != 0) return kInterrupted;
+  if (sim::KilledFromOutside(answer)) {
+    return FailTool(absl::UnavailableError(
+        "the worker was killed from outside twice (out of memory?)"));
+  }
   if (answer.fate == sim::JobFate::kAnswered && !answer.output.empty()) {
     return Complain(answer.output, "change the scenario's design");
   }
@@ -318,6 +333,19 @@ std::string ShrinkSession::OutputPath() const {
           absl::StrCat(given.stem().string(), "-", failure_.fingerprint,
                        ".toml"))
       .string();
+}
+
+bool ShrinkSession::PrepareOutput() const {
+  const std::filesystem::path path = OutputPath();
+  std::error_code error;
+  if (std::filesystem::equivalent(path, subject_, error)) {
+    Complain(absl::StrCat("-o would overwrite the input \"", subject_, "\""),
+             "give another file: you need the input if the result is wrong");
+    return false;
+  }
+  std::filesystem::create_directories(path.parent_path(), error);
+  return std::filesystem::is_regular_file(path, error) ||
+         CanWriteTo(path.string(), "-o");
 }
 
 sim::Verdict ShrinkSession::FindBesides(const sim::ShrinkResult& shrunk,
@@ -426,9 +454,6 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
   const ShrinkStory story{shrunk, tolerance,  failure_, subject_,
                           seed_,  story_text, besides_};
   const std::string path = OutputPath();
-  std::error_code ignored;
-  const auto folder = std::filesystem::path(path).parent_path();
-  if (!folder.empty()) std::filesystem::create_directories(folder, ignored);
   const absl::Status written = WriteFile(path, RegressionToml(story));
   if (!written.ok()) return Complain(written.message());
   const int code = Verify(path);

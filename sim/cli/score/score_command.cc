@@ -74,7 +74,9 @@ class Score {
 
   const ScoreBoard& board() const { return board_; }
   // True if every mutant was detected or had its maximum number of runs.
-  bool complete() const { return AllGiven() && interrupted == 0; }
+  bool complete() const { return AllGiven() && interrupted == 0 && !lost_; }
+  // True if the worker of a run was killed from outside twice.
+  bool lost() const { return lost_; }
 
   void Run() {
     // Install the handlers before the workers start, so that Ctrl-C does not
@@ -85,12 +87,14 @@ class Score {
     pool_options.job_real_ns = kRunRealNs;
     sim::WorkerPool pool(pool_options,
                          [this](std::uint64_t job) { return Work(job); });
-    pool.Run([this] { return Next(); },
-             [this](const sim::JobResult& result) { Done(result); },
-             [this] {
-               ShowProgress();
-               return interrupted == 0;
-             });
+    do {
+      pool.Run([this] { return Next(); },
+               [this](const sim::JobResult& result) { Done(result); },
+               [this] {
+                 ShowProgress();
+                 return interrupted == 0;
+               });
+    } while (!again_.empty() && interrupted == 0);
     status_.Clear();
   }
 
@@ -121,6 +125,7 @@ class Score {
 
   // Skips mutants that were detected already.
   std::optional<std::uint64_t> Next() {
+    if (!again_.empty()) return again_.extract(again_.begin()).value();
     for (; !AllGiven(); ++next_) {
       const Job job = JobOf(next_);
       if (job.mutant && board_.Detected(*job.mutant)) continue;
@@ -148,6 +153,11 @@ class Score {
   void Done(const sim::JobResult& result) {
     const Job job = JobOf(result.job);
     if (sim::KilledFromOutside(result)) {
+      if (killed_.insert(result.job).second) {
+        again_.insert(result.job);
+        return;
+      }
+      lost_ = true;
       status_.Clear();
       Err(absl::StrCat(
           "warning: a worker was killed from outside, so its run of seed ",
@@ -211,6 +221,9 @@ class Score {
   fiber::StackReserve stacks_;  // used in workers
   std::vector<Job> jobs_;       // of one seed
   std::uint64_t next_ = 0;
+  std::set<std::uint64_t> killed_;  // jobs whose worker another program killed
+  std::set<std::uint64_t> again_;   // those of them that wait for a second try
+  bool lost_ = false;
   StatusLine status_;
   std::uint64_t runs_ = 0;
   std::uint64_t last_seed_ = 0;
@@ -236,6 +249,10 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& excused) {
   // False alarms fail the score, because a check that also fails without a
   // mutant would seem to detect every mutant.
   const bool calm = board.FalseAlarms().empty();
+  if (calm && score.lost()) {
+    return {kToolFailed, "FAIL",
+            "a run lost its worker twice (out of memory?)"};
+  }
   if (calm && all && board.clean_inconclusive() == board.clean_runs()) {
     return {kInconclusive, "INCONCLUSIVE",
             "no run without a mutant tested anything"};

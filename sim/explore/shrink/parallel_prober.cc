@@ -1,6 +1,7 @@
 #include "sim/explore/shrink/parallel_prober.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -47,6 +48,8 @@ class Queue {
     }
     return std::nullopt;
   }
+  // Lets Next return the proposals without an answer again.
+  void Rewind() { next_ = 0; }
   // True if all proposals before the first failing one have been answered.
   bool Settled() const {
     const std::size_t end = std::min(last_, answers_.size());
@@ -125,19 +128,25 @@ std::vector<std::optional<Sight>> ParallelProber::Ask(
   // the texts.
   WorkerPool pool(pool_options,
                   [&](std::uint64_t job) { return Answer(texts[job]); });
-  pool.Run([&] { return queue.Next(); },
-           [&](const JobResult& result) {
-             ++runs_;
-             // If another process killed the worker, the proposal did not cause
-             // that. So it does not count as failing.
-             if (KilledFromOutside(result)) return queue.Put(result.job, {});
-             const Sight sight = result.fate == JobFate::kAnswered
-                                     ? DecodeSight(result.output)
-                                     : judge_death_(result);
-             known_[Hash64(texts[result.job])] = sight;
-             queue.Put(result.job, sight);
-           },
-           [&] { return KeepOn() && !queue.Settled(); });
+  std::set<std::uint64_t> killed;
+  const auto done = [&](const JobResult& result) {
+    ++runs_;
+    if (KilledFromOutside(result)) {
+      // The proposal runs again. After a second kill it counts as not failing.
+      if (!killed.insert(result.job).second) queue.Put(result.job, {});
+      return;
+    }
+    const Sight sight = result.fate == JobFate::kAnswered
+                            ? DecodeSight(result.output)
+                            : judge_death_(result);
+    known_[Hash64(texts[result.job])] = sight;
+    queue.Put(result.job, sight);
+  };
+  const auto unsettled = [&] { return KeepOn() && !queue.Settled(); };
+  do {
+    queue.Rewind();
+    pool.Run([&] { return queue.Next(); }, done, unsettled);
+  } while (!queue.Settled() && !stopped_);
   return queue.TakeAnswers();
 }
 

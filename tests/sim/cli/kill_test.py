@@ -7,6 +7,7 @@ without kills.
 
 Usage: kill_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import contextlib
 import json
 import os
 import random
@@ -22,6 +23,14 @@ from house import InScratch, records
 
 SEEDS = 400
 ROUNDS = 20
+
+
+def workers_of(pid):
+    try:
+        with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
+            return [int(word) for word in file.read().split()]
+    except OSError:
+        return []
 
 
 class Storm:
@@ -45,13 +54,7 @@ class Storm:
             self.told[(record["scenario"], record["seed"])] = record["digest"]
 
     def workers(self):
-        pid = self.process.pid
-        try:
-            with open(f"/proc/{pid}/task/{pid}/children",
-                      encoding="ascii") as file:
-                return [int(word) for word in file.read().split()]
-        except OSError:
-            return []
+        return workers_of(self.process.pid)
 
     def wait_until_told(self):
         while not self.told and self.process.poll() is None:
@@ -132,6 +135,58 @@ class Kills(InScratch):
         kept, counts = records(self.latest())
         self.assertEqual(len(kept), SEEDS)
         self.assertEqual(set(counts.values()), {1})
+
+
+class KilledRun(InScratch):
+    """A run whose worker is killed gets a second worker, and no third."""
+
+    def start(self, *args):
+        process = subprocess.Popen(
+            [house.WRINGER, *args, "-j", "1", "--out", self.results], text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=house.environment())
+        self.addCleanup(process.kill)
+        return process
+
+    def kill_workers(self, process, count):
+        killed = set()
+        while len(killed) < count and process.poll() is None:
+            for worker in set(workers_of(process.pid)) - killed:
+                # Wait until the worker computes, so that it has got its job.
+                with contextlib.suppress(OSError), open(
+                        f"/proc/{worker}/schedstat", encoding="ascii") as file:
+                    if int(file.read().split()[0]) > 2e6:
+                        os.kill(worker, signal.SIGKILL)
+                        killed.add(worker)
+            time.sleep(0.001)
+
+    def test_two_kills_are_no_pass_and_no_finding(self):
+        long = ["--set", "run.length=600s"]
+        for words in (["sweep", self.tiny, "--runs", "1", *long],
+                      ["shrink", self.tiny, "--seed", "1", *long]):
+            process = self.start(*words)
+            self.kill_workers(process, 2)
+            out = process.communicate(timeout=600)[0]
+            self.assertEqual(process.returncode, 5, out)
+            self.assertIn("killed from outside twice", out)
+
+    def test_one_kill_does_not_change_a_score(self):
+        process = self.start("score", "--mutant", "wal_ack_before_sync", "--runs", "1")
+        self.kill_workers(process, 1)
+        self.assertIn("0 of 1 runs without a mutant failed", process.communicate()[0])
+
+    def test_one_kill_does_not_change_a_shrunk_file(self):
+        texts = []
+        for victim in ("none", "the original run", "the first proposal"):
+            process = self.start("shrink", self.tiny, "--seed", "1", *house.MUTANT, "--set",
+                                 "run.length=1s", "--no-probe", "-o", self.path("small.toml"))
+            if victim == "the first proposal":
+                next(line for line in process.stdout if line.startswith("  start"))
+            self.kill_workers(process, 0 if victim == "none" else 1)
+            out = process.communicate(timeout=600)[0]
+            self.assertEqual(process.returncode, 0, out)
+            with open(self.path("small.toml"), encoding="utf-8") as file:
+                texts.append([line for line in file if line[0] != "#"])
+        self.assertEqual(texts, [texts[0]] * 3)
 
 
 if __name__ == "__main__":

@@ -137,6 +137,7 @@ class Score(unittest.TestCase):
         self.assertEqual(doc["false_alarms"], 0)
         self.assertNotEqual(doc["mutants"][0]["stage"], "detected")
         self.assertIn("killed from outside", err)
+        self.assertEqual(child.returncode, 5)
 
     def test_what_cannot_be_scored_is_refused(self):
         done, _ = score("--mutant", "wal_ack_before_sink")

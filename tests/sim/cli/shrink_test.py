@@ -347,6 +347,23 @@ class Shrink(Cli):
         self.assertEqual(done.returncode, 2)
         self.assertIn("nothing to shrink", done.stderr)
 
+    def test_a_bad_output_is_refused_before_the_work(self):
+        with open(self.path("dead.toml"), "w", encoding="utf-8") as file:
+            file.write(DEAD)
+        for output in (self.path("dead.toml"), self.folder.name):
+            done = self.wringer("shrink", self.path("dead.toml"), "-o", output)
+            self.assertEqual(done.returncode, 2, done.stdout)
+            self.assertNotIn("target", done.stdout)
+
+    def test_it_warns_if_the_capsule_recorded_another_failure(self):
+        capsule = self.capsule()
+        with open(capsule, encoding="utf-8") as file:
+            text = re.sub(r'(?m)^violation = .*', 'violation = "safety/promise"', file.read())
+        with open(capsule, "w", encoding="utf-8") as file:
+            file.write(text)
+        done = self.wringer("shrink", capsule, "--for", "0s")
+        self.assertIn("the capsule recorded safety/promise", done.stderr)
+
     def test_interrupted_it_leaves_the_best_so_far(self):
         small = self.path("small.toml")
         with subprocess.Popen(
@@ -357,7 +374,7 @@ class Shrink(Cli):
                 if line.startswith("  operations"):
                     break
             time.sleep(0.05)
-            process.send_signal(signal.SIGINT)
+            process.send_signal(signal.SIGTERM)
             rest = process.stdout.read()
             self.assertEqual(process.wait(timeout=1200), 130, rest)
         self.assertIn("INTERRUPTED   the best so far", rest)
