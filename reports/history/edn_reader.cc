@@ -2,6 +2,7 @@
 
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -327,7 +328,6 @@ class EdnStream::Parser {
   }
 
   bool Number(Slice token, Edn* out) {
-    // JSON has only one type of number, so 1.0 is the same value as 1.
     const Slice digits = absl::StripSuffix(token, json_ ? ".0" : "N");
     const bool hex = !json_ && absl::StartsWith(digits, "0x");
     if (hex ? absl::SimpleHexAtoi(digits, &out->integer)
@@ -341,6 +341,7 @@ class EdnStream::Parser {
       }
     }
     out->type = Edn::Type::kNumber;
+    if (json_) MakeIntegerIfWhole(out);
     return true;
   }
 
@@ -452,6 +453,19 @@ std::string EdnText(const Edn& value) {
     default:
       return value.text;
   }
+}
+
+void MakeIntegerIfWhole(Edn* number) {
+  constexpr std::size_t kExactChars = 16;  // a double may round a longer text
+  double real = 0;
+  if (number->type != Edn::Type::kNumber || number->text.size() > kExactChars ||
+      !absl::SimpleAtod(number->text, &real) || std::abs(real) >= 1e15 ||
+      real != std::trunc(real)) {
+    return;
+  }
+  number->type = Edn::Type::kInteger;
+  number->integer = static_cast<std::int64_t>(real);
+  number->text = absl::StrCat(number->integer);
 }
 
 }  // namespace wringer::reports

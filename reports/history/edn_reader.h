@@ -92,6 +92,10 @@ absl::StatusOr<std::vector<Edn>> ParseEdn(Slice text);
 // The canonical text of a value, e.g. "[0 3]", ":x", "\"a\"".
 std::string EdnText(const Edn& value);
 
+// Turns a number like 1.00 or 1e2 into an integer. JSON has only one type of
+// number, so these are the same values there.
+void MakeIntegerIfWhole(Edn* number);
+
 }  // namespace wringer::reports
 
 #endif  // WR_REPORTS_HISTORY_EDN_READER_H_

@@ -354,8 +354,9 @@ absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
     if (!forms.ok() || forms->size() != 1) {
       return absl::InvalidArgumentError("the initial value is not one value");
     }
+    Edn value = (*forms)[0];
+    if (dialect == EdnDialect::kJson) MakeIntegerIfWhole(&value);
     // Treat a word without quotes as a string.
-    const Edn& value = (*forms)[0];
     options.initial = value.type == Edn::Type::kSymbol
                           ? absl::StrCat("\"", value.text, "\"")
                           : EdnText(value);

@@ -104,6 +104,12 @@ class LogImporter {
     if (has_value && !Arguments(value, op)) {
       return LineError(line, absl::StrCat("bad value ", value));
     }
+    if (type == EventType::kOk && op->kind == ForeignKind::kCas &&
+        value == "false") {
+      return LineError(line,
+                       ":ok means that the cas took effect, but its value is "
+                       "false; write :fail if it was refused");
+    }
     ForeignOp* call = nullptr;
     const absl::Status added = pairing_.Add(type, fields[0], fields[2],
                                             /*time=*/nullptr, line, *op, &call);

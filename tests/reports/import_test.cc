@@ -394,6 +394,18 @@ TEST(JepsenJson, NullIsNilAndOneIsOnePointZero) {
       kLegal);
 }
 
+TEST(JepsenJson, AllSpellingsOfAWholeNumberAreEqual) {
+  EXPECT_EQ(Verdict(ImportJepsenJson(
+                R"({"process": 0, "type": "invoke", "f": "read"}
+         {"process": 0, "type": "ok", "f": "read", "value": 0.0}
+         {"process": 0, "type": "invoke", "f": "write", "value": 100.0}
+         {"process": 0, "type": "ok", "f": "write"}
+         {"process": 0, "type": "invoke", "f": "read"}
+         {"process": 0, "type": "ok", "f": "read", "value": 1e2})",
+                {.initial = "0.0"})),
+            kLegal);
+}
+
 TEST(Unpack, NamesWhatItDoesNotRead) {
   const auto error = [](const std::string& bytes) {
     return std::string(UnpackHistory(bytes).status().message());
@@ -469,6 +481,8 @@ TEST(JepsenLog, MistakesNameTheirLine) {
             "line 1: the process is not a number");
   EXPECT_EQ(error("INFO  jepsen.util - :client\t:ok\t:read\t1"),
             "line 1: the process is not a number");
+  EXPECT_TRUE(absl::StrContains(error("INFO  jepsen.util - 0 :ok :cas false"),
+                                "write :fail"));
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:steal\t1"),
             "line 1: unknown operation :steal");
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:write\t[}"),
