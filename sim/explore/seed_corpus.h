@@ -7,9 +7,9 @@
 // Words are quoted as in a shell.
 //
 // After a change of the code, the same seed may give a different run.
-// `wringer corpus prune` removes seeds whose run no longer shows the recorded
-// violation or mark. To keep a failing run permanently, store it as a file in
-// scenarios/regressions.
+// `wringer corpus prune` removes seeds whose run passes and no longer shows the
+// recorded violation or mark. To keep a failing run permanently, store it as a
+// file in scenarios/regressions.
 #ifndef WR_SIM_EXPLORE_SEED_CORPUS_H_
 #define WR_SIM_EXPLORE_SEED_CORPUS_H_
 

@@ -163,6 +163,10 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   sim::Scenario wanted = scenario;
   if (wanted.regression && !options.fixed_in.empty()) {
     wanted.regression->fixed_in = options.fixed_in;
+    // A key may occur only once, so remove the old line.
+    if (const auto at = text.find("\nfixed_in"); at != std::string::npos) {
+      text.erase(at, text.find('\n', at + 1) - at);
+    }
     constexpr char kTable[] = "\n[regression]\n";
     absl::StrReplaceAll({{kTable, absl::StrCat(kTable, "fixed_in = \"",
                                                options.fixed_in, "\"\n")}},

@@ -179,6 +179,10 @@ class Corpus(InScratch):
         self.corpus("add", fixed, "--fixed-in", "abc123")
         with open(self.path("kept/fixed.toml"), encoding="utf-8") as file:
             self.assertRegex(file.read(), '(?s)^# the story.*fixed_in = "abc123"')
+        self.corpus("add", self.path("kept/fixed.toml"), "--name", "again",
+                    "--fixed-in", "def456")
+        with open(self.path("kept/again.toml"), encoding="utf-8") as file:
+            self.assertRegex(file.read(), '(?s)^# the story.*fixed_in = "def456"')
         done = self.corpus("verify", self.write("back.toml", BROKEN + ONCE))
         self.assertEqual(done.returncode, 2, done.stdout)
 
