@@ -89,10 +89,12 @@ absl::StatusOr<std::string> ImportPiece(const Order& order,
   const bool ordered = order.settings.model() == "raft" ||
                        order.settings.replication.quorum.versions ==
                            replication::VersionScheme::kLww;
+  // Without syncs, a crash may also have lost earlier pieces.
+  const bool resumes = ordered && wal::SyncsBeforeAck(order.settings.wal);
   for (int restarts = 0;; ++restarts) {
     if (!send()) WaitUntil(WithElections(order, kRetrySeconds), send);
     const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
-    if (done.ok() || refused || !ordered || restarts == kMostRestarts)
+    if (done.ok() || refused || !resumes || restarts == kMostRestarts)
       return done;
     order.warn(absl::StrCat("  the import goes on after a restart: ",
                             done.status().message(), "\n"));
