@@ -10,6 +10,12 @@ namespace wringer::sim {
 
 void LockOracle::OnApplied(const replica::EntryApplied& applied) {
   if (!final_ || applied.position.index <= executed_) return;
+  // A node may crash after it has stored the effect of an entry, but before it
+  // has reported the entry. The locks are unknown from then on.
+  if (executed_ != LogIndex() && applied.position.index != executed_.next()) {
+    final_ = false;
+    return;
+  }
   executed_ = applied.position.index;
   wire::CommandView command;
   if (applied.kind != replication::EntryKind::kCommand ||

@@ -28,6 +28,9 @@ class LockOracle final : public Oracle {
       : final_(promises.applied_is_final), log_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
+  void OnDeath(const DeathNotice& death) override {
+    final_ &= !death.disk_wiped;  // it may have been the only copy
+  }
   void OnSilentLoss(NodeId) override { final_ = false; }
   void OnUnsyncedLoss() override { final_ = false; }
 
@@ -35,7 +38,8 @@ class LockOracle final : public Oracle {
   void OnPrepared(const replica::EntryApplied& applied, const txn::Step& step);
   void CheckWrite(const replica::EntryApplied& applied, Slice key);
 
-  // False if executed entries may be replaced. The oracle then checks nothing.
+  // False if executed entries may be replaced, or if the oracle has missed one.
+  // It then checks nothing.
   bool final_;
   FindingLog* const log_;
   LogIndex executed_;  // the greatest index that any replica has executed

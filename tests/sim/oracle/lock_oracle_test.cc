@@ -87,6 +87,13 @@ TEST_F(LockOracleTest, ASlowReplicaExecutesOldEntries) {
   EXPECT_EQ(log_.total(), 0u);
 }
 
+TEST_F(LockOracleTest, AnEntryThatWasNotReportedMayBeTheDecision) {
+  Prepare(1, Kind::kPut);
+  ++index_;
+  Put();
+  EXPECT_EQ(log_.total(), 0u);
+}
+
 TEST_F(LockOracleTest, ASilentLossMayRemoveAVote) {
   Prepare(1, Kind::kPut);
   oracle_.OnSilentLoss(kN1);
