@@ -82,7 +82,12 @@ std::optional<std::string> NotedFormer(const Order& order) {
 }
 
 void NoteFinished(const Order& order) {
-  std::remove(UnfinishedPath(order).c_str());
+  const std::filesystem::path note =
+      std::filesystem::absolute(UnfinishedPath(order));
+  std::remove(note.c_str());
+  // If a power loss brought the note back, it would advise to repeat the
+  // command, which loses all later writes.
+  posix::SyncPath(note.parent_path()).IgnoreError();
 }
 
 bool IsRescuing(const Order& order) {

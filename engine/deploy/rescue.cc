@@ -137,6 +137,19 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   return commands;
 }
 
+// Renames the backup of an earlier rescue, because it may have data that the
+// remaining nodes lack.
+absl::Status KeepEarlierBackup(const Order& order, const std::string& backup) {
+  WR_ASSIGN_OR_RETURN(
+      const std::string moved,
+      DoTask({"move", backup, "earlier"}, "", order.deployment.binary));
+  if (!moved.empty()) {
+    order.say(
+        absl::StrCat("  the backup of the last rescue is now ", moved, "\n"));
+  }
+  return absl::OkStatus();
+}
+
 // Prints how old the rescued data is, because the remaining nodes may have been
 // behind for a long time.
 void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
@@ -211,12 +224,19 @@ Outcome Rescue(const Order& order) {
                                      " nodes have their data: that is enough"),
                         absl::StrCat("use ", order.CommandFor("up")));
   }
+  // Do this before the note exists: a repeated command overwrites the backup,
+  // because it is then the incomplete one of the interrupted command.
+  const std::string backup = order.spec.folder + ".rescued";
+  if (const absl::Status kept =
+          repeated ? absl::OkStatus() : KeepEarlierBackup(order, backup);
+      !kept.ok()) {
+    return order.Fail(kept);
+  }
   const absl::Status noted = NoteUnfinished(order, {});
   if (!noted.ok()) return order.Fail(noted);
   const absl::StatusOr<Latest> latest = ExportAll(order, states);
   if (!latest.ok()) return order.Fail(latest.status());
-  const absl::StatusOr<Commands> commands =
-      Merge(order, *latest, order.spec.folder + ".rescued");
+  const absl::StatusOr<Commands> commands = Merge(order, *latest, backup);
   if (!commands.ok()) return order.Fail(commands.status());
   WarnOfLoss(order, states, *latest);
   return BeginWith(order, {*commands}, "lost");

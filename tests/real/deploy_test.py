@@ -379,8 +379,13 @@ class DeployTest(RealTest):
         self.assertEqual(code, 2)
         self.assertIn("deploy rescue", text)
         self.assertNotIn("would be created", cluster.deploy("plan", check=False)[1])
+        os.mkdir(f"{cluster.folder}.rescued")  # as an earlier rescue left it
+        with open(f"{cluster.folder}.rescued/data.resp", "wb") as file:
+            file.write(b"earlier")
         text = cluster.deploy("rescue")[1]
         self.assertIn("101 keys imported", text)
+        with open(f"{cluster.folder}.rescued.earlier-1/data.resp", "rb") as file:
+            self.assertEqual(file.read(), b"earlier")
         for name in cluster.names:
             self.assertEqual(self.ask(name, "GET", "k99"), "v99")
             self.assertEqual(self.ask(name, "HMGET", "h", "f", "g"), ["1", "2"])
