@@ -53,7 +53,7 @@ struct ComparedRun {
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
   // True if the run was repeated with a longer load (`run --longer-load`). The
-  // outages are then those of the longer run, and losses count from both runs.
+  // outages are then those of the longer run, and violations count from both.
   bool repeated = false;
 };
 

@@ -376,9 +376,21 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
   }
 }
 
+// Sets `defect` and `unmet`, if they are still empty, to what the run broke.
+// REQUIRES: `run->dead` is set.
+void JudgePromises(const sim::Scenario& scenario, const sim::RunResult& result,
+                   ComparedRun* run) {
+  if (run->defect.empty()) {
+    run->defect = BrokenPromise(scenario, result, !run->dead.empty());
+  }
+  if (run->defect.empty() && run->dead.empty() && run->unmet.empty()) {
+    run->unmet = UnmetGuarantee(scenario, result);
+  }
+}
+
 // If the load ends in a short outage during a permanent fault, the run does not
 // show whether and when a failover would follow. So this repeats the run with a
-// longer load, and takes the outages and losses from there.
+// longer load, and takes the outages, losses and violations from there.
 void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
                   const sim::Streams& streams, const sim::RunOptions& options,
                   ComparedRun* run) {
@@ -414,6 +426,11 @@ void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
   run->client_decides = whole.client_decides;
   run->ends_in_outage = whole.ends_in_outage;
   run->dead = UnservedAtTheEnd(longer, *more, later);
+  // The limit of events is meant for the shorter run, so it is no defect here.
+  if (more->end != sim::RunEnd::kEventLimit) {
+    if (run->defect.empty()) run->defect = DefectOf(longer, *more);
+    JudgePromises(longer, *more, run);
+  }
   if (run->dead.empty()) return;
   absl::StrAppend(&run->dead, ", which was extended to ",
                   reports::ShortDuration(more->load_ended));
@@ -440,12 +457,7 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   run.dead = DeadOf(scenario, *result, streams);
   MeasureStreams(streams, *result, scenario.workload.timeout, &run);
   if (run.dead.empty()) MeasureLater(scenario, *result, streams, options, &run);
-  if (run.defect.empty()) {
-    run.defect = BrokenPromise(scenario, *result, !run.dead.empty());
-  }
-  if (run.defect.empty() && run.dead.empty()) {
-    run.unmet = UnmetGuarantee(scenario, *result);
-  }
+  JudgePromises(scenario, *result, &run);
   if (run.unmet.empty()) run.unmet = UnmetOf(scenario, *result, streams);
   reports::MeasureHistory(
       result->history, /*from_ns=*/0, result->load_ended,

@@ -305,6 +305,9 @@ class Cases(house.InScratch):
         command = re.search(r" (run .* --longer-load)\n", house.wringer("compare", *args).stdout)
         shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
         self.assertRegex(shown, rf"write lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
+        # So does a guarantee of [expect] that only the longer run breaks.
+        _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "can_write>0")
+        self.assertEqual([bool(cell["unmet"]) for cell in data["cells"]], [True, False])
 
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
