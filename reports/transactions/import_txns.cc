@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -23,7 +24,7 @@ class TxnImporter {
     EventPairing pairing(&history_.processes, /*needs_call=*/false);
     const absl::Status read = pairing.AddAll(
         text, dialect, [this](const Edn& map, const PairedEvent& event) {
-          return Event(map.Find("value"), event);
+          return Event(map, event);
         });
     history_.notes = pairing.Notes();
     return read;
@@ -43,6 +44,11 @@ class TxnImporter {
     for (const TxnStep& step : history_.steps) {
       if (step.value != 0) seen.emplace(step.key, step.value);
     }
+    if (!seen.empty()) {
+      history_.notes.push_back(
+          "the file has no writes, so each value that was read counts as "
+          "written");
+    }
     const std::uint32_t process = history_.processes.Intern("");
     for (const auto& [key, value] : seen) {
       history_.txns.push_back(
@@ -54,8 +60,12 @@ class TxnImporter {
     }
   }
 
-  absl::Status Event(const Edn* value, const PairedEvent& event) {
+  absl::Status Event(const Edn& map, const PairedEvent& event) {
+    const Edn* const value = map.Find("value");
     if (event.first) {
+      const Edn* const key = map.Find("key");
+      prefixes_.push_back(key == nullptr || key->IsNil() ? ""
+                                                         : EdnText(*key) + "/");
       history_.txns.push_back(
           {.process = event.process, .call = event.position});
     }
@@ -75,21 +85,21 @@ class TxnImporter {
     txn.first = static_cast<std::uint32_t>(history_.steps.size());
     txn.count = static_cast<std::uint32_t>(value->items.size());
     for (const Edn& item : value->items) {
-      const Slice problem = Step(item, answered);
+      const Slice problem = Step(item, prefixes_[event.op], answered);
       if (!problem.empty()) return LineError(txn.line, problem);
     }
     return absl::OkStatus();
   }
 
   // Returns an error message, or an empty string on success.
-  Slice Step(const Edn& item, bool answered) {
+  Slice Step(const Edn& item, const std::string& prefix, bool answered) {
     if (!item.IsSequence() || item.items.size() != 3 ||
         !item.items[0].IsName()) {
       return "a step is [:r key value], [:w key value] or [:append key value]";
     }
     const std::string& name = item.items[0].text;
     const Edn& value = item.items[2];
-    TxnStep step{.key = history_.keys.Intern(EdnText(item.items[1]))};
+    TxnStep step{.key = history_.keys.Intern(prefix + EdnText(item.items[1]))};
     if (name == "append" && history_.lists) {
       step.kind = TxnStep::Kind::kAppend;
       step.value = Value(value);
@@ -123,6 +133,9 @@ class TxnImporter {
   }
 
   ForeignTxns history_;
+  // For each transaction, its :key and a slash, or "". Transactions with
+  // different :key belong to independent tests, and share no data.
+  std::vector<std::string> prefixes_;
 };
 
 }  // namespace

@@ -68,6 +68,23 @@ std::string Registers(const std::vector<std::string>& txns,
   return KindsOf(Judge(Events(txns), /*lists=*/false, level));
 }
 
+TEST(ForeignTransactions, TestsWithAnotherKeyShareNoData) {
+  const auto read_in = [](Slice key) {
+    return KindsOf(Judge(
+        absl::StrCat("{:process 0 :type :invoke :key 1 :value [[:append x 1]]}"
+                     "{:process 0 :type :ok :value [[:append x 1]]}"
+                     "{:process 0 :type :invoke :key 1 :value [[:r x nil]]}"
+                     "{:process 0 :type :ok :value [[:r x [1]]]}"
+                     "{:process 1 :type :invoke :key ",
+                     key,
+                     " :value [[:r x nil]]}"
+                     "{:process 1 :type :ok :value [[:r x []]]}"),
+        /*lists=*/true));
+  };
+  EXPECT_EQ(read_in("2"), "");
+  EXPECT_NE(read_in("1"), "");
+}
+
 TEST(ForeignTransactions, NamesTheAnomalyOfLists) {
   EXPECT_EQ(
       Lists({"[:append x 1]", "[:r x [1]] [:append x 2]", "[:r x [1 2]]"}), "");
