@@ -165,7 +165,9 @@ void AddCorpus(CommandLine* line) {
   AddSeed(app, &corpus->seed, "add: keep this seed of the file");
   app->add_option("--name", corpus->name, "add: the regression's file name");
   app->add_option("--fixed-in", corpus->fixed_in, "add: the fixing commit");
-  app->add_flag("--force", corpus->force, "add: even if it still fails");
+  app->add_flag(
+      "--force", corpus->force,
+      "add: even if it still fails; prune: drop seeds of missing files");
   line->AddCommon(app);
 }
 

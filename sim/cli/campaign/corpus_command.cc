@@ -338,9 +338,23 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   return code;
 }
 
+// Complains and returns false if the scenario of a seed is not found. The path
+// is often relative, so the file may exist in another working directory.
+bool SourcesExist(const Corpus& corpus) {
+  for (const CorpusSeed& seed : corpus.seeds) {
+    if (corpus.sources.count(SourceOf(seed)) > 0) continue;
+    Complain(absl::StrCat("cannot find ", seed.scenario, ", which has seeds"),
+             "run this in the folder where they were added; if the scenario "
+             "was deleted, --force drops them");
+    return false;
+  }
+  return true;
+}
+
 int Prune(const CommonOptions& common, const CorpusOptions& options) {
   auto corpus = LoadCorpus(common, options);
   if (!corpus || !SourcesLoad(*corpus)) return kUsage;
+  if (!options.force && !SourcesExist(*corpus)) return kUsage;
   const auto runs = RunCorpus(*corpus, /*seeds_only=*/true);
   if (!runs.ok()) return FailTool(runs.status());
   const std::size_t before = corpus->seeds.size();

@@ -161,6 +161,14 @@ reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
     absl::StrAppend(&c.failure_text, "shard ", shard.number, " is missing\n");
   }
   if (o.tally->runs == 0) c.failure_text += "0 runs prove nothing\n";
+  // CI systems show skipped cases as a success, but such a sweep is none.
+  if (c.failure_text.empty() && o.exit_code() == kInconclusive) {
+    c.failure_text =
+        absl::StrCat("the sweep is inconclusive: ", SweepCounts(o), "\n");
+    for (const std::string& gap : NotTested(o)) {
+      absl::StrAppend(&c.failure_text, "not tested: ", gap, "\n");
+    }
+  }
   if (!c.failure_text.empty()) {
     c.failure = SweepVerdict(o);
     c.failure_type = "self-test";

@@ -98,7 +98,11 @@ bool AddCorpus(const SweepOptions& options,
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
       const PlannedRun run{i, seed.seed};
       const bool known = absl::c_linear_search(*extra, run);
-      if (scenarios[i].path == seed.scenario && !known) extra->push_back(run);
+      std::error_code error;  // set for the swarm, which is no file
+      const bool same =
+          scenarios[i].path == seed.scenario ||
+          std::filesystem::equivalent(scenarios[i].path, seed.scenario, error);
+      if (same && !known) extra->push_back(run);
     }
   }
   return true;

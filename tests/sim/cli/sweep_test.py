@@ -382,6 +382,12 @@ class Kinds(InScratch):
                           "--jsonl")
         self.assertIn('"seed":"0x38', done.stdout)
 
+    def test_a_seed_of_the_corpus_is_found_under_another_path(self):
+        other = os.path.join(os.path.dirname(self.tiny), ".", os.path.basename(self.tiny))
+        seeds = self.write("seeds", f"{other} 0x38 safety/lost-ack\n")
+        done = self.sweep(self.tiny, "--runs", "1", "--jsonl", "--corpus", seeds)
+        self.assertIn('"seed":"0x38', done.stdout)
+
     def test_seeds_of_a_swarm_are_drawn_again(self):
         seeds = self.path("a file of seeds")
         bug = ["--set", 'mutants=["raft_truncates_always"]']
@@ -418,6 +424,13 @@ class Page(InScratch):
 
 
 class ForCi(InScratch):
+    def test_an_inconclusive_sweep_is_no_success_in_junit(self):
+        junit = self.path("out.xml")
+        done = self.sweep(self.tiny, self.write("other.toml", TINY), "--runs", "1", "--junit", junit)
+        self.assertEqual(done.returncode, 4, done.stdout)
+        failure = xml.etree.ElementTree.parse(junit).find(".//failure")
+        self.assertIn("inconclusive", failure.text)
+
     def test_junit_is_xml_with_a_case_a_scenario(self):
         junit = self.path("out.xml")
         bad = self.write("bad.toml", TINY)

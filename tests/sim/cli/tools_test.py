@@ -166,7 +166,9 @@ class Corpus(InScratch):
         self.assertEqual(done.returncode, 2, done.stdout)
         self.assertEqual(self.corpus("verify").returncode, 2)
         self.write("bug.toml", BROKEN)
-        self.assertIn("1 of 2 seeds dropped", self.corpus("prune").stdout)
+        # gone.toml may exist in another working directory.
+        self.assertIn("cannot find gone.toml", self.corpus("prune").stderr)
+        self.assertIn("1 of 2 seeds dropped", self.corpus("prune", "--force").stdout)
         with open(self.path("seeds"), encoding="utf-8") as file:
             self.assertRegex(file.read(), r"^# mine\n\S+bug.toml 0x9 \S+\n$")
 
