@@ -41,10 +41,17 @@ std::uint64_t LoadCurve::At(Nanos elapsed) const {
     const std::uint64_t low = spec_.day.low;
     factor = low + (kUsualLoad - low) * kHours[hour] / 1000;
   }
+  // A step replaces the earlier steps. Bursts multiply.
+  const LoadChange* step = nullptr;
   for (const LoadChange& change : spec_.changes) {
-    if (IsActive(change, elapsed)) factor = factor * change.load / kUsualLoad;
+    if (!IsActive(change, elapsed)) continue;
+    if (change.duration) {
+      factor = factor * change.load / kUsualLoad;
+    } else if (step == nullptr || step->at <= change.at) {
+      step = &change;
+    }
   }
-  return factor;
+  return step == nullptr ? factor : factor * step->load / kUsualLoad;
 }
 
 Nanos LoadCurve::NextChange(Nanos elapsed) const {

@@ -151,7 +151,10 @@ const Table& LoadChangeTable() {
            .Between(0, kLongest)
            .Required(),
        Value<ShareCodec, &S::load>(
-           "load", "share of the usual pace; 0%: nothing is asked", "\"300%\"")
+           "load",
+           "share of the usual pace (with `for`: of the pace at that time); "
+           "0%: nothing is asked",
+           "\"300%\"")
            .Between(0, 1000 * std::int64_t{kAlways})
            .Required(),
        Value<Maybe<DurationCodec>, &S::duration>(
