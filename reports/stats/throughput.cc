@@ -7,17 +7,50 @@
 namespace wringer::reports {
 namespace {
 
-// How much of `window` the disjoint, sorted `times` cover.
-std::int64_t Overlap(const std::vector<Interval>& times,
-                     const Interval& window) {
-  auto at = absl::c_partition_point(
-      times, [&](const Interval& t) { return t.to_ns < window.from_ns; });
-  std::int64_t sum = 0;
-  for (; at != times.end() && at->from_ns < window.to_ns; ++at) {
-    sum += std::min(at->to_ns, window.to_ns) -
-           std::max(at->from_ns, window.from_ns);
+// Converts between the time of the run and a time that stands still during
+// pauses.
+class ActiveTime {
+ public:
+  explicit ActiveTime(const std::vector<Interval>& pauses) {
+    std::int64_t paused = 0;
+    for (const Interval& pause : pauses) {
+      pauses_.push_back({pause, pause.from_ns - paused});
+      paused += pause.length();
+    }
   }
-  return sum;
+
+  bool IsPaused(std::int64_t run_ns) const {
+    return Of(run_ns + 1) == Of(run_ns);
+  }
+  std::int64_t Of(std::int64_t run_ns) const {
+    const auto next = absl::c_partition_point(
+        pauses_, [&](const Pause& p) { return p.time.from_ns <= run_ns; });
+    if (next == pauses_.begin()) return run_ns;
+    return next[-1].active_ns +
+           std::max<std::int64_t>(0, run_ns - next[-1].time.to_ns);
+  }
+  std::int64_t InRun(std::int64_t active_ns) const {
+    const auto next = absl::c_partition_point(
+        pauses_, [&](const Pause& p) { return p.active_ns <= active_ns; });
+    if (next == pauses_.begin()) return active_ns;
+    return next[-1].time.to_ns + active_ns - next[-1].active_ns;
+  }
+
+ private:
+  struct Pause {
+    Interval time;
+    std::int64_t active_ns;  // the active time during this pause
+  };
+  std::vector<Pause> pauses_;
+};
+
+// How many of the sorted `times` lie in `window`, per second.
+std::uint64_t RateOf(const std::vector<std::int64_t>& times,
+                     const Interval& window) {
+  constexpr std::int64_t kSecondNs = 1000000000;
+  const auto count = absl::c_lower_bound(times, window.to_ns) -
+                     absl::c_lower_bound(times, window.from_ns);
+  return static_cast<std::uint64_t>(count * kSecondNs / window.length());
 }
 
 }  // namespace
@@ -27,39 +60,42 @@ std::optional<Throughput> WorstThroughput(const History& history,
                                           const LoadSpan& load,
                                           const std::vector<Interval>& without,
                                           const std::vector<Interval>& pauses) {
-  constexpr std::int64_t kSecondNs = 1000000000;
-  std::int64_t first = load.to;
+  const ActiveTime active(pauses);
+  std::vector<std::int64_t> calls;
   std::vector<std::int64_t> answers;
   const auto add = [&](const auto& call) {  // Operation, Scan or Transaction
     if (!load.Holds(call.call_ns)) return;
-    first = std::min(first, call.call_ns);
-    if (call.outcome == Outcome::kOk) answers.push_back(call.return_ns);
+    calls.push_back(active.Of(call.call_ns));
+    if (call.outcome != Outcome::kOk || active.IsPaused(call.return_ns)) return;
+    answers.push_back(active.Of(call.return_ns));
   };
   for (const Operation& op : history.ops()) add(op);
   for (const Scan& scan : history.scans()) add(scan);
   for (const Transaction& txn : history.transactions()) add(txn);
+  absl::c_sort(calls);
   absl::c_sort(answers);
-  if (first == load.to) return std::nullopt;
-  length_ns = std::min(length_ns, load.to - first);
+  const std::int64_t end = active.Of(load.to);
+  if (calls.empty() || calls.front() == end) return std::nullopt;
+  length_ns = std::min(length_ns, end - calls.front());
 
   std::optional<Throughput> worst;
   const auto look = [&](std::int64_t from) {
-    from = std::clamp(from, first, load.to - length_ns);
+    from = std::clamp(from, calls.front(), end - length_ns);
     const Interval window{from, from + length_ns};
-    const std::int64_t asked = length_ns - Overlap(pauses, window);
-    if (Touches(without, window) || 2 * asked < length_ns) return;
-    const auto count = absl::c_lower_bound(answers, window.to_ns) -
-                       absl::c_lower_bound(answers, window.from_ns);
-    const auto rate = static_cast<std::uint64_t>(count * kSecondNs / asked);
-    if (!worst || rate < worst->per_second) worst = {from, rate};
+    const Interval in_run{active.InRun(from),
+                          active.InRun(window.to_ns - 1) + 1};
+    if (Touches(without, in_run)) return;
+    const std::uint64_t rate = RateOf(answers, window);
+    if (worst && worst->per_second <= rate) return;
+    worst = {in_run, rate, RateOf(calls, window)};
   };
   // The window with the fewest answers begins just after an answer, or touches
   // an edge of the load or of `without`.
-  look(first);
-  look(load.to - length_ns);
+  look(calls.front());
+  look(end - length_ns);
   for (const Interval& time : without) {
-    look(std::min(time.to_ns, load.to) + 1);
-    look(time.from_ns - length_ns);
+    look(active.Of(std::min(time.to_ns, load.to) + 1));
+    look(active.Of(time.from_ns) - length_ns);
   }
   for (const std::int64_t answer : answers) look(answer + 1);
   return worst;

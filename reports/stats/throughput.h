@@ -12,8 +12,9 @@
 namespace wringer::reports {
 
 struct Throughput {
-  std::int64_t from_ns = 0;  // start of the window
+  Interval window;  // includes the pauses in it
   std::uint64_t per_second = 0;
+  std::uint64_t calls_per_second = 0;  // answered or not
 };
 
 // Returns the window of `length_ns` in which the fewest operations were
@@ -21,8 +22,8 @@ struct Throughput {
 // and overlaps no interval of `without` (disjoint, sorted). If the load is
 // shorter than `length_ns`, the window is the whole load. Returns nullopt if no
 // window fits. `pauses` (disjoint, sorted) are the planned pauses of the
-// workload. Their time does not count, and they may cover at most half of the
-// window. REQUIRES: load.to is set, and length_ns > 0.
+// workload. Their time and the answers in them do not count, so a window
+// continues after a pause. REQUIRES: load.to is set, and length_ns > 0.
 std::optional<Throughput> WorstThroughput(const History& history,
                                           std::int64_t length_ns,
                                           const LoadSpan& load,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -148,13 +149,14 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   AddLine("availability", std::move(text), held, verdict);
 }
 
+constexpr char kUnexplained[] = "no fault, election or long queue explains it";
+
 // Like WhyUnserved, but for clients that may have been served as usual.
 std::string WhySlow(const Scenario& scenario, const RunResult& result,
                     const Streams& streams, const reports::ServedStream& stream,
                     const reports::Interval& time) {
   const Reason why = WhyUnserved(scenario, result, streams, stream, time);
-  return why.text == kNoReason ? "no fault, election or long queue explains it"
-                               : why.text;
+  return why.text == kNoReason ? kUnexplained : why.text;
 }
 
 // Explains the judged call whose latency is closest to `measured`. The slowest
@@ -182,6 +184,38 @@ std::string WhyLatency(const Scenario& scenario, const RunResult& result,
                       WhySlow(scenario, result, streams, *its_stream, time));
 }
 
+// From the first call of the load to the last return; empty without calls.
+reports::Interval TimeOfCalls(const RunResult& result) {
+  reports::Interval time{result.load_ended, 0};
+  const auto add = [&](const auto& calls) {
+    for (const auto& call : calls) {
+      if (call.call_ns < 0 || call.call_ns >= result.load_ended) continue;
+      time = {std::min(time.from_ns, call.call_ns),
+              std::max(time.to_ns,
+                       std::min(call.return_ns, result.load_ended - 1) + 1)};
+    }
+  };
+  add(result.history.ops());
+  add(result.history.scans());
+  add(result.history.transactions());
+  return time;
+}
+
+// True if calls took longer than `limit`, and no such call fits between two
+// faults.
+bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
+  const reports::LoadSpan load{.from = 0, .to = result.load_ended};
+  const Nanos first_call = TimeOfCalls(result).from_ns;
+  const auto fits = [&](const reports::Interval& time) {
+    return time.to_ns - std::max(time.from_ns, first_call) > limit;
+  };
+  return absl::c_none_of(
+             TimesWithout(reports::FaultTimes(result.history), load.to),
+             fits) &&
+         reports::MeasureLatency(result.history, /*outside_faults=*/false, load)
+                 .max() > limit;
+}
+
 void JudgeLatency(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
   const LatencySpec& spec = scenario.expect.latency;
@@ -205,26 +239,19 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
   judge("p50", latency.Quantile(500'000), spec.p50);
   judge("p99", latency.Quantile(990'000), spec.p99);
   judge("max", latency.max(), spec.max);
+  const Nanos limit = std::max(
+      {spec.p50.value_or(0), spec.p99.value_or(0), spec.max.value_or(0)});
+  if (!missed && spec.outside_faults && FaultsHideCallsOf(limit, result)) {
+    return AddInconclusive(
+        "latency",
+        absl::StrCat("every call that takes more than ",
+                     reports::ShortDuration(limit),
+                     " touches a fault; set outside_faults = false"),
+        verdict);
+  }
   absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
   if (missed) text += WhyLatency(scenario, result, streams, *missed);
   AddLine("latency", std::move(text), !missed, verdict);
-}
-
-// From the first call of the load to the last return; empty without calls.
-reports::Interval TimeOfCalls(const RunResult& result) {
-  reports::Interval time{result.load_ended, 0};
-  const auto add = [&](const auto& calls) {
-    for (const auto& call : calls) {
-      if (call.call_ns < 0 || call.call_ns >= result.load_ended) continue;
-      time = {std::min(time.from_ns, call.call_ns),
-              std::max(time.to_ns,
-                       std::min(call.return_ns, result.load_ended - 1) + 1)};
-    }
-  };
-  add(result.history.ops());
-  add(result.history.scans());
-  add(result.history.transactions());
-  return time;
 }
 
 // The load ends early if all planned operations have returned.
@@ -262,6 +289,50 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
   }
 }
 
+// Returns "n3 was paused for 450 ms" if many short pauses together cover a
+// tenth of `window`; else "". WhyUnserved names only long absences.
+std::string ShortPausesText(const RunResult& result,
+                            const reports::Interval& window) {
+  std::map<NodeId, Nanos> paused;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const Nanos time = std::min(entry.ended_at, window.to_ns) -
+                       std::max(entry.fired_at, window.from_ns);
+    if (entry.fault.kind != FaultKind::kPause || !entry.fired || time <= 0)
+      continue;
+    for (const NodeId node : entry.nodes) paused[node] += time;
+  }
+  for (const auto& [node, time] : paused) {
+    if (10 * time < window.length() || 2 * time > window.length()) continue;
+    return absl::StrCat(NodeName(node), " was paused for ",
+                        reports::ShortDuration(time));
+  }
+  return "";
+}
+
+// REQUIRES: `streams` is not empty.
+std::string WhyFewAnswers(const Scenario& scenario, const RunResult& result,
+                          const Streams& streams,
+                          const reports::Throughput& worst) {
+  const reports::Interval& window = worst.window;
+  // With a closed pace, few calls are only a result of slow answers.
+  if (scenario.workload.pace.kind == PaceSpec::Kind::kOpen &&
+      worst.calls_per_second < *scenario.expect.throughput.min &&
+      10 * worst.per_second >= 9 * worst.calls_per_second) {
+    return absl::StrCat("the workload made only ",
+                        reports::CountText(worst.calls_per_second),
+                        " calls a second");
+  }
+  const reports::ServedStream& stream =
+      *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
+        return a.service.TimeServed(window) < b.service.TimeServed(window);
+      });
+  const std::string why = WhySlow(scenario, result, streams, stream,
+                                  LongestOutage(stream.service, window));
+  const std::string pauses = ShortPausesText(result, window);
+  if (pauses.empty()) return why;
+  return why == kUnexplained ? pauses : absl::StrCat(pauses, "; ", why);
+}
+
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      const Streams& streams,
                      const std::vector<reports::Interval>& faults,
@@ -283,16 +354,9 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                    JudgedText(spec.outside_faults, result, spec.window),
                    "   (floor ", reports::CountText(*spec.min), "/s)");
   if (!held && !streams.all().empty()) {
-    const reports::Interval window{worst->from_ns,
-                                   worst->from_ns + spec.window};
-    const reports::ServedStream& stream =
-        *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
-          return a.service.TimeServed(window) < b.service.TimeServed(window);
-        });
     absl::StrAppend(&text, "; worst at ",
-                    reports::ShortDuration(window.from_ns), ": ",
-                    WhySlow(scenario, result, streams, stream,
-                            LongestOutage(stream.service, window)));
+                    reports::ShortDuration(worst->window.from_ns), ": ",
+                    WhyFewAnswers(scenario, result, streams, *worst));
   }
   AddLine("throughput", std::move(text), held, verdict);
 }
@@ -350,6 +414,27 @@ Behind LongestBehind(const RunResult& result,
   return longest;
 }
 
+// Describes a spell whose `judged` parts together are longer than `catch_up`;
+// empty if there is none.
+std::string InterruptedSpell(const RunResult& result,
+                             const std::vector<reports::Interval>& judged,
+                             Nanos catch_up) {
+  for (const NodeCurve& curve : result.curves.nodes) {
+    for (const LagSpell& spell : Joined(curve.lag_spells)) {
+      Nanos sum = 0;
+      for (const reports::Interval& time : judged) {
+        sum += std::max<Nanos>(0, std::min(spell.last + 1, time.to_ns) -
+                                      std::max(spell.first, time.from_ns));
+      }
+      if (sum <= catch_up) continue;
+      return absl::StrCat(NodeName(curve.node), " stayed behind for ",
+                          reports::ShortDuration(sum),
+                          " outside faults, but faults divide this time");
+    }
+  }
+  return "";
+}
+
 void JudgeLag(const Scenario& scenario, const RunResult& result,
               const std::vector<reports::Interval>& faults, Verdict* verdict) {
   const LagSpec& spec = scenario.expect.lag;
@@ -380,6 +465,10 @@ void JudgeLag(const Scenario& scenario, const RunResult& result,
                    absl::StrCat("never more than ", limit,
                                 JudgedText(spec.outside_faults, result)),
                    true, verdict);
+  }
+  if (behind.time.length() <= spec.catch_up) {
+    const std::string doubt = InterruptedSpell(result, judged, spec.catch_up);
+    if (!doubt.empty()) return AddInconclusive("lag", doubt, verdict);
   }
   const std::string length = behind.time.length() == 1
                                  ? "a moment"
