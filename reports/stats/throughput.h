@@ -22,8 +22,9 @@ struct Throughput {
 // and overlaps no interval of `without` (disjoint, sorted). If the load is
 // shorter than `length_ns`, the window is the whole load. Returns nullopt if no
 // window fits. `pauses` (disjoint, sorted) are the planned pauses of the
-// workload. Their time and the answers in them do not count, so a window
-// continues after a pause. REQUIRES: load.to is set, and length_ns > 0.
+// workload. Their time does not count, so a window continues after a pause;
+// between two intervals of `without`, half a window of load is enough. Slow
+// answers in a pause do not count. REQUIRES: load.to is set, and length_ns > 0.
 std::optional<Throughput> WorstThroughput(const History& history,
                                           std::int64_t length_ns,
                                           const LoadSpan& load,

@@ -44,11 +44,6 @@ class TxnImporter {
     for (const TxnStep& step : history_.steps) {
       if (step.value != 0) seen.emplace(step.key, step.value);
     }
-    if (!seen.empty()) {
-      history_.notes.push_back(
-          "the file has no writes, so each value that was read counts as "
-          "written");
-    }
     const std::uint32_t process = history_.processes.Intern("");
     for (const auto& [key, value] : seen) {
       history_.txns.push_back(

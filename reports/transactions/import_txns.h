@@ -58,7 +58,7 @@ struct ForeignTxns {
   Interner keys;
   Interner values;                   // nil is number 0
   Interner processes;                // "": the file names no process
-  std::vector<std::string> notes{};  // doubts about the file
+  std::vector<std::string> notes{};  // doubts about the order of the lines
 };
 
 // Returns InvalidArgument "line N: ..." if `text` is malformed.

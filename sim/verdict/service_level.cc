@@ -289,8 +289,8 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
   }
 }
 
-// Returns "n3 was paused for 450 ms" if many short pauses together cover a
-// tenth of `window`; else "". WhyUnserved names only long absences.
+// Returns "n3 was paused for 450 ms" if pauses together cover between a tenth
+// and half of `window`; else "". WhyUnserved names only long absences.
 std::string ShortPausesText(const RunResult& result,
                             const reports::Interval& window) {
   std::map<NodeId, Nanos> paused;
