@@ -148,10 +148,16 @@ add_executable(wringer campaign_flags.cc campaign_flags.h help_texts.cc
 target_link_libraries(wringer PRIVATE wringer_options sim_cli sim_cli_compare
                                       sim_cli_deploy
                                       sim_cli_program CLI11::CLI11)
+# The linker keeps the first copy of each template function, such as those of
+# std::string. Without this list it would keep the slow copies of this folder.
+foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)
+  target_sources(wringer PRIVATE $<TARGET_OBJECTS:${library}>)
+endforeach()
 # Sanitizers bring their own allocator.
 if(WR_MIMALLOC AND NOT WR_SANITIZE)
   find_package(mimalloc REQUIRED)
   target_sources(wringer PRIVATE allocator.cc)
+  set_source_files_properties(allocator.cc PROPERTIES COMPILE_OPTIONS -O2)
   target_link_libraries(wringer PRIVATE mimalloc)
   # A small run takes less time than binding the symbols of the C++ runtime.
   target_link_options(wringer PRIVATE -static-libstdc++ -static-libgcc)
