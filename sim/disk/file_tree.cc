@@ -47,7 +47,7 @@ absl::StatusOr<Inode*> FileTree::Resolve(Slice path) const {
       return absl::InvalidArgumentError(
           absl::StrCat("a file is not a directory: ", path));
     }
-    const auto found = at->entries.find(std::string(name));
+    const auto found = at->entries.find(name);
     if (found == at->entries.end()) return NotFound(path);
     at = Find(found->second);
     WR_CHECK(at != nullptr);
@@ -230,12 +230,13 @@ void FileTree::Apply(const NameUnit& unit) {
 
 void FileTree::MakeDurable(absl::FunctionRef<bool(NameUnit&)> is) {
   if (pending_.empty()) return;
-  std::vector<NameUnit> rest;
   std::vector<NameUnit> all = std::move(pending_);
   pending_.clear();
+  std::size_t kept = 0;
   for (NameUnit& unit : all) {
     if (!is(unit)) {
-      rest.push_back(std::move(unit));
+      NameUnit& place = all[kept++];
+      if (&place != &unit) place = std::move(unit);
       continue;
     }
     Apply(unit);
@@ -247,7 +248,8 @@ void FileTree::MakeDurable(absl::FunctionRef<bool(NameUnit&)> is) {
     }
   }
   WR_CHECK(pending_.empty());
-  pending_ = std::move(rest);
+  all.resize(kept);
+  pending_ = std::move(all);
 }
 
 void FileTree::Mark(Inode& directory, std::vector<bool>* reached) const {

@@ -67,9 +67,10 @@ class PageRef {
 
  private:
   struct Page {
+    // First, because copies between aligned addresses are faster.
+    char bytes[kPageBytes];
     std::uint64_t references = 1;
     std::uint64_t digest = 0;  // 0: not computed yet
-    char bytes[kPageBytes];
   };
   Page* page_ = nullptr;
 };

@@ -33,9 +33,11 @@ FaultDriver::FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
     : cluster_(cluster), world_(&cluster->world()), options_(options) {
   for (FaultSpec& spec : plan) {
     if (spec.trigger.kind == FaultTrigger::Kind::kEvent) {
-      waits_for_[std::size_t(spec.trigger.event)] = true;
+      by_event_[std::size_t(spec.trigger.event)].push_back(faults_.size());
+    } else if (spec.trigger.kind == FaultTrigger::Kind::kMark) {
+      by_mark_[std::size_t(spec.trigger.mark)].push_back(faults_.size());
+      waits_for_mark_ = true;
     }
-    waits_for_mark_ |= spec.trigger.kind == FaultTrigger::Kind::kMark;
     waits_for_fault_ |= spec.trigger.kind == FaultTrigger::Kind::kFault ||
                         spec.trigger.kind == FaultTrigger::Kind::kEnd;
     Add(std::move(spec));
@@ -121,11 +123,8 @@ bool FaultDriver::Suffers(NodeId node, bool (*of)(FaultKind)) const {
 
 void FaultDriver::OnMark(void* driver, Mark mark, NodeId node) {
   auto* self = static_cast<FaultDriver*>(driver);
-  for (std::size_t i = 0; i < self->faults_.size(); ++i) {
-    const FaultTrigger& trigger = self->faults_[i].spec.trigger;
-    if (trigger.kind == FaultTrigger::Kind::kMark && trigger.mark == mark) {
-      self->Occurred(i, node);
-    }
+  for (const std::size_t i : self->by_mark_[std::size_t(mark)]) {
+    self->Occurred(i, node);
   }
 }
 
@@ -137,13 +136,7 @@ void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
       }
     }
   }
-  if (!WaitsFor(event)) return;
-  for (std::size_t i = 0; i < faults_.size(); ++i) {
-    const FaultTrigger& trigger = faults_[i].spec.trigger;
-    if (trigger.kind == FaultTrigger::Kind::kEvent && trigger.event == event) {
-      Occurred(i, node);
-    }
-  }
+  for (const std::size_t i : by_event_[std::size_t(event)]) Occurred(i, node);
 }
 
 void FaultDriver::OnRole(Role role, NodeId node) {

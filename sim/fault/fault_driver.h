@@ -64,7 +64,7 @@ class FaultDriver {
 
   // ---- triggers: sim/cluster reports them; cheap if no fault uses them ----
   bool WaitsFor(FaultEvent event) const {
-    return waits_for_[std::size_t(event)];
+    return !by_event_[std::size_t(event)].empty();
   }
   void OnEvent(FaultEvent event, NodeId node);
   // `node` became the leader, or a follower, of one of its groups.
@@ -110,7 +110,10 @@ class FaultDriver {
   std::deque<Fault> faults_;
   std::map<NodeId, NodeFaults> by_node_;
   Ledger ledger_;
-  bool waits_for_[std::size_t(FaultEvent::kShardGranted) + 1] = {};
+  // The indexes of the faults that each event or mark triggers, ascending.
+  std::vector<std::size_t>
+      by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
+  std::vector<std::size_t> by_mark_[kMaxMarks];
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool healed_ = false;

@@ -45,7 +45,6 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
     : scenario_(scenario),
       cluster_(cluster),
       world_(world),
-      events_(events),
       group_(group),
       findings_(world),
       unsynced_([this](NodeId node) {
@@ -77,17 +76,16 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
   WatchLeases();
   WatchElections();
   if (group.group == kFirstDataGroup && cluster->sharded()) WatchShards();
-  if (!watchers_.empty() || !group_watchers_.empty()) ObserveEvents(this);
-}
-
-void RunOracles::ObserveEvents(WorldObserver* observer) {
   std::vector<NodeId> nodes = group_.nodes;
   const std::vector<NodeId>& configs = cluster_->ConfigNodes();
   nodes.insert(nodes.end(), configs.begin(), configs.end());
-  events_->Add(nodes, observer);
+  events->Add(nodes, this);
 }
 
 void RunOracles::AfterEvent(const EventRecord& event) {
+  if (claims_ != nullptr) claims_->AfterEvent(event);
+  promises_.AfterEvent(event);
+  if (watches_leases_) leases_.AfterEvent(event);
   const auto& watchers = IsReplica(event.node) ? watchers_ : group_watchers_;
   if (watchers.empty() || event.node == kNoNode || IsClient(event.node)) return;
   const replica::Replica* const replica = ReplicaOn(event.node);
@@ -130,10 +128,8 @@ void RunOracles::WatchReplicas() {
         group_.nodes, ClaimedLevels(scenario_, members), this, &findings_);
     Observe(claims_.get());
     cluster_->AddViewObserver(claims_.get());
-    ObserveEvents(claims_.get());
     WatchAdmissions();
   }
-  ObserveEvents(&promises_);
 }
 
 void RunOracles::WatchAdmissions() {
@@ -180,7 +176,7 @@ void RunOracles::WatchConfigGroup() {
 
 void RunOracles::WatchLeases() {
   if (!OraclePromisesOf(scenario_).leases) return;
-  ObserveEvents(&leases_);
+  watches_leases_ = true;
   Observe(&leases_);
   cluster_->AddViewObserver(&leases_);
 }

@@ -107,7 +107,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
     std::unique_ptr<MembershipOracle> memberships;
   };
 
-  // Looks up the status of the event's node once, for all its watchers.
+  // Passes the event to the oracles that check something after each event.
   void AfterEvent(const EventRecord& event) override;
   // Passes the durable end of the log to the election oracles. Returns false if
   // they need not run, because the replica has not changed since the last call.
@@ -127,8 +127,6 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
                          std::vector<StatusWatcher*>* watchers);
 
   void Observe(Oracle* oracle) { cluster_->AddObserver(oracle, group_.group); }
-  // `observer` gets the events of all nodes that these oracles watch.
-  void ObserveEvents(WorldObserver* observer);
   // Returns the node's replica of this group; for a config node, its replica of
   // the config group. Null if there is none.
   const replica::Replica* ReplicaOn(NodeId id) const;
@@ -146,7 +144,6 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   const Scenario& scenario_;
   Cluster* const cluster_;
   World* const world_;
-  GroupEvents* const events_;
   const client::GroupNodes group_;
   FindingLog findings_;
   UnsyncedLosses unsynced_;
@@ -161,6 +158,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   FenceOracle fences_;
   DamageOracle damages_;
   LeaseOracle leases_;
+  bool watches_leases_ = false;
   ConfigOracle configs_;
   VoteOracle votes_;  // checks replicas and config nodes
   // For the config group, which has its own log.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -158,15 +159,19 @@ void OpSource::ShapeMerge(PlannedOp* op) {
 std::string OpSource::FillValue(OpId id, std::size_t size, RandomDraw* draw) {
   // A value is never shorter than the id that makes it unique.
   std::string value = absl::StrCat("v", id.value(), ":");
-  value.reserve(size);
+  std::size_t at = value.size();
+  if (at >= size) return value;
   // Random letters, so that values do not compress well: twelve from each draw.
-  while (value.size() < size) {
+  // Each step writes 16, and the next step overwrites the last four.
+  value.resize(size + 16);
+  for (char* const out = value.data(); at < size; at += 12) {
     const std::uint64_t bits = draw->Next();
-    const std::array<std::uint64_t, 2> letters = {EightLetters(bits),
-                                                  EightLetters(bits >> 40)};
-    value.append(reinterpret_cast<const char*>(letters.data()),
-                 std::min<std::size_t>(12, size - value.size()));
+    const std::uint64_t first = EightLetters(bits);
+    const std::uint64_t second = EightLetters(bits >> 40);
+    std::memcpy(out + at, &first, 8);
+    std::memcpy(out + at + 8, &second, 8);
   }
+  value.resize(size);
   return value;
 }
 
