@@ -21,7 +21,13 @@ void Writer::Grow(std::size_t bytes) {
 }
 
 void Writer::RawLong(Slice s) {
+  // Room for some more fields, so that they do not make the string move again.
+  constexpr std::size_t kSpare = 32;
   Flush();
+  const std::size_t size = out_->size() + s.size();
+  if (size > out_->capacity()) {
+    out_->reserve(std::max(size + kSpare, 2 * out_->capacity()));
+  }
   out_->append(s.data(), s.size());
 }
 

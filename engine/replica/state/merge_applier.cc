@@ -205,7 +205,6 @@ Version MergeApplier::MergeInto(Pending& pending, const Merge& merge) {
 absl::Status MergeApplier::ApplyPending() {
   storage::WriteBatch batch;
   StoreSummary summary = summary_;
-  std::string bytes;
   for (const auto& [key, pending] : writing_) {
     if (!pending.changed) continue;
     const bool data = IsDataKey(key);
@@ -216,9 +215,9 @@ absl::Status MergeApplier::ApplyPending() {
       batch.Delete(key);
       continue;
     }
-    EncodeVersioned(*pending.value, &bytes);
-    batch.Put(key, bytes);
-    if (data) summary.digest.Add(key, bytes);
+    std::string* const bytes = batch.PutAt(key);
+    EncodeVersioned(*pending.value, bytes);
+    if (data) summary.digest.Add(key, *bytes);
     summary.newest = std::max(summary.newest, pending.value->version.time);
   }
   if (batch.empty()) return absl::OkStatus();
@@ -352,11 +351,10 @@ absl::Status MergeApplier::Answer(const StoreScan& scan) {
       break;
     }
     bytes += it->key().size() + it->value().size();
-    const Slice key = it->key().substr(prefix.size());
-    Versioned held;
+    auto& [key, held] = done.items.emplace_back();
+    key.append(it->key().data() + prefix.size(),
+               it->key().size() - prefix.size());
     if (!DecodeVersioned(it->value(), &held)) return Unreadable();
-    done.items.emplace_back(std::string(key.data(), key.size()),
-                            std::move(held));
   }
   WR_RETURN_IF_ERROR(it->status());
   host_->Step(std::move(done));

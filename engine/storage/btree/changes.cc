@@ -20,7 +20,7 @@ char* Changes::Allocate(std::size_t bytes) {
     // short.
     const std::size_t block =
         std::max(bytes, std::clamp<std::size_t>(bytes_, 1 << 10, kBlockBytes));
-    blocks_.push_back(std::make_unique<char[]>(block));
+    blocks_.push_back(std::make_unique_for_overwrite<char[]>(block));
     free_ = blocks_.back().get();
     free_bytes_ = block;
   }

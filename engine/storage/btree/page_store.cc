@@ -477,20 +477,21 @@ absl::StatusOr<bool> Edit::WriteValue(Slice bytes, Value* value,
   if (extent.pages == 0) return false;
   added_.push_back(extent);
   value->page = extent.page;
-  std::string pages(bytes.data(), bytes.size());
-  pages.resize(extent.pages * store_->page_bytes_, '\0');
-  WR_RETURN_IF_ERROR(Write(extent, pages));
+  WR_RETURN_IF_ERROR(Write(extent, bytes));
   return true;
 }
 
 absl::Status Edit::Write(const Extent& extent, Slice image) {
   const std::uint64_t offset = extent.page * store_->page_bytes_;
+  const std::size_t bytes = extent.pages * store_->page_bytes_;
   if (offset != gathered_at_ + gathered_.size() ||
-      gathered_.size() + image.size() > kGatheredBytes) {
+      gathered_.size() + bytes > kGatheredBytes) {
     WR_RETURN_IF_ERROR(Flush());
     gathered_at_ = offset;
   }
+  gathered_.reserve(gathered_.size() + bytes);
   gathered_.append(image.data(), image.size());
+  gathered_.append(bytes - image.size(), '\0');
   return absl::OkStatus();
 }
 

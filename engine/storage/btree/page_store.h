@@ -186,6 +186,7 @@ class Edit {
 
  private:
   friend class PageStore;
+  // Fills the rest of the extent with zeros.
   absl::Status Write(const Extent& extent, Slice image);
 
   const std::shared_ptr<PageStore> store_;

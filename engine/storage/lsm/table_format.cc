@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/crc32c.h"
@@ -26,7 +25,7 @@ constexpr std::uint64_t kMaxContentsBytes = std::uint64_t{1} << 30;
 }  // namespace
 
 std::string TableFileName(std::uint64_t number) {
-  return absl::StrFormat("table-%08d", number);
+  return absl::StrCat("table-", absl::Dec(number, absl::kZeroPad8));
 }
 
 std::optional<std::uint64_t> ParseTableFileName(Slice name) {
@@ -84,6 +83,7 @@ bool Zstd::Decompress(Slice bytes, std::string* out) {
 void AppendSection(std::uint64_t number, std::uint64_t offset, Slice contents,
                    Zstd* zstd, std::string* out) {
   const std::size_t before = out->size();
+  out->reserve(before + contents.size() + kSectionTrailerBytes);
   const bool compressed =
       zstd != nullptr && zstd->AppendCompressed(contents, out);
   if (!compressed) out->append(contents.data(), contents.size());
@@ -181,6 +181,7 @@ bool BlockIndex::Decode(Slice bytes, std::uint64_t data_bytes) {
   const std::size_t count = r.Count(/*min_bytes=*/2);
   heads_.reserve(count);
   places_.reserve(count);
+  starts_.reserve(count + 1);
   Slice last;
   for (std::size_t i = 0; i < count; ++i) {
     const Slice separator = r.Bytes();
