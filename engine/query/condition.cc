@@ -15,8 +15,8 @@ using Kind = Condition::Kind;
 // quotes, such as '5', is not a number.
 int CompareWith(Slice seen, const Literal& literal) {
   if (literal.number) {
-    if (const auto number = AsNumber(seen)) {
-      return *number < *literal.number ? -1 : *number > *literal.number ? 1 : 0;
+    if (const auto number = AsDecimal(seen)) {
+      return number->Compare({*literal.number});
     }
   }
   return seen.compare(literal.text);
@@ -78,9 +78,9 @@ std::optional<Slice> Look(const Operand& operand, const Item& item) {
 }
 
 int Compare(Slice a, Slice b) {
-  const std::optional<Number> x = AsNumber(a);
-  const std::optional<Number> y = AsNumber(b);
-  if (x && y) return *x < *y ? -1 : *x > *y ? 1 : 0;
+  const std::optional<Decimal> x = AsDecimal(a);
+  const std::optional<Decimal> y = AsDecimal(b);
+  if (x && y) return x->Compare(*y);
   if (x.has_value() != y.has_value()) return x ? -1 : 1;
   return a.compare(b);
 }

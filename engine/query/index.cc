@@ -85,9 +85,26 @@ void AddOrdered(Kind kind, const Literal& literal,
     (below ? numbers.end : numbers.begin) = below ? same.end : same.begin;
   }
   places->push_back(std::move(numbers));
-  const KeyRange same = Exactly(literal.text, std::nullopt);
+  // Numbers with more than nine decimals are stored among the texts, and are
+  // not sorted by value there. ':' is the byte after '9'.
+  const KeyRange same = literal.number
+                            ? KeyRange{TextBytes("-"), TextBytes(":")}
+                            : Exactly(literal.text, std::nullopt);
   places->push_back(below ? KeyRange{std::string(1, kText), same.end}
                           : KeyRange{same.begin, std::string(1, kAfterTexts)});
+}
+
+// Adds the places of the values that equal `literal`.
+void AddEqual(const Literal& literal, std::vector<KeyRange>* places) {
+  places->push_back(Exactly(literal.text, AsNumber(literal.text)));
+  if (!literal.number) return;
+  // The same number with more than nine decimals is stored among the texts.
+  const auto add_longer = [places](const std::string& text) {
+    places->push_back({TextBytes(text + "0"), TextBytes(text + "1")});
+  };
+  const std::string text = ToFullText(*literal.number);
+  add_longer(text);
+  if (literal.number == Number()) add_longer("-" + text);
 }
 
 // Returns the places of all values for which `one` holds, and perhaps some
@@ -97,9 +114,7 @@ std::optional<std::vector<KeyRange>> PlacesFor(const Condition& one) {
   switch (one.kind) {
     case Kind::kEqual:
     case Kind::kIn:
-      for (const Literal& literal : one.literals) {
-        places.push_back(Exactly(literal.text, AsNumber(literal.text)));
-      }
+      for (const Literal& literal : one.literals) AddEqual(literal, &places);
       break;
     case Kind::kLess:
     case Kind::kAtMost:
@@ -112,8 +127,13 @@ std::optional<std::vector<KeyRange>> PlacesFor(const Condition& one) {
   }
   std::sort(places.begin(), places.end(),
             [](const auto& a, const auto& b) { return a.begin < b.begin; });
-  places.erase(std::unique(places.begin(), places.end()), places.end());
-  return places;
+  // Two ranges overlap only if the first one contains the second one.
+  std::vector<KeyRange> distinct;
+  for (KeyRange& range : places) {
+    if (!distinct.empty() && range.end <= distinct.back().end) continue;
+    distinct.push_back(std::move(range));
+  }
+  return distinct;
 }
 
 // REQUIRES: the ranges of each list are sorted and do not overlap.

@@ -17,6 +17,8 @@
 //   text     0x02, then the first 64 bytes (0x00 is escaped as 0x00 0xff), then
 //            the end marker 0x00 0x01
 //
+// A number with more than nine decimals has the encoding of a text.
+//
 // The record's key follows. So the places of equal values are adjacent and
 // sorted by key, and a range of values is a range of places. An index only
 // finds candidates: the query then reads the records and checks its whole

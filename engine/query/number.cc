@@ -46,14 +46,16 @@ bool Number::Add(const Number& other) {
   return true;
 }
 
+std::string ToFullText(const Number& number) {
+  const std::int64_t after = number.billionths();
+  return absl::StrFormat("%s%d.%09d",
+                         after < 0 && number.whole() == 0 ? "-" : "",
+                         number.whole(), after < 0 ? -after : after);
+}
+
 std::string ToText(const Number& number) {
-  std::int64_t after = number.billionths();
-  if (after == 0) return absl::StrCat(number.whole());
-  const bool negative = after < 0;
-  if (negative) after = -after;
-  std::string text =
-      absl::StrFormat("%s%d.%09d", negative && number.whole() == 0 ? "-" : "",
-                      number.whole(), after);
+  if (number.billionths() == 0) return absl::StrCat(number.whole());
+  std::string text = ToFullText(number);
   text.erase(text.find_last_not_of('0') + 1);
   return text;
 }
@@ -64,6 +66,37 @@ std::optional<Number> AsNumber(Slice text) {
   const std::size_t point = text.find('.');
   if (point == Slice::npos || point == 0) return std::nullopt;
   return WithDecimals(text, point);
+}
+
+std::optional<Decimal> AsDecimal(Slice text) {
+  if (const auto number = AsNumber(text)) return Decimal{*number};
+  constexpr std::size_t kMostUpToPoint = 21;  // sign, 19 digits, point
+  const std::size_t point = text.substr(0, kMostUpToPoint).find('.');
+  if (point == Slice::npos) return std::nullopt;
+  const std::size_t cut = std::min(point + 1 + kDecimals, text.size());
+  const std::optional<Number> head = AsNumber(text.substr(0, cut));
+  const Slice tail = text.substr(cut);
+  if (!head || !std::all_of(tail.begin(), tail.end(), IsDigit)) {
+    return std::nullopt;
+  }
+  return Decimal{*head, tail.substr(0, tail.find_last_not_of('0') + 1),
+                 text[0] == '-'};
+}
+
+Number Decimal::Rounded() const {
+  Number rounded = head;
+  if (!tail.empty() && tail[0] >= '5')
+    rounded.Add(Number(0, negative ? -1 : 1));
+  return rounded;
+}
+
+int Decimal::Compare(const Decimal& other) const {
+  if (head != other.head) return head < other.head ? -1 : 1;
+  if (tail.empty() && other.tail.empty()) return 0;
+  if (tail == other.tail && negative == other.negative) return 0;
+  // The sign of the tail that is further from zero decides.
+  const bool less = tail >= other.tail ? negative : !other.negative;
+  return less ? -1 : 1;
 }
 
 }  // namespace wringer::query

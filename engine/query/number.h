@@ -1,9 +1,10 @@
-// Numbers in values: integers of 64 bits, with up to nine decimals. Any other
+// Numbers in values: integers of 64 bits, with or without decimals. Any other
 // value is a text, for example "07", "+7" and "1e3".
 //
-// Numbers are exact, so a sum does not depend on the order of the additions.
-// But every partial sum must fit into 64 bits, and that can depend on the
-// order.
+// A Number has nine decimals and adds exactly, so a sum does not depend on the
+// order of the additions. But every partial sum must fit into 64 bits, and that
+// can depend on the order. A Decimal has any number of decimals, and can only
+// be compared and rounded.
 #ifndef WR_ENGINE_QUERY_NUMBER_H_
 #define WR_ENGINE_QUERY_NUMBER_H_
 
@@ -45,7 +46,31 @@ class Number {
 // "7", "-0.25".
 std::string ToText(const Number& number);
 
+// Like ToText, with all nine decimals: "7.000000000".
+std::string ToFullText(const Number& number);
+
+// Returns nullopt for a text, and for a number with more than nine decimals.
+// This decides where an index stores a value, so it must not change.
 std::optional<Number> AsNumber(Slice text);
+
+// For example 0.30000000000000004, as floating-point arithmetic gives it.
+struct Decimal {
+  Number head;  // the value up to the ninth decimal
+  // The further decimals, without zeros at the end. Points into the parsed
+  // text.
+  Slice tail{};
+  bool negative = false;  // the sign of `tail`
+
+  // Rounds to nine decimals, and a half away from zero. Rounds towards zero if
+  // the result would not fit.
+  Number Rounded() const;
+  // Returns -1, 0 or 1 if this number is less than, equal to or greater than
+  // `other`.
+  int Compare(const Decimal& other) const;
+};
+
+// Returns nullopt for a text.
+std::optional<Decimal> AsDecimal(Slice text);
 
 }  // namespace wringer::query
 

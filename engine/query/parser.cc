@@ -319,6 +319,10 @@ class Parser {
     if (token.kind == Token::Kind::kWord && number) {
       return {.text = token.text, .number = number};
     }
+    if (token.kind == Token::Kind::kWord && AsDecimal(token.text)) {
+      Fail(token, "a number in a query has at most nine decimals", "round it");
+      return {};
+    }
     Fail(token, "expected a number or a text in quotes",
          token.kind == Token::Kind::kWord
              ? absl::StrCat("write '", token.text, "'")

@@ -47,12 +47,12 @@ void Totals::Add(const Item& item) {
   const std::optional<Slice> value = Look(select_.of, item);
   if (!value) return;
   if (select_.verb == Verb::kSum) {
-    const std::optional<Number> number = AsNumber(*value);
+    const std::optional<Decimal> number = AsDecimal(*value);
     if (!number) {
       ++total.texts;
       return;
     }
-    AddNumber(*number, &total);
+    AddNumber(number->Rounded(), &total);
   } else if (Replaces(select_.verb, total, *value)) {
     SetExtreme(*value, &total);
   }

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/query/condition.h"
 #include "engine/query/parser.h"
+#include "engine/txn/record.h"
 
 namespace wringer::query {
 namespace {
@@ -72,6 +74,35 @@ TEST(Index, HelpsWithConditionsThatAllRowsFulfil) {
   }
   // It was not complete in the state that is read.
   EXPECT_EQ(Chosen("scan user:* where age = 7", LogIndex{4}), "");
+}
+
+TEST(Index, FindsNumbersWithManyDecimalsOnce) {
+  const std::vector<Index> indexes = {
+      {.spec = {.name = "n", .prefix = "", .field = "n"},
+       .complete = LogIndex{1}}};
+  const std::pair<const char*, const char*> cases[] = {
+      {"10.3333333333", "n > 5"},
+      {"9.3333333333", "n > 2 and n < 10"},
+      {"-9.3333333333", "n <= -1"},
+      {"-7.5000000000", "n = -7.5"},
+      {"-0.0000000000", "n = 0"},
+      {"7.0000000000", "n in (7, 7.0, '7.0000000000')"}};
+  for (const auto& [value, where] : cases) {
+    const Query query = *Parse(absl::StrCat("scan * where ", where));
+    const std::string record = txn::EncodeRecord({{"n", value}});
+    EXPECT_TRUE(
+        Holds(query.select.where,
+              {.key = "k", .tag = OpId{1}, .is_record = true, .value = record}))
+        << where;
+    const auto use =
+        ChooseIndex(indexes, {.keys = {KeysOf(query)}, .select = query.select},
+                    LogIndex{1});
+    const std::string place = PlaceOfValue(value) + "k";
+    const auto has_it = [&](const auto& r) {
+      return r.begin <= place && place < r.end;
+    };
+    EXPECT_EQ(std::ranges::count_if(use.value().places, has_it), 1) << where;
+  }
 }
 
 TEST(Index, OrdersAreTexts) {

@@ -4,6 +4,10 @@
 
 #include <string>
 
+#include "engine/query/condition.h"
+#include "engine/query/parser.h"
+#include "engine/query/totals.h"
+
 namespace wringer::query {
 namespace {
 
@@ -26,6 +30,36 @@ TEST(Number, TakesEverythingElseForText) {
         "1.-2", "1 ", "0x1", "07.5", "0.0000000001", "9223372036854775808"}) {
     EXPECT_FALSE(AsNumber(text).has_value()) << text;
   }
+}
+
+TEST(Decimal, ComparesAnyNumberOfDecimalsByValue) {
+  const char* const ascending[] = {
+      "-10.00000000001", "-10", "-9.99999999999",      "-0.0000000002",
+      "-0.0000000001",   "0",   "0.0000000001",        "0.00000000011",
+      "0.000000001",     "0.3", "0.30000000000000004", "5",
+      "10.3333333333"};
+  for (const auto& a : ascending) {
+    for (const auto& b : ascending) {
+      EXPECT_EQ(Compare(a, b), (&a > &b) - (&a < &b)) << a << " " << b;
+    }
+  }
+  EXPECT_EQ(Compare("-0.0000000000", "0"), 0);
+  for (const char* text : {"1.", "07.0000000001", "0.0000000001e3", "a.b"}) {
+    EXPECT_FALSE(AsDecimal(text).has_value()) << text;
+  }
+}
+
+TEST(Decimal, CountsInASumWithNineDecimals) {
+  const Selection select = Parse("sum value *")->select;
+  Totals totals(select);
+  for (const char* value : {"0.30000000000000004", "0.7999999999999999",
+                            "-0.09999999999999998", "text"}) {
+    totals.Add(
+        Item{.key = "k", .tag = OpId{1}, .is_record = false, .value = value});
+  }
+  const Total total = totals.Take().front();
+  EXPECT_EQ(ToText(total.sum), "1");
+  EXPECT_EQ(total.texts, 1u);
 }
 
 TEST(Number, ASumThatDoesNotFitIsRefused) {
