@@ -220,6 +220,9 @@ bool Connection::Begin() {
   if (refusal.empty() && command->access != Access::kConnection) NoteWords();
   if (!refusal.empty()) {
     if (transaction_) transaction_->broken = true;
+    // After MOVED, the client repeats the WATCH on another connection.
+    watch_refused_ |=
+        absl::StartsWith(refusal, "NOPERM") && command->id == CommandId::kWatch;
     ReplyError(refusal);
   } else if (command->access == Access::kTransaction &&
              !(transaction_ && command->id == CommandId::kUnwatch)) {

@@ -64,6 +64,10 @@ TEST(Users, MayUseOnlyKeysWithTheirPrefixes) {
     EXPECT_TRUE(absl::StartsWith(client.Ask(words), "-NOPERM User bob may use"))
         << line;
   }
+  // The last WATCH was refused, so a transaction would have no condition.
+  client.Ask({"MULTI"});
+  EXPECT_EQ(client.Ask({"SET", "stock:1", "8"}), "+QUEUED\r\n");
+  EXPECT_TRUE(absl::StartsWith(client.Ask({"EXEC"}), "-EXECABORT"));
 }
 
 TEST(Users, LoseTheirOpenTransactionWithTheirRights) {
