@@ -198,6 +198,14 @@ class EdnImporter {
       const Slice text = history_.values.Text(op->value);
       const bool status = text == "true" || text == ":ok";
       if (named && !status && op->key == call->key) call->value = op->value;
+    } else if (type == EventType::kOk && options_.model == ForeignModel::kKv &&
+               call->value == kNilValue && Kv(event, op).empty() &&
+               op->value != kNilValue) {
+      // The string may be the new value, the old value, or a status like "OK".
+      return LineError(
+          event.line,
+          "the call has no :value, but its answer has one; name the "
+          "written value in the call, and in the answer the same or nil");
     }
     return added;
   }

@@ -115,6 +115,11 @@ class LogImporter {
                                             /*time=*/nullptr, line, *op, &call);
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kOk && read) call->value = op->value;
+    // A write may be called with nil, and name its value only in the answer.
+    if (type == EventType::kOk && op->kind == ForeignKind::kWrite &&
+        call->value == kNilValue && Arguments(value, op)) {
+      call->value = op->value;
+    }
     if (type != EventType::kFail) return added;
     // If the line repeats [old new], the cas was refused. If it has an error
     // text instead, the cas compared nothing and is dropped.

@@ -339,6 +339,19 @@ TEST(JepsenEdn, ARegisterStartsAsNilUnlessAsked) {
   EXPECT_EQ(Verdict(ImportJepsenEdn(text, {.initial = "0"})), kNotTested);
 }
 
+TEST(Import, AWriteThatIsCalledWithNilGivesNoFalseFailure) {
+  EXPECT_EQ(Verdict(ImportJepsenLog("INFO  jepsen.util - 0 :invoke :write nil\n"
+                                    "INFO  jepsen.util - 0 :ok :write 3\n"
+                                    "INFO  jepsen.util - 0 :invoke :read nil\n"
+                                    "INFO  jepsen.util - 0 :ok :read 3\n",
+                                    {})),
+            kLegal);
+  const std::string put = R"({:process 0 :type :invoke :f :put :key "k"}
+                             {:process 0 :type :ok :f :put :key "k" :value )";
+  EXPECT_TRUE(ImportPorcupineKv(put + "nil}", {}).ok());
+  EXPECT_FALSE(ImportPorcupineKv(put + "\"a\"}", {}).ok());
+}
+
 TEST(JepsenEdn, OnlyTheNemesisIsNoProcess) {
   const auto history = ImportJepsenEdn(
       "{:process :nemesis :type :info :f :start-partition :value [:n1]}"
