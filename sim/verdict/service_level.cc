@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
 #include "reports/stats/throughput.h"
@@ -184,21 +185,82 @@ std::string WhyLatency(const Scenario& scenario, const RunResult& result,
                       WhySlow(scenario, result, streams, *its_stream, time));
 }
 
-// From the first call of the load to the last return; empty without calls.
-reports::Interval TimeOfCalls(const RunResult& result) {
-  reports::Interval time{result.load_ended, 0};
+// The times of the calls of the load, by client. They end with the load at the
+// latest, and include the nanosecond of the return.
+std::map<std::uint32_t, std::vector<reports::Interval>> CallsByClient(
+    const RunResult& result) {
+  std::map<std::uint32_t, std::vector<reports::Interval>> times;
   const auto add = [&](const auto& calls) {
     for (const auto& call : calls) {
       if (call.call_ns < 0 || call.call_ns >= result.load_ended) continue;
-      time = {std::min(time.from_ns, call.call_ns),
-              std::max(time.to_ns,
-                       std::min(call.return_ns, result.load_ended - 1) + 1)};
+      times[call.client].push_back(
+          {call.call_ns, std::min(call.return_ns, result.load_ended - 1) + 1});
     }
   };
   add(result.history.ops());
   add(result.history.scans());
   add(result.history.transactions());
+  return times;
+}
+
+// From the first call of the load to the last return; empty without calls.
+reports::Interval TimeOfCalls(const RunResult& result) {
+  reports::Interval time{result.load_ended, 0};
+  for (const auto& [client, calls] : CallsByClient(result)) {
+    for (const reports::Interval& call : calls) {
+      time = {std::min(time.from_ns, call.from_ns),
+              std::max(time.to_ns, call.to_ns)};
+    }
+  }
   return time;
+}
+
+// How much of `time` lies in `parts`, which are sorted and disjoint.
+Nanos TimeIn(const std::vector<reports::Interval>& parts,
+             const reports::Interval& time) {
+  Nanos sum = 0;
+  auto part = absl::c_partition_point(
+      parts, [&](const auto& p) { return p.to_ns <= time.from_ns; });
+  for (; part != parts.end() && part->from_ns < time.to_ns; ++part) {
+    sum += std::min(time.to_ns, part->to_ns) -
+           std::max(time.from_ns, part->from_ns);
+  }
+  return sum;
+}
+
+// The calls that are not judged because they touch a fault, although they
+// waited longer than a limit while no fault was active.
+struct LeftOut {
+  std::uint64_t calls = 0;
+  Nanos longest = 0;
+  // Clients waited for these calls for more than half of the time without
+  // faults.
+  bool most_of_the_time = false;
+};
+
+LeftOut SlowCallsAtFaults(Nanos limit, const RunResult& result) {
+  const auto faults = reports::FaultTimes(result.history);
+  const auto judged = TimesWithout(faults, result.load_ended);
+  LeftOut left_out;
+  Nanos waited = 0;
+  Nanos all = 0;
+  for (auto& [client, calls] : CallsByClient(result)) {
+    std::ranges::sort(calls, {}, &reports::Interval::from_ns);
+    all += TimeIn(judged, {0, result.load_ended});
+    Nanos counted_to = 0;  // the calls of one client may overlap
+    for (const reports::Interval& call : calls) {
+      if (!reports::Touches(faults, call) || TimeIn(judged, call) <= limit)
+        continue;
+      ++left_out.calls;
+      left_out.longest = std::max(left_out.longest, call.length());
+      if (call.to_ns <= counted_to) continue;
+      waited +=
+          TimeIn(judged, {std::max(call.from_ns, counted_to), call.to_ns});
+      counted_to = call.to_ns;
+    }
+  }
+  left_out.most_of_the_time = 2 * waited > all;
+  return left_out;
 }
 
 // True if calls took longer than `limit`, and no such call fits between two
@@ -214,6 +276,33 @@ bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
              fits) &&
          reports::MeasureLatency(result.history, /*outside_faults=*/false, load)
                  .max() > limit;
+}
+
+// The calls that touch no fault were fast enough, as `text` says. Adds that
+// line, unless the other calls make it meaningless.
+void AddLatencyOutsideFaults(std::string text, Nanos limit,
+                             const RunResult& result, Verdict* verdict) {
+  constexpr char kRemedy[] = "; set outside_faults = false";
+  if (FaultsHideCallsOf(limit, result)) {
+    return AddInconclusive("latency",
+                           absl::StrCat("every call that takes more than ",
+                                        reports::ShortDuration(limit),
+                                        " touches a fault", kRemedy),
+                           verdict);
+  }
+  const LeftOut left_out = SlowCallsAtFaults(limit, result);
+  const std::string calls = absl::StrCat(
+      Counted(left_out.calls, "call"), " that touched a fault and took up to ",
+      reports::ShortDuration(left_out.longest));
+  if (left_out.most_of_the_time) {
+    return AddInconclusive(
+        "latency",
+        absl::StrCat("for most of the time, clients waited for ", calls,
+                     kRemedy),
+        verdict);
+  }
+  if (left_out.calls > 0) absl::StrAppend(&text, "; not counted: ", calls);
+  AddLine("latency", std::move(text), true, verdict);
 }
 
 void JudgeLatency(const Scenario& scenario, const RunResult& result,
@@ -239,17 +328,12 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
   judge("p50", latency.Quantile(500'000), spec.p50);
   judge("p99", latency.Quantile(990'000), spec.p99);
   judge("max", latency.max(), spec.max);
-  const Nanos limit = std::max(
-      {spec.p50.value_or(0), spec.p99.value_or(0), spec.max.value_or(0)});
-  if (!missed && spec.outside_faults && FaultsHideCallsOf(limit, result)) {
-    return AddInconclusive(
-        "latency",
-        absl::StrCat("every call that takes more than ",
-                     reports::ShortDuration(limit),
-                     " touches a fault; set outside_faults = false"),
-        verdict);
-  }
   absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
+  if (!missed && spec.outside_faults) {
+    const Nanos limit = std::max(
+        {spec.p50.value_or(0), spec.p99.value_or(0), spec.max.value_or(0)});
+    return AddLatencyOutsideFaults(std::move(text), limit, result, verdict);
+  }
   if (missed) text += WhyLatency(scenario, result, streams, *missed);
   AddLine("latency", std::move(text), !missed, verdict);
 }
@@ -260,6 +344,38 @@ Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
       workload.operations.value_or(workload.script.size());
   const bool all = planned > 0 && CountLoad(result).asked() >= planned;
   return all ? TimeOfCalls(result).to_ns : result.load_ended;
+}
+
+// With `workload.operations`, the clients finish one by one, and the load
+// falls. Returns when the first client finished. Returns `end` (EndOfCalls)
+// instead if a later call failed, or took more than twice as long as 99 % of
+// the earlier calls: then the cluster may be the reason for a low throughput.
+Nanos EndOfFullLoad(const WorkloadSpec& workload, const RunResult& result,
+                    const Streams& streams, Nanos end) {
+  if (!workload.operations || end == result.load_ended) return end;
+  Nanos first = end;
+  for (const auto& [client, calls] : CallsByClient(result)) {
+    first = std::min(
+        first, std::ranges::max(calls, {}, &reports::Interval::to_ns).to_ns);
+  }
+  // A client that is much faster than the others must not end the judging.
+  if (2 * first < end) return end;
+  std::vector<Nanos> earlier;
+  Nanos longest = 0;
+  for (const reports::ServedStream& stream : streams.all()) {
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      if (call.time.to_ns < first) {
+        earlier.push_back(call.time.length());
+        continue;
+      }
+      if (!call.ok) return end;
+      longest = std::max(longest, call.time.length());
+    }
+  }
+  absl::c_sort(earlier);
+  const bool usual =
+      !earlier.empty() && longest <= 2 * earlier[earlier.size() * 99 / 100];
+  return usual ? first : end;
 }
 
 // Clients start when the cluster is ready, so they do not see an earlier
@@ -339,9 +455,10 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      Verdict* verdict) {
   const ThroughputSpec& spec = scenario.expect.throughput;
   if (!spec.min) return;
+  const Nanos end = EndOfCalls(scenario.workload, result);
+  const Nanos full = EndOfFullLoad(scenario.workload, result, streams, end);
   const auto worst = reports::WorstThroughput(
-      result.history, spec.window,
-      {.from = 0, .to = EndOfCalls(scenario.workload, result)},
+      result.history, spec.window, {.from = 0, .to = full},
       spec.outside_faults ? faults : std::vector<reports::Interval>{},
       PlannedLoadOf(scenario.workload, result.load_ended).pauses);
   if (!worst) {
@@ -352,6 +469,7 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       absl::StrCat(reports::CountText(worst->per_second), "/s in the worst ",
                    reports::ShortDuration(spec.window),
                    JudgedText(spec.outside_faults, result, spec.window),
+                   full < end ? " until the first client finished" : "",
                    "   (floor ", reports::CountText(*spec.min), "/s)");
   if (!held && !streams.all().empty()) {
     absl::StrAppend(&text, "; worst at ",
@@ -421,11 +539,7 @@ std::string InterruptedSpell(const RunResult& result,
                              Nanos catch_up) {
   for (const NodeCurve& curve : result.curves.nodes) {
     for (const LagSpell& spell : Joined(curve.lag_spells)) {
-      Nanos sum = 0;
-      for (const reports::Interval& time : judged) {
-        sum += std::max<Nanos>(0, std::min(spell.last + 1, time.to_ns) -
-                                      std::max(spell.first, time.from_ns));
-      }
+      const Nanos sum = TimeIn(judged, {spell.first, spell.last + 1});
       if (sum <= catch_up) continue;
       return absl::StrCat(NodeName(curve.node), " stayed behind for ",
                           reports::ShortDuration(sum),
