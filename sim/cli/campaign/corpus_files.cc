@@ -139,9 +139,13 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only) {
   }
   CorpusRuns records;
   if (runs == 0) return records;
+  sim::CampaignOptions limits;
+  for (const PlannedScenario& planned : scenarios) {
+    limits.pool.job_real_ns = std::max<std::int64_t>(
+        limits.pool.job_real_ns, Drawn(corpus, planned, 0).run.limits.wall);
+  }
   const sim::SeedPlan plan(std::move(scenarios), 0, std::nullopt,
                            std::move(extra));
-  sim::CampaignOptions limits;
   limits.runs = runs;
   limits.build = BuildId();
   sim::Campaign campaign(

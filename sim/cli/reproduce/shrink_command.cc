@@ -48,9 +48,11 @@ sim::RunOptions OptionsOf(const sim::Scenario& scenario) {
 // Runs one job in a worker, so that a crash of the engine does not end this
 // process. The result has no output if `tick` returned false. If another
 // program kills the worker, the job runs once more.
-sim::JobResult RunInWorker(const std::function<std::string()>& job,
+sim::JobResult RunInWorker(const sim::Scenario& scenario,
+                           const std::function<std::string()>& job,
                            const sim::WorkerPool::Tick& tick) {
-  sim::WorkerPool pool({.workers = 1}, [&](std::uint64_t) { return job(); });
+  sim::WorkerPool pool({.workers = 1, .job_real_ns = scenario.run.limits.wall},
+                       [&](std::uint64_t) { return job(); });
   sim::JobResult result;
   int given = 0;
   pool.Run(
@@ -243,6 +245,7 @@ class ShrinkSession {
 
 int ShrinkSession::FindFailure() {
   const sim::JobResult answer = RunInWorker(
+      scenario_,
       [this] {
         const auto result = sim::Run(scenario_, OptionsOf(scenario_));
         return result.ok() ? "" : std::string(result.status().message());
@@ -307,7 +310,7 @@ std::uint64_t ShrinkSession::EventsSurvived() const {
       (void)sim::Run(limited, OptionsOf(limited));
       return std::string();
     };
-    return RunInWorker(job, [] { return interrupted == 0; }).fate !=
+    return RunInWorker(scenario_, job, [] { return interrupted == 0; }).fate !=
            sim::JobFate::kAnswered;
   };
   std::uint64_t survived = 1;
