@@ -616,7 +616,11 @@ std::string MissingText(const Scenario& scenario, bool reads,
   // Primary-backup may wait for a missing backup, but it replaces a missing
   // primary. So do not count the primary.
   const std::size_t replaced = !failover.empty() && !design.facts().votes;
-  if (away.nodes.size() > replaced && !one_stops.ok()) {
+  // No setting helps if all nodes are away, or most of those that vote.
+  const bool too_many =
+      away.nodes.size() == members ||
+      (design.facts().votes && 2 * away.nodes.size() > members);
+  if (away.nodes.size() > replaced && !one_stops.ok() && !too_many) {
     return absl::StrCat(away.text, ", and ", one_stops.message, "; ",
                         one_stops.help);
   }
