@@ -47,11 +47,19 @@ void AddInconclusive(std::string name, Slice why, Verdict* verdict) {
                             "INCONCLUSIVE"});
 }
 
-void AddUnmeasured(std::string name, bool outside_faults, Verdict* verdict) {
-  AddInconclusive(
-      std::move(name),
-      outside_faults ? "nothing was asked outside faults" : "nothing was asked",
-      verdict);
+void AddUnmeasured(std::string name, bool outside_faults,
+                   const RunResult& result, Nanos window, Verdict* verdict) {
+  std::string why =
+      outside_faults ? "nothing was asked outside faults" : "nothing was asked";
+  const reports::LoadSpan load{.from = 0, .to = result.load_ended};
+  if (outside_faults && window > 0 &&
+      reports::MeasureLatency(result.history, outside_faults, load).count() >
+          0) {
+    why = absl::StrCat("no window of ", reports::ShortDuration(window),
+                       " with calls lies outside faults; choose a shorter "
+                       "window, or set outside_faults = false");
+  }
+  AddInconclusive(std::move(name), why, verdict);
 }
 
 // The parts of the load that no fault touches, ascending. `faults` must be
@@ -129,7 +137,8 @@ void JudgeAvailability(const Scenario& scenario, const RunResult& result,
   if (!spec.min) return;
   const Worst worst = WorstOf(streams, spec, result);
   if (worst.stream == nullptr) {
-    return AddUnmeasured("availability", spec.outside_faults, verdict);
+    return AddUnmeasured("availability", spec.outside_faults, result,
+                         spec.window, verdict);
   }
   const auto floor = static_cast<std::uint32_t>(*spec.min);
   const std::uint32_t available = worst.window.available;
@@ -280,9 +289,10 @@ bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
 
 // The calls that touch no fault were fast enough, as `text` says. Adds that
 // line, unless the other calls make it meaningless.
-void AddLatencyOutsideFaults(std::string text, Nanos limit,
+void AddLatencyOutsideFaults(std::string text, const LatencySpec& spec,
                              const RunResult& result, Verdict* verdict) {
   constexpr char kRemedy[] = "; set outside_faults = false";
+  const Nanos limit = *std::max({spec.p50, spec.p99, spec.max});
   if (FaultsHideCallsOf(limit, result)) {
     return AddInconclusive("latency",
                            absl::StrCat("every call that takes more than ",
@@ -290,7 +300,10 @@ void AddLatencyOutsideFaults(std::string text, Nanos limit,
                                         " touches a fault", kRemedy),
                            verdict);
   }
-  const LeftOut left_out = SlowCallsAtFaults(limit, result);
+  const Nanos lowest =
+      std::min({spec.p50.value_or(limit), spec.p99.value_or(limit),
+                spec.max.value_or(limit)});
+  const LeftOut left_out = SlowCallsAtFaults(lowest, result);
   const std::string calls = absl::StrCat(
       Counted(left_out.calls, "call"), " that touched a fault and took up to ",
       reports::ShortDuration(left_out.longest));
@@ -305,6 +318,32 @@ void AddLatencyOutsideFaults(std::string text, Nanos limit,
   AddLine("latency", std::move(text), true, verdict);
 }
 
+// The limits apply to all calls together, so many fast reads can hide slow
+// writes. Returns "; writes alone: p99 12 ms" for the first stream that exceeds
+// a limit; else "".
+std::string SlowStreamText(const LatencySpec& spec, const RunResult& result,
+                           const Streams& streams) {
+  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
+                                           : std::vector<reports::Interval>{};
+  for (const reports::ServedStream& stream : streams.all()) {
+    std::vector<Nanos> times;
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      if (!reports::Touches(without, call.time))
+        times.push_back(call.time.length());
+    }
+    if (times.empty()) continue;
+    absl::c_sort(times);
+    for (const auto& [percent, limit] :
+         {std::pair(50u, spec.p50), std::pair(99u, spec.p99)}) {
+      const Nanos time = times[(times.size() * percent - 1) / 100];
+      if (!limit || time <= *limit) continue;
+      return absl::StrCat("; ", streams.NameOf(stream), " alone: p", percent,
+                          " ", reports::ShortDuration(time));
+    }
+  }
+  return "";
+}
+
 void JudgeLatency(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict) {
   const LatencySpec& spec = scenario.expect.latency;
@@ -313,7 +352,8 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
       reports::MeasureLatency(result.history, spec.outside_faults,
                               {.from = 0, .to = result.load_ended});
   if (latency.count() == 0) {
-    return AddUnmeasured("latency", spec.outside_faults, verdict);
+    return AddUnmeasured("latency", spec.outside_faults, result, /*window=*/0,
+                         verdict);
   }
   std::optional<Nanos> missed;  // the first figure that is above its limit
   std::string text;
@@ -329,10 +369,9 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
   judge("p99", latency.Quantile(990'000), spec.p99);
   judge("max", latency.max(), spec.max);
   absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
+  if (!missed) text += SlowStreamText(spec, result, streams);
   if (!missed && spec.outside_faults) {
-    const Nanos limit = std::max(
-        {spec.p50.value_or(0), spec.p99.value_or(0), spec.max.value_or(0)});
-    return AddLatencyOutsideFaults(std::move(text), limit, result, verdict);
+    return AddLatencyOutsideFaults(std::move(text), spec, result, verdict);
   }
   if (missed) text += WhyLatency(scenario, result, streams, *missed);
   AddLine("latency", std::move(text), !missed, verdict);
@@ -462,7 +501,8 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       spec.outside_faults ? faults : std::vector<reports::Interval>{},
       PlannedLoadOf(scenario.workload, result.load_ended).pauses);
   if (!worst) {
-    return AddUnmeasured("throughput", spec.outside_faults, verdict);
+    return AddUnmeasured("throughput", spec.outside_faults, result, spec.window,
+                         verdict);
   }
   const bool held = worst->per_second >= *spec.min;
   std::string text =
