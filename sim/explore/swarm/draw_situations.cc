@@ -28,6 +28,7 @@
 //   upgrade   All nodes start with an old version and restart with the new one.
 //   tight     Leases and clock drift are at their allowed maximum, while only
 //             clients can reach the leader.
+//   long      A lease lasts longer than an election of the config service.
 //   segments  Much data goes into many small WAL segments; each write is
 //             synced.
 //   rollback  SQLite uses a rollback journal, with any replication model.
@@ -447,6 +448,18 @@ void DrawTightLeases(Draw draw, Scenario* s) {
   }
 }
 
+// The usual leases end before the config service has elected a new leader. With
+// this lease, the new leader must respect a lease of its predecessor.
+void DrawLongLease(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(50);
+  const Nanos lease = draw.Between(6, 12) * 100 * kMillisecond;
+  if (!on || s->cluster.config_service != ConfigServiceKind::kRaft ||
+      s->workload.levels.read.kind != ReadLevelSpec::Kind::kLease) {
+    return;
+  }
+  s->replication.primary_backup.lease = lease;
+}
+
 void DrawSmallSegments(Draw draw, Scenario* s) {
   const bool on = draw.Percent(10);
   const std::uint64_t largest = draw.Doubling(1 * kKiB, 4 * kKiB);
@@ -475,17 +488,17 @@ struct Situation {
 
 // The order matters, because a situation sees what earlier ones have changed.
 constexpr Situation kSituations[] = {
-    {DrawLateAnswers, 2000},    {DrawClientPauses, 2001},
-    {DrawQuietPhase, 2002},     {DrawBridgeRestart, 2003},
-    {DrawUpgrade, 2011},        {DrawRollingFailures, 2004},
-    {DrawSlowWork, 2005},       {DrawSlowCpu, 2019},
-    {DrawSuspect, 2020},        {DrawReturn, 2006},
-    {DrawOutrun, 2007},         {DrawAmnesia, 2008},
-    {DrawChanges, 2009},        {DrawDeafMoves, 2016},
-    {DrawLateCopies, 2017},     {DrawLateParts, 2018},
-    {DrawTableErrors, 2010},    {DrawLeftOut, 2012},
-    {DrawTightLeases, 2013},    {DrawSmallSegments, 2014},
-    {DrawRollbackJournal, 2015}};
+    {DrawLateAnswers, 2000},     {DrawClientPauses, 2001},
+    {DrawQuietPhase, 2002},      {DrawBridgeRestart, 2003},
+    {DrawUpgrade, 2011},         {DrawRollingFailures, 2004},
+    {DrawSlowWork, 2005},        {DrawSlowCpu, 2019},
+    {DrawSuspect, 2020},         {DrawReturn, 2006},
+    {DrawOutrun, 2007},          {DrawAmnesia, 2008},
+    {DrawChanges, 2009},         {DrawDeafMoves, 2016},
+    {DrawLateCopies, 2017},      {DrawLateParts, 2018},
+    {DrawTableErrors, 2010},     {DrawLeftOut, 2012},
+    {DrawTightLeases, 2013},     {DrawSmallSegments, 2014},
+    {DrawRollbackJournal, 2015}, {DrawLongLease, 2021}};
 
 }  // namespace
 
