@@ -53,12 +53,12 @@ TEST(Decimal, CountsInASumWithNineDecimals) {
   const Selection select = Parse("sum value *")->select;
   Totals totals(select);
   for (const char* value : {"0.30000000000000004", "0.7999999999999999",
-                            "-0.09999999999999998", "text"}) {
+                            "0.9999999999", "-0.09999999999999998", "text"}) {
     totals.Add(
         Item{.key = "k", .tag = OpId{1}, .is_record = false, .value = value});
   }
   const Total total = totals.Take().front();
-  EXPECT_EQ(ToText(total.sum), "1");
+  EXPECT_EQ(ToText(total.sum), "2");
   EXPECT_EQ(total.texts, 1u);
 }
 
