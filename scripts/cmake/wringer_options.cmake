@@ -47,6 +47,9 @@ target_compile_options(
     $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>
     # Not for g++: its -Wpedantic refuses __int128 without a switch of its own.
     $<$<CXX_COMPILER_ID:Clang>:-Wpedantic -Wunsequenced>
+    # std::stable_sort of libstdc++ 12 calls a deprecated function, and clang 19
+    # reports that. g++ still reports deprecated calls in our own code.
+    $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>
     # In WebAssembly a size has 32 bits. A simulated cluster stays below 4 GiB.
     $<$<BOOL:${WASI}>:-Wno-shorten-64-to-32 -Wno-c++11-narrowing>
     $<$<BOOL:${WR_WERROR}>:-Werror>)

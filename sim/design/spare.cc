@@ -5,6 +5,7 @@
 
 #include "sim/design/cluster_state.h"
 #include "sim/design/design.h"
+#include "sim/oracle/promises.h"
 
 namespace wringer::sim {
 namespace {

@@ -229,8 +229,8 @@ void SceneRecorder::LookAtFiles(NodeId node) {
   const DurableImage safe = disk->SyncedImage();
   std::map<std::string, File> now;
   for (const auto& [path, contents] : seen.files()) {
-    const auto size = [&path = path](const DurableImage& image) {
-      return static_cast<std::int64_t>(image.Size(path).value_or(0));
+    const auto size = [&name = path](const DurableImage& image) {
+      return static_cast<std::int64_t>(image.Size(name).value_or(0));
     };
     now[path] = {.bytes = size(seen),
                  .on_disk = std::min(size(seen), size(safe))};

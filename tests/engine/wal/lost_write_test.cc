@@ -3,6 +3,8 @@
 // Recovery detects a lost record if something written later says that it had
 // been durable. Nothing can say this of the last record: it looks like a write
 // that a crash interrupted.
+#include <gtest/gtest.h>
+
 #include <cstddef>
 #include <memory>
 #include <string>
