@@ -2,7 +2,14 @@
 
 // Make toml++ return syntax errors instead of throwing exceptions.
 #define TOML_EXCEPTIONS 0
+// Some assertions of toml++ are false for a mistake such as `[)a]`, which the
+// code after them reports correctly. So they must not abort, and NDEBUG must
+// not turn them into assumptions for the optimizer.
+#pragma push_macro("NDEBUG")
+#undef NDEBUG
+#define TOML_ASSERT(condition) static_assert(true)
 #include <toml++/toml.h>
+#pragma pop_macro("NDEBUG")
 
 #include <algorithm>
 #include <sstream>

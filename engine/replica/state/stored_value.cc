@@ -37,7 +37,10 @@ bool DecodeStored(Slice bytes, StoredValue* stored) {
   stored->position.term = in.As<Term>();
   stored->position.index = in.As<LogIndex>();
   stored->expires = 0;
-  if ((flags & kEnds) != 0) stored->expires = std::int64_t(in.Varint());
+  if ((flags & kEnds) != 0) {
+    stored->expires = std::int64_t(in.Varint());
+    if (stored->expires == 0) in.Fail();
+  }
   stored->value = in.Raw(in.remaining());
   return in.ok();
 }
@@ -65,9 +68,15 @@ bool DecodeVersioned(Slice bytes, replication::Versioned* v) {
   v->version.node = in.As<NodeId>();
   v->version.op = in.As<OpId>();
   v->dots.clear();
-  if ((flags & kDots) != 0) v->dots = in.String();
+  if ((flags & kDots) != 0) {
+    v->dots = in.String();
+    if (v->dots.empty()) in.Fail();
+  }
   v->expires = 0;
-  if ((flags & kVersionedEnds) != 0) v->expires = std::int64_t(in.Varint());
+  if ((flags & kVersionedEnds) != 0) {
+    v->expires = std::int64_t(in.Varint());
+    if (v->expires == 0 || v->tombstone) in.Fail();
+  }
   const Slice value = in.Raw(in.remaining());
   v->value.assign(value.data(), value.size());
   return in.ok();

@@ -11,16 +11,21 @@ constexpr std::uint8_t kTombstone = 1;
 constexpr std::uint8_t kDots = 2;
 constexpr std::uint8_t kEnds = 4;
 
+std::uint8_t FlagsOf(const Versioned& v) {
+  const bool ends = v.expires != 0 && !v.tombstone;
+  return std::uint8_t((v.tombstone ? kTombstone : 0) |
+                      (v.dots.empty() ? 0 : kDots) | (ends ? kEnds : 0));
+}
+
 void Put(const Versioned& v, Writer& w) {
   w.Varint(v.version.time);
   w.Id(v.version.node);
   w.Id(v.version.op);
-  const bool ends = v.expires != 0 && !v.tombstone;
-  w.U8(std::uint8_t((v.tombstone ? kTombstone : 0) |
-                    (v.dots.empty() ? 0 : kDots) | (ends ? kEnds : 0)));
+  const std::uint8_t flags = FlagsOf(v);
+  w.U8(flags);
   w.Bytes(v.value);
   if (!v.dots.empty()) w.Bytes(v.dots);
-  if (ends) w.Varint(std::uint64_t(v.expires));
+  if ((flags & kEnds) != 0) w.Varint(std::uint64_t(v.expires));
 }
 
 Versioned GetVersioned(Reader& r) {
@@ -29,11 +34,11 @@ Versioned GetVersioned(Reader& r) {
   v.version.node = r.As<NodeId>();
   v.version.op = r.As<OpId>();
   const std::uint8_t flags = r.U8();
-  if ((flags & ~(kTombstone | kDots | kEnds)) != 0) r.Fail();
   v.tombstone = (flags & kTombstone) != 0;
   v.value = r.String();
   if ((flags & kDots) != 0) v.dots = r.String();
   if ((flags & kEnds) != 0) v.expires = std::int64_t(r.Varint());
+  if (flags != FlagsOf(v)) r.Fail();
   return v;
 }
 
