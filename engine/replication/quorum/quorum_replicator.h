@@ -63,6 +63,7 @@ struct Rebuild {
   bool needs_all = false;              // a peer with an old copy answered
   std::map<NodeId, std::string> next;  // next key to ask for, by member
   std::set<NodeId> complete;
+  std::set<NodeId> rebuild_too;  // members that have asked this node for data
   std::uint64_t merging = 0;
   // True if an item could not be stored because the disk was full. Then
   // everything is read again.
@@ -231,7 +232,7 @@ class QuorumReplicator : public Replicator {
                         Ready& ready);
   void OnRebuildReply(NodeId from, RebuildReply reply, Ready& ready);
   void MaybeRebuilt(Ready& ready);
-  std::size_t RebuildNeed() const;
+  bool HasCopiedEnough() const;
 
   // anti_entropy.cc
   void StartExchange(Ready& ready);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/replication/quorum/quorum_replicator.h"
 
@@ -137,13 +138,24 @@ void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,
 
 // ---- Rebuilding -------------------------------------------------------------
 
-std::size_t QuorumReplicator::RebuildNeed() const {
-  // Every acknowledged write is on W owners, and this node may be one of them.
-  // So at least W - 1 other nodes have the write. The rebuild may skip W - 2
-  // nodes and still finds it.
-  const std::size_t others = options_.members.size() - 1;
-  const std::size_t spare = q_.w >= 2 ? q_.w - 2 : 0;
-  return others > spare ? others - spare : 0;
+bool QuorumReplicator::HasCopiedEnough() const {
+  const std::size_t missing =
+      options_.members.size() - 1 - rebuild_->complete.size();
+  if (rebuild_->needs_all) return missing == 0;
+  // If a write is on `copies` owners, this node may be one of them. So the
+  // rebuild may skip `copies` - 2 other nodes and still finds the write.
+  const auto may_skip = [](std::size_t nodes, std::size_t copies) {
+    return nodes == 0 || nodes + 2 <= copies;
+  };
+  // A write can have fewer than W copies: the client asked for fewer, or W was
+  // lower then. Reads must find it if it has N - R + 1 copies. Do not wait for
+  // nodes that rebuild too, because they would also wait for this one.
+  const auto blank =
+      std::size_t(absl::c_count_if(options_.members, [&](NodeId node) {
+        return rebuild_->rebuild_too.contains(node) &&
+               !rebuild_->complete.contains(node);
+      }));
+  return may_skip(missing, q_.w) && may_skip(missing - blank, q_.n - q_.r + 1);
 }
 
 void QuorumReplicator::AskForRebuild(Ready& ready) {
@@ -159,6 +171,7 @@ void QuorumReplicator::AskForRebuild(Ready& ready) {
 void QuorumReplicator::OnRebuildRequest(NodeId from,
                                         const RebuildRequest& request,
                                         Ready& ready) {
+  if (rebuilding()) rebuild_->rebuild_too.insert(from);
   if (rebuilding() && !has_old_copy()) return;  // this node has lost its data
   // The other node repeats its request after each timeout. If a scan takes
   // longer than that, further scans would only delay the answer more and more.
@@ -203,9 +216,7 @@ void QuorumReplicator::MaybeRebuilt(Ready& ready) {
     rebuild_->complete.clear();
     return;
   }
-  const std::size_t need =
-      rebuild_->needs_all ? options_.members.size() - 1 : RebuildNeed();
-  if (rebuild_->complete.size() < need) return;
+  if (!HasCopiedEnough()) return;
   WR_MARK(kQuorumRebuilt);
   rebuild_.reset();
   status_.forgot = false;
