@@ -67,8 +67,8 @@ struct ClientOptions {
   // timeout.
   Nanos backoff_min = 5 * kMillisecond;
   Nanos backoff_max = 200 * kMillisecond;
-  // How long a coordinator that failed is avoided: first shun_min, then twice
-  // as long each time, up to shun_max.
+  // How long a node that failed is avoided if others can answer too: first
+  // shun_min, then twice as long each time, up to shun_max.
   Nanos shun_min = 1 * kSecond;
   Nanos shun_max = 30 * kSecond;
   // How many redirects of one request are followed immediately. Later ones wait

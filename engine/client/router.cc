@@ -92,11 +92,14 @@ NodeId Router::Open(NodeId node, Nanos now) const {
 
 NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
                     Nanos now, Search* search) {
-  if (options_.leaderless) Shun(failed, now);
+  // A search for the leader avoids no node, because any of them may lead.
+  const bool avoids = AnyNodeAnswers(operation);
+  if (options_.leaderless || (avoids && silent_.contains(failed)))
+    Shun(failed, now);
   NodeId& believed = Believed(operation);
   // Another operation may have found a better node in the meantime: use it.
   if (believed != failed && hint == kNoNode && !silent_.contains(believed) &&
-      !IsShunned(believed, now)) {
+      !(avoids && IsShunned(believed, now))) {
     return believed;
   }
   // Do not require Knows(hint), because the leader may be a new member of the
@@ -107,13 +110,18 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
   if (believable) {
     search->followed.push_back(hint);
   } else {
-    search->asked = Open(After(search->asked), now);
+    search->asked = After(search->asked);
+    if (avoids) search->asked = Open(search->asked, now);
     search->followed.clear();
   }
   const NodeId next = believable ? hint : search->asked;
   // Never change home_: later operations return to the home node.
   if (&believed != &home_) believed = next;
   return next;
+}
+
+void Router::OnHeard(NodeId node) {
+  if (silent_.erase(node) > 0 && !options_.leaderless) shunned_.erase(node);
 }
 
 void Router::OnAnswered(const Operation& operation, NodeId node) {

@@ -44,7 +44,7 @@ class Router {
   // An attempt at `node` timed out. The router ignores hints to `node` until
   // OnHeard(node), because other nodes may still name a dead leader.
   void OnSilence(NodeId node) { silent_.insert(node); }
-  void OnHeard(NodeId node) { silent_.erase(node); }
+  void OnHeard(NodeId node);
   // Call when `node` has executed `operation`.
   void OnAnswered(const Operation& operation, NodeId node);
   // Call after a change of options.nodes.
@@ -53,7 +53,9 @@ class Router {
  private:
   // A coordinator that failed an operation is avoided for the time `span`,
   // which ends at `until`. Each new failure doubles `span`, up to a limit, so a
-  // dead node gets few attempts. A successful answer removes the entry.
+  // dead node gets few attempts. A successful answer removes the entry. In
+  // models with a leader, a replica is avoided only if a read timed out there,
+  // and only until its next message.
   struct Shunned {
     Nanos until = 0;
     Nanos span = 0;
@@ -77,7 +79,7 @@ class Router {
   NodeId home_;    // preferred node if any node may answer; never 0
   // Nodes that did not answer an attempt and have sent nothing since.
   std::set<NodeId> silent_;
-  std::map<NodeId, Shunned> shunned_;  // for leaderless models only
+  std::map<NodeId, Shunned> shunned_;
 };
 
 }  // namespace wringer::client

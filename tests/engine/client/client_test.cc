@@ -505,6 +505,29 @@ TEST_F(ClientTest, LocalReadsGoHomeWhenAskedTo) {
   EXPECT_EQ(Take().to, NodeId{2});
 }
 
+TEST_F(ClientTest, LocalReadsAvoidASilentHomeUntilItAnswers) {
+  options_.read_routing = ReadRouting::kHome;
+  Start();
+  const auto read = [this](std::uint64_t op) {
+    Operation get;
+    get.op = OpId{op};
+    get.kind = OpKind::kGet;
+    get.key = "k";
+    get.read_level = {wire::ReadLevelKind::kLocal, 0};
+    client_->Submit(get);
+    return Take();
+  };
+  const Sent first = read(1);
+  EXPECT_EQ(first.to, NodeId{2});
+  Wait(options_.attempt_timeout);
+  Answer(Take());
+  const Sent second = read(2);
+  EXPECT_EQ(second.to, NodeId{3});
+  Answer(second);
+  Answer(first);
+  EXPECT_EQ(read(3).to, NodeId{2});
+}
+
 TEST_F(ClientTest, LocalReadsNeedNoSession) {
   options_.read_routing = ReadRouting::kHome;
   options_.reads_before_session = true;
