@@ -67,7 +67,8 @@ std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state);
 // "n1, n2"
 std::string NodeNames(const std::vector<NodeId>& nodes);
-// "n2, n4 refuse what is left on disk after a fault"; empty if no node does.
+// A sentence that names the nodes that do not boot because their files are
+// damaged. Empty if there are none.
 std::string RefusedText(const ClusterState& state);
 
 inline bool WritesWaitForAll(const Scenario& s) {

@@ -177,6 +177,12 @@ class Design {
   // they must recover.
   virtual std::string WhyExcused(const Scenario& s,
                                  const ClusterState& state) const = 0;
+  // Explains why the remaining nodes cannot answer reads at the model's default
+  // level, even if they answer writes. Returns "" if they can.
+  virtual std::string WhyNoReads(const Scenario& /*s*/,
+                                 const ClusterState&) const {
+    return "";
+  }
 
   // ---- the swarm --------------------------------------------------------
 

@@ -561,6 +561,19 @@ class PrimaryBackup final : public Design {
     return refused.empty() ? WhyNobodyLeads(OptionsOf(s), state) : refused;
   }
 
+  std::string WhyNoReads(const Scenario& s,
+                         const ClusterState& state) const override {
+    const replication::ClusterView* view = state.ConfigView();
+    if (view == nullptr || OptionsOf(s).degrade == DegradeRule::kShrink)
+      return "";
+    std::vector<NodeId> lost = view->in_sync;
+    std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
+    if (lost.empty()) return "";
+    return absl::StrCat(NodeNames(lost), state.HowLost(),
+                        ", and strong reads ask every backup that is in sync; "
+                        "degrade = \"shrink\" goes on without them");
+  }
+
   // ---- the swarm ----
 
   void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
@@ -596,12 +609,9 @@ class PrimaryBackup final : public Design {
   }
 };
 
-// The config service removes an unresponsive backup from the in-sync set only
-// if writes wait for that backup.
 Mistake PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
-  const bool waits = pb.ack != AckRule::kAsync;
-  const bool shrinks = waits && pb.degrade == DegradeRule::kShrink;
+  const bool shrinks = pb.degrade == DegradeRule::kShrink && TakesEpochs(pb);
   if (s.cluster.nodes == 1 || shrinks) return {};
   if (reads) {
     if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kStrong) return {};

@@ -7,7 +7,6 @@
 namespace wringer::sim {
 
 void FinalLook::StartReads() {
-  constexpr std::size_t kAtATime = 16;
   OpSource& source = cluster_->source();
   std::vector<PlannedOp> gets;
   for (std::uint64_t key = 0; key < source.key_count(); ++key) {
@@ -17,8 +16,28 @@ void FinalLook::StartReads() {
           source.MakeAudit(ScriptOpId(kFinalReadIds, source.key_count()))) {
     gets.push_back(*std::move(audit));
   }
+  Start(std::move(gets));
+}
+
+std::optional<std::uint64_t> FinalLook::UnreadKey() const {
+  const std::uint64_t first = ScriptOpId(kFinalReadIds, 0).value();
+  const std::uint64_t keys = cluster_->source().key_count();
+  for (const reports::Operation& op : history_->ops()) {
+    if (op.op_id < first || op.op_id >= first + keys) continue;
+    if (op.outcome != reports::Outcome::kOk) return op.op_id - first;
+  }
+  return std::nullopt;
+}
+
+void FinalLook::StartRepeatedRead(std::uint64_t key) {
+  Start({cluster_->source().MakeGet(key, ScriptOpId(kRepeatedReadIds, key))});
+}
+
+void FinalLook::Start(std::vector<PlannedOp> reads) {
+  constexpr std::size_t kAtATime = 16;
+  state_->reads_done = false;
   cluster_->NewScriptClient().StartScript(
-      std::move(gets), kAtATime,
+      std::move(reads), kAtATime,
       [state = state_] { state->reads_done = true; });
 }
 

@@ -191,6 +191,17 @@ std::string Recoverability::WhyNot() const {
   return "";
 }
 
+std::string Recoverability::WhyNoReads() const {
+  if (cluster_->nodes().size() == 1 && !damaged_.empty()) {
+    return "a fault has damaged the disk with the only copy";
+  }
+  for (const auto& group : groups_) {
+    std::string why = DesignOf(*scenario_).WhyNoReads(*scenario_, *group);
+    if (!why.empty()) return why;
+  }
+  return WhyNot();
+}
+
 std::string Recoverability::WhyNot(GroupId id) const {
   const auto group = absl::c_find_if(
       groups_, [id](const auto& one) { return one->group() == id; });

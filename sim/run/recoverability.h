@@ -74,6 +74,8 @@ class Recoverability {
   std::string WhyNot() const;
   // Like WhyNot(), for one group.
   std::string WhyNot(GroupId group) const;
+  // Why the core need not answer reads; empty if it must.
+  std::string WhyNoReads() const;
 
  private:
   // One group, as the ClusterState that is passed to the Design.

@@ -131,6 +131,7 @@ class Runner {
              oracles->configs().before_regrant().has_value();
     });
   }
+  void ReadKeys(FinalLook* look);
   void ReadReplicas(FinalLook* look);
   void CountLost(const std::vector<const SimNode*>& core);
   absl::flat_hash_map<OpId, bool> KeptByLogs(
@@ -643,10 +644,7 @@ void Runner::LastLook() {
   const bool serving = result_.end != RunEnd::kStuck ||
                        (result_.lost.empty() && cluster_->AllServing());
   FinalLook look(cluster_.get(), core_.get(), &result_.history);
-  if (scenario_.workload.final_reads && serving) {
-    look.StartReads();
-    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
-  }
+  if (scenario_.workload.final_reads && serving) ReadKeys(&look);
   ReadReplicas(&look);
   if (!oracles_.empty()) look.Audit(oracles_.front().get());
   look.Write(result_.load_ended, result_.converged_after,
@@ -666,6 +664,26 @@ void Runner::LastLook() {
   if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
+}
+
+// The final reads. They run in parallel, which can overload a slow cluster. So
+// one failed read is repeated later and alone, before it counts as a violation.
+void Runner::ReadKeys(FinalLook* look) {
+  const auto done = [look] { return look->reads_done(); };
+  look->StartReads();
+  RunScript(kLastLookLimit, done);
+  const std::optional<std::uint64_t> key = look->UnreadKey();
+  if (!key || !result_.converged_after) return;
+  result_.unread_because = core_->WhyNoReads();
+  if (!result_.unread_because.empty()) return;
+  RunTo(world_.now() + RepairTimeOf(scenario_));
+  look->StartRepeatedRead(*key);
+  const std::uint64_t before = cluster_->recorder().counts().ok;
+  RunScript(kLastLookLimit, done);
+  // The read itself may have found damage that stops a node.
+  result_.unread_because = core_->WhyNoReads();
+  result_.stays_unread = !over() && result_.unread_because.empty() &&
+                         cluster_->recorder().counts().ok == before;
 }
 
 // Reads all data of each replica (a "dump"). An unanswered write may be

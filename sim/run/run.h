@@ -190,6 +190,11 @@ struct RunResult {
     std::string why{};
   };
   std::vector<DeadGroup> dead;
+  // Set if a final read failed in a settled cluster: why the design need not
+  // answer it. Empty if it must.
+  std::string unread_because;
+  // Such a read had no excuse, and failed again when it was repeated alone.
+  bool stays_unread = false;
   // "n1 considers n3 dead": a failure detector kept suspecting a healthy node.
   // Empty if this did not happen, or if no detector runs.
   std::string false_suspicion;

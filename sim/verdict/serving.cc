@@ -438,14 +438,20 @@ void JudgeFinalReads(const Scenario& scenario, const RunResult& result,
     text +=
         ": disks lost data unnoticed, and now the directory names a group that "
         "does not own the key";
+  } else if (result.stays_unread) {
+    absl::StrAppend(&text, ", also when it was repeated alone (\"",
+                    result.history.name(shown->error), "\")");
+  } else if (!result.unread_because.empty()) {
+    absl::StrAppend(&text, ": ", result.unread_because);
   }
-  if (!dead || !scenario.expect.survives) {
+  if (!(dead ? scenario.expect.survives : result.stays_unread)) {
     return verdict->lines.push_back(
         {LineSign::kWarning, "final reads", text, kNotJudged});
   }
   verdict->lines.push_back(
       {LineSign::kViolated, "final reads", text, "LIVENESS"});
-  verdict->violations.push_back({"liveness/dead", text});
+  verdict->violations.push_back(
+      {dead ? "liveness/dead" : "liveness/unserved", text});
 }
 
 void JudgeQuietTimes(const Scenario& scenario, const RunResult& result,

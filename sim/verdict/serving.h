@@ -43,10 +43,12 @@ inline constexpr char kNotJudged[] = "NOT JUDGED";
 //    or if the load ended before the repair time had passed. But if the load
 //    then ends with a long outage caused by overload, the run is inconclusive.
 //
-// The function also warns if final reads fail after the cluster has settled. If
-// they fail because disks lost data unnoticed, and the directory now names the
-// wrong group for a key, that is the violation liveness/dead (only with
-// expect.survives).
+// The function also judges final reads that fail after the cluster has settled:
+//  - liveness/dead (only with expect.survives), if disks lost data unnoticed,
+//    and the directory now names the wrong group for a key;
+//  - liveness/unserved, if the design must answer them, and a read fails again
+//    when it is repeated (RunResult::stays_unread);
+//  - otherwise a warning.
 void JudgeServing(const Scenario& scenario, const RunResult& result,
                   const Streams& streams, Verdict* verdict);
 

@@ -171,9 +171,10 @@ void PrimaryBackup::SendReject(NodeId to, Reject reject, Ready& ready) {
   Send(to, {epoch(), reject}, MetaPromise(), ready);
 }
 
-// True if the snapshot at `at` is not needed. It must not replace newer state.
-// It must not replace a log that contains its last entry either, because later
-// entries may have been acknowledged. But a diverged backup always needs it.
+// True if this backup does not need the snapshot that ends with the entry `at`.
+// That is the case if the backup's state is newer, or if its log contains `at`.
+// Replacing such a log could lose later entries that were acknowledged. A
+// diverged backup always needs the snapshot.
 bool PrimaryBackup::AlreadyHolds(LogPosition at) {
   if (wants_snapshot_) return false;
   if (at.index <= safe_) return true;

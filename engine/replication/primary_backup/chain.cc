@@ -88,6 +88,10 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     reply.ticket = ticket;
     reply.reply.outcome = wire::Outcome::kNotLeader;
     reply.reply.hint = end;
+    // The client may have come here because the last replica is dead. A read
+    // round finds that out, even if there are no writes (MaybeShrinkForReads).
+    const bool due = now_.monotonic - round_began_ >= pb_.heartbeat;
+    if (leads() && due && AnsweredRound() >= round_) StartRound(ready);
     return;
   }
   if (leads()) {  // the primary is the whole chain

@@ -302,6 +302,7 @@ void PrimaryBackup::OnTimer(const Timer& timer, Ready& ready) {
       if (leads()) {
         OnHeartbeat(ready);
         MaybeOpenAlone(ready);
+        MaybeShrinkForReads(ready);
       }
       break;
     case kSilence:

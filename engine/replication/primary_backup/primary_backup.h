@@ -154,6 +154,7 @@ class PrimaryBackup : public Replicator {
   void OnHeartbeat(Ready& ready);
   void OnDegradeTimer(Ready& ready);
   void MaybeOpenAlone(Ready& ready);
+  void MaybeShrinkForReads(Ready& ready);
   // Handles backups that have not acknowledged `index` in time. Depending on
   // DegradeRule, answers without them or asks to remove them from the view.
   void StopWaiting(LogIndex index, Ready& ready);
@@ -315,6 +316,7 @@ class PrimaryBackup : public Replicator {
   LogIndex epoch_start_;   // the first entry of this epoch, which is empty
   Nanos epoch_began_ = 0;  // monotonic time when this epoch began
   std::uint64_t round_ = 0;
+  Nanos round_began_ = 0;  // monotonic
 
   // The primary answers without waiting for backups; each reply names the write
   // level that was really reached.

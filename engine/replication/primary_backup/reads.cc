@@ -3,8 +3,8 @@
 // For a strong read the primary runs a read round: after the read was
 // submitted, it asks every in-sync backup whether the backup is still in this
 // epoch. A newer primary would be one of these backups and would refuse. So no
-// clock is needed, but one dead backup blocks strong reads until the
-// configuration changes.
+// clock is needed, but one dead backup blocks strong reads until it leaves the
+// in-sync set, which needs DegradeRule::kShrink or a failover.
 //
 // A lease read needs no messages, but depends on clocks: the config service
 // appoints no other primary until the lease has expired.
@@ -82,6 +82,7 @@ LogIndex PrimaryBackup::CommittedMost(const wire::Command* command) const {
 
 void PrimaryBackup::StartRound(Ready& ready) {
   ++round_;
+  round_began_ = now_.monotonic;
   for (auto& [node, progress] : progress_) {
     if (InSync(node)) Ship(node, progress, /*probe=*/true, ready);
   }
@@ -110,6 +111,31 @@ void PrimaryBackup::ReleaseReads(Ready& ready) {
     reads_.pop_front();
   }
   if (!reads_.empty() && answered >= round_) StartRound(ready);
+}
+
+// Asks to remove the backups that have not answered a read round in time.
+// Writes do not always cause their removal: there may be no writes, or they may
+// need only some of the backups.
+void PrimaryBackup::MaybeShrinkForReads(Ready& ready) {
+  const Nanos waited = now_.monotonic - std::max(round_began_, epoch_began_);
+  if (pb_.degrade != DegradeRule::kShrink || AnsweredRound() >= round_ ||
+      waited < pb_.degrade_after || !proposed_in_sync_.empty() ||
+      safe_ < epoch_start_ || WR_MUTANT(kPbReadsWaitForDead)) {
+    return;
+  }
+  std::vector<NodeId> kept = view_.in_sync;
+  std::erase_if(kept, [&](NodeId node) {
+    const auto it = progress_.find(node);
+    return it != progress_.end() && it->second.round < round_;
+  });
+  // A failover asks only the remaining backups. So wait until enough of them
+  // have the writes that the removed ones have acknowledged.
+  const auto position = AwaitedFor(safe_.next());
+  const bool safe_is_acked =
+      !AckRuleIsOff() && pb_.visible == Visibility::kAfterAck;
+  const LogIndex acked =
+      safe_is_acked ? safe_ : AckedIn(view_.in_sync, position);
+  if (AckedIn(kept, position) >= acked) ProposeInSync(std::move(kept), ready);
 }
 
 bool PrimaryBackup::LeaseHolds() const {

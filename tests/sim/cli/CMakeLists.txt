@@ -35,6 +35,7 @@ foreach(
   name
   cli
   cases
+  one_failure
   options
   page
   compare
