@@ -326,7 +326,7 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
 // that Told (below) considers them as likely as that suspect.
 void AddConditions(const Scenario& scenario, const RunResult& result,
                    const ServedStream& stream, const Wait& wait,
-                   std::vector<Suspect>* suspects) {
+                   const Failures& failures, std::vector<Suspect>* suspects) {
   const Interval span = suspects->empty() ? Interval{0, result.load_ended}
                                           : suspects->front().span;
   const auto restarted = [&](const reports::Transaction& txn) {
@@ -336,8 +336,10 @@ void AddConditions(const Scenario& scenario, const RunResult& result,
       absl::c_any_of(result.history.transactions(), restarted)) {
     suspects->push_back({"transactions conflicted and restarted", span});
   }
-  const auto loses = [](const LinkSpec& link) { return link.loss > 0; };
-  if (scenario.network.quality.loss > 0 ||
+  // A loss of less than 1 % can delay a few calls, but does not make many fail.
+  const Ppm least = failures.all >= 100 ? 10'000 : 1;
+  const auto loses = [&](const LinkSpec& link) { return link.loss >= least; };
+  if (scenario.network.quality.loss >= least ||
       absl::c_any_of(scenario.network.links, loses)) {
     suspects->push_back({"the network of the scenario loses messages", span});
   }
@@ -679,6 +681,14 @@ Symptom WeakSymptom(const NodeCurves& curves, const std::string& error,
   const bool late =
       error == "no answer" || (error == "not leader" && disk_busy);
   if (!error.empty() && !late) {
+    // StrongSymptom has already reported a long queue that makes progress.
+    const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
+    if (log.mean > kLongQueue) {
+      return {
+          Reason::Kind::kRefused,
+          absl::StrCat(log.node, " committed nothing: up to ",
+                       CountText(log.greatest), " writes waited in its log")};
+    }
     // The error may come from the client itself, if it could not send the call.
     return {Reason::Kind::kRefused,
             absl::StrCat(disk_busy ? busy + "; " : "", "calls failed with \"",
@@ -795,7 +805,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   // A busy node explains a wait better than conflicts or lost messages.
   if (symptom.kind != Reason::Kind::kOverload &&
       symptom.kind != Reason::Kind::kBusyDisk) {
-    AddConditions(scenario, result, stream, wait, &suspects);
+    AddConditions(scenario, result, stream, wait, failures, &suspects);
   }
   const std::string timeouts = TimeoutsText(scenario, result, members, time);
   std::string absent = away.text;

@@ -479,7 +479,8 @@ std::string Headline(const PrintedRun& run) {
   if (v.undecided()) {
     for (const reports::VerdictLine& line : v.lines) {
       if (line.word == "INCONCLUSIVE") {
-        return absl::StrCat("No verdict: ", line.text, ".");
+        return absl::StrCat("No verdict on \"", line.name, "\": ", line.text,
+                            ".");
       }
     }
     for (const CheckResult& check : v.checks) {
