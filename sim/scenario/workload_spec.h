@@ -44,6 +44,10 @@ struct MixSpec {
   std::uint32_t pair = 0;
   std::uint32_t lock = 0;
 
+  std::uint64_t total() const {
+    return std::uint64_t{get} + put + del + cas + scan + merge + transfer +
+           multi + pair + lock;
+  }
   bool has_transactions() const { return transfer + multi + pair + lock > 0; }
   bool operator==(const MixSpec&) const = default;
 };

@@ -3,6 +3,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
 #include "sim/design/design.h"
 #include "sim/scenario/check/target.h"
@@ -297,13 +298,31 @@ void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
+// `mix = { put = 100 }` looks like a load without reads, but `get` keeps its
+// default weight.
+void CheckDefaultWeights(const MixSpec& mix, DiagnosticsByPath* diagnostics) {
+  std::uint64_t written = mix.total();
+  std::vector<Slice> defaults;
+  for (const auto& [name, weight] :
+       {std::pair("get", mix.get), std::pair("put", mix.put)}) {
+    if (diagnostics->IsWritten(absl::StrCat("workload.mix.", name))) continue;
+    written -= weight;
+    defaults.push_back(name);
+  }
+  if (written != 100 || defaults.empty()) return;
+  diagnostics->Warning(
+      "workload.mix",
+      absl::StrCat("these weights add up to 100, but the default weight 50 of ",
+                   absl::StrJoin(defaults, " and "), " counts too"),
+      absl::StrCat("add ", absl::StrJoin(defaults, " = 0, "),
+                   " = 0, or the weight that you want"));
+}
+
 void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   const MixSpec& mix = w.mix;
-  if (std::uint64_t{mix.get} + mix.put + mix.del + mix.cas + mix.scan +
-              mix.merge ==
-          0 &&
-      !mix.has_transactions()) {
+  CheckDefaultWeights(mix, diagnostics);
+  if (mix.total() == 0) {
     diagnostics->Error("workload.mix", "this mix draws no operation",
                        "give at least one weight above 0");
   }
