@@ -136,6 +136,11 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
     absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
                     Plural(result.further_states, "more folder"), "\n");
   }
+  if (result.old_time_states > 0) {
+    absl::StrAppend(
+        &out, "also tested: ", Plural(result.old_time_states, "folder"),
+        " in which overwritten files have their old modification time\n");
+  }
   if (!result.not_repeated.empty()) {
     absl::StrAppend(&out,
                     "not tested: a second run, because it fails also "

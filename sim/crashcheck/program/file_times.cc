@@ -1,7 +1,11 @@
 #include "sim/crashcheck/program/file_times.h"
 
+#include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
+
+#include "sim/disk/profile.h"
 
 namespace wringer::sim {
 
@@ -37,6 +41,53 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
   for (const std::string& path : state.directories()) set(path);
   for (const std::string& path : state.Files()) set(path);
   return state;
+}
+
+OldTimes::OldTimes(const Recording& recording,
+                   const std::vector<std::string>& profiles)
+    : first_write_(1) {
+  for (std::size_t i = 0; i < profiles.size(); ++i) {
+    const DiskProfile profile = FindDiskProfile(profiles[i]).value();
+    if (!profile.copies_on_write && !profile.total_order &&
+        !profile.durable_metadata) {
+      file_systems_ |= 1u << i;
+    }
+  }
+  using Kind = FileOperation::Kind;
+  struct File {
+    std::uint64_t written = 0;  // the file has no hole below this offset
+    bool needs_commit = false;  // fdatasync would commit the journal
+  };
+  std::map<FileNumber, File> files;
+  std::optional<std::size_t> first;
+  for (std::size_t i = 0; i < recording.operations.size(); ++i) {
+    const FileOperation& op = recording.operations[i];
+    File& file = files[op.file];
+    const std::uint64_t end = op.offset + op.data.size();
+    const bool is_setup = i < recording.setup;
+    const bool skips_journal =
+        op.kind == Kind::kPromise ||
+        (op.kind == Kind::kWrite && end <= file.written) ||
+        (op.kind == Kind::kDataSync && !file.needs_commit);
+    if (!skips_journal) file.needs_commit = !op.is_sync() && !is_setup;
+    if (op.kind == Kind::kWrite && op.offset <= file.written) {
+      file.written = std::max(file.written, end);
+    } else if (op.kind == Kind::kResize) {
+      file.written = std::min(file.written, op.offset);
+    }
+    if (!first && op.kind == Kind::kWrite) first = i;
+    if (!skips_journal || is_setup) first.reset();
+    first_write_.push_back(first);
+  }
+}
+
+std::optional<ProgramCrash> OldTimes::Apply(const ProgramCrash& crash) const {
+  const std::optional<std::size_t> first = first_write_[crash.operation];
+  if (!first || (crash.file_systems & file_systems_) == 0) return std::nullopt;
+  ProgramCrash changed = crash;
+  changed.operation = *first;
+  changed.file_systems &= file_systems_;
+  return changed;
 }
 
 }  // namespace wringer::sim

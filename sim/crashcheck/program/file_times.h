@@ -4,7 +4,12 @@
 #define WR_SIM_CRASHCHECK_PROGRAM_FILE_TIMES_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
+#include "sim/crashcheck/program/crash_points.h"
 #include "sim/crashcheck/tracer/recording.h"
 #include "sim/disk/durable_image.h"
 
@@ -14,6 +19,29 @@ namespace wringer::sim {
 // may get its new time although its new bytes are lost, as with a real journal.
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state);
+
+// A write that only replaces bytes reaches the disk without the file system's
+// journal, even with fdatasync. So after a power loss, the file can have new
+// bytes and its old modification time. This class finds such states.
+//
+// Only the writes after the last change of metadata lose their times, because a
+// commit of the journal also saves all earlier times.
+class OldTimes {
+ public:
+  // REQUIRES: all `profiles` exist.
+  OldTimes(const Recording& recording,
+           const std::vector<std::string>& profiles);
+
+  // Returns `crash` with an earlier `operation`, for which WithTimes sets the
+  // old times. Returns nullopt if `crash` cannot lose a time.
+  std::optional<ProgramCrash> Apply(const ProgramCrash& crash) const;
+
+ private:
+  std::uint32_t file_systems_ = 0;  // bit mask of those that overwrite in place
+  // For each number of completed operations: the index of the first write whose
+  // time a power loss can lose.
+  std::vector<std::optional<std::size_t>> first_write_;
+};
 
 }  // namespace wringer::sim
 

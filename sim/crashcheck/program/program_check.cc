@@ -201,6 +201,7 @@ class ProgramCheck {
     WR_RETURN_IF_ERROR(CheckUndamaged());
     WR_RETURN_IF_ERROR(CheckCrashes());
     WR_RETURN_IF_ERROR(Explain(run_));
+    WR_RETURN_IF_ERROR(CheckOldTimes());
     if (options_.also_recovery) {
       WR_RETURN_IF_ERROR(ForEachGood(&ProgramCheck::CheckRecovery));
     }
@@ -460,23 +461,37 @@ class ProgramCheck {
     explained_ = std::clamp<std::size_t>(failures.size(), 1, kExplained);
     for (const FailedStates* failure : failures) {
       if (progress_) progress_(result_);
-      ProgramFinding finding;
-      finding.message = failure->message;
+      ProgramFinding finding =
+          FindingOf(*failure, run.points.crashes, run.verdicts);
       finding.during = run.during;
-      finding.states = failure->crashes.size();
-      finding.checked = run.verdicts.verified;
-      finding.by_profile.resize(options_.profiles.size());
-      for (const std::size_t i : failure->crashes) {
-        for (std::size_t p = 0; p < options_.profiles.size(); ++p) {
-          finding.by_profile[p] += run.points.crashes[i].file_systems >> p & 1;
-        }
-      }
       if (result_.findings.size() < kExplained) {
         WR_RETURN_IF_ERROR(ExplainOne(run, *failure, &finding));
       }
       result_.findings.push_back(std::move(finding));
     }
     return absl::OkStatus();
+  }
+
+  // A finding with the message and the counts, but without an explanation.
+  ProgramFinding FindingOf(const FailedStates& failure,
+                           const std::vector<ProgramCrash>& crashes,
+                           const StateVerdicts& verdicts) const {
+    ProgramFinding finding;
+    finding.message = failure.message;
+    finding.states = failure.crashes.size();
+    finding.checked = verdicts.verified;
+    finding.by_profile.resize(options_.profiles.size());
+    for (const std::size_t i : failure.crashes) {
+      for (std::size_t p = 0; p < options_.profiles.size(); ++p) {
+        finding.by_profile[p] += crashes[i].file_systems >> p & 1;
+      }
+    }
+    return finding;
+  }
+
+  SavedCase CaseOf(DurableImage state, std::string promises) const {
+    return {std::move(state), std::move(promises),      options_.verify,
+            options_.from,    verifier_->seconds_max(), options_.host_network};
   }
 
   absl::Status ExplainOne(const TestedRun& run, const FailedStates& failure,
@@ -497,9 +512,7 @@ class ProgramCheck {
     finding->lost = loss.story.lost;
     finding->kept = loss.story.kept;
     finding->steps = StepsBefore(run.recording, loss);
-    finding->saved = {
-        loss.state,    run.promises[loss.promises], options_.verify,
-        options_.from, verifier_->seconds_max(),    options_.host_network};
+    finding->saved = CaseOf(loss.state, run.promises[loss.promises]);
     finding->advice = run.advice;
     if (!run.advice.empty()) return absl::OkStatus();
     return TestCure(run, loss, finding);
@@ -549,14 +562,54 @@ class ProgramCheck {
     return [this, until] { return options_.seconds > 0 && Elapsed() > until; };
   }
 
-  // Runs the extra test `test` on some of the states that passed the check.
-  absl::Status ForEachGood(absl::Status (ProgramCheck::*test)(
-      const ProgramCrash&, std::size_t* done)) {
-    const std::vector<ProgramCrash>& crashes = run_.points.crashes;
+  // Finds programs that take an unchanged time as proof of unchanged bytes.
+  absl::Status CheckOldTimes() {
+    const std::set<std::size_t> failed = Failed();
+    const OldTimes old_times(run_.recording, options_.profiles);
+    std::vector<ProgramCrash> crashes;
+    for (std::size_t i = 0;
+         i < run_.verdicts.verified && crashes.size() < kFurtherStates; ++i) {
+      if (failed.contains(i)) continue;
+      if (auto crash = old_times.Apply(run_.points.crashes[i])) {
+        crashes.push_back(*std::move(crash));
+      }
+    }
+    WR_ASSIGN_OR_RETURN(const StateVerdicts verdicts,
+                        CheckStates(run_.recording, crashes, run_.promises,
+                                    verifier_.get(), OverAfterPart(8), {}));
+    result_.old_time_states = verdicts.verified;
+    result_.flaky += verdicts.flaky;
+    for (const auto& [kind, failure] : verdicts.failures) {
+      ProgramFinding finding = FindingOf(failure, crashes, verdicts);
+      const ProgramCrash& crash = crashes[failure.crashes.front()];
+      finding.during = "with old modification times";
+      finding.lost = {"the new modification time of overwritten files"};
+      finding.advice =
+          "compare contents or a version number, not times: new bytes can "
+          "reach "
+          "the disk before their time, and fdatasync does not save the time";
+      finding.saved =
+          CaseOf(WithTimes(run_.recording, crash.operation, crash.state),
+                 run_.promises[crash.promises]);
+      result_.findings.push_back(std::move(finding));
+    }
+    return absl::OkStatus();
+  }
+
+  // The indexes of the first run's states that failed the check.
+  std::set<std::size_t> Failed() const {
     std::set<std::size_t> failed;
     for (const auto& [kind, failure] : run_.verdicts.failures) {
       failed.insert(failure.crashes.begin(), failure.crashes.end());
     }
+    return failed;
+  }
+
+  // Runs the extra test `test` on some of the states that passed the check.
+  absl::Status ForEachGood(absl::Status (ProgramCheck::*test)(
+      const ProgramCrash&, std::size_t* done)) {
+    const std::vector<ProgramCrash>& crashes = run_.points.crashes;
+    const std::set<std::size_t> failed = Failed();
     const std::function<bool()> is_over = OverAfterPart(4);
     std::size_t done = 0;
     const auto names = [&](std::size_t i) -> std::string {

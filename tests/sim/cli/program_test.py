@@ -489,6 +489,20 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, code, text)
                 self.assertEqual("not followed" in text, code == 4, text)
 
+    def test_overwritten_bytes_can_survive_with_the_old_time(self):
+        verify = 'test ! -s "$WRINGER_ACKS" || test db -nt cache'
+        for options, system, code in (
+                ("conv=notrunc,fdatasync", "ext4", 1),
+                ("conv=notrunc,fdatasync", "btrfs", 0),
+                ("conv=notrunc,fsync", "ext4", 0),
+                ("conv=notrunc,fdatasync oflag=append", "ext4", 0)):
+            with self.subTest(options=options, system=system):
+                done, text = self.check(
+                    f"echo new | dd of=db {options}", verify, "--file-system", system,
+                    setup="echo old > db; touch -d 2020-01-01 db cache")
+                self.assertEqual(done.returncode, code, text)
+                self.assertEqual("fdatasync does not save the time" in text, code == 1)
+
     def test_a_file_from_outside_is_synced_only_if_the_program_did_it(self):
         run = PYTHON + self.write("save.py", SAVE_FROM_OUTSIDE)
         for steps, code, said in (
@@ -632,11 +646,14 @@ class Programs(house.InScratch):
     def test_the_time_of_a_file_shows_whether_it_was_changed(self):
         setup = "echo old > f; touch -d @1000 f"
         verify = 'test $(stat -c %Y f) != 1000 || test "$(cat f)" = old'
-        for run, code in (("echo new 1<> f; touch -d @1000 f; echo 1 >> f", 1),
-                          ("echo new 1<> f; sync f; chmod 444 f", 0),
-                          ("truncate -s 1 f", 0)):
+        # Before the sync, ext4 and XFS may write the bytes without the time.
+        overwrite = "echo new 1<> f; sync f; chmod 444 f"
+        for run, code, *words in (("echo new 1<> f; touch -d @1000 f; echo 1 >> f", 1),
+                                  (overwrite, 1),
+                                  (overwrite, 0, "--file-system", "btrfs"),
+                                  ("truncate -s 1 f", 0)):
             with self.subTest(run):
-                done, text = self.check(run, verify, setup=setup)
+                done, text = self.check(run, verify, *words, setup=setup)
                 self.assertEqual(done.returncode, code, text)
 
     def test_mistakes_are_refused(self):
