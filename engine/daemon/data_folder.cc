@@ -106,18 +106,34 @@ absl::Status WriteNew(const std::string& path, Slice text) {
                                       : posix::ErrorOf(errno, path);
 }
 
-// The first 128 bytes of a file of one line; empty if it cannot be read.
-std::string ReadLine(const std::string& path) {
-  return posix::ReadFile(path, 128).value_or("");
+// The first 128 bytes of a file of one line; empty if it does not exist.
+absl::StatusOr<std::string> ReadLine(const std::string& path) {
+  absl::StatusOr<std::string> text = posix::ReadFile(path, 128);
+  if (absl::IsNotFound(text.status())) return "";
+  return text;
 }
 
 // The file "stamp" holds its own inode number and creation time. True if they
-// are wrong, so that the file is a copy. Ignores an incomplete text, which a
-// power failure can leave.
-bool HasOtherStamp(const std::string& folder) {
-  const std::string text = ReadLine(StampPath(folder));
+// are wrong, which shows that the file is a copy. Ignores an incomplete text,
+// which a power failure can leave.
+absl::StatusOr<bool> HasOtherStamp(const std::string& folder) {
+  WR_ASSIGN_OR_RETURN(const std::string text, ReadLine(StampPath(folder)));
   const std::string own = OriginOf(OpenFile(StampPath(folder), O_RDONLY));
   return text.ends_with('\n') && !own.empty() && text != own;
+}
+
+// Tells the log of each group that it is a copy, and so may be out of date.
+absl::Status MarkLogsAsRestored(const std::string& folder) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
+    const std::string log = entry.path() / "log";
+    const bool is_group = entry.path().filename().string().starts_with('g');
+    if (!is_group || ::access(log.c_str(), F_OK) != 0) continue;
+    WR_RETURN_IF_ERROR(
+        WriteNew(absl::StrCat(log, "/", log_store::kRestoredName), ""));
+    WR_RETURN_IF_ERROR(SyncPath(log));
+  }
+  return error ? posix::ErrorOf(error.value(), folder) : absl::OkStatus();
 }
 
 }  // namespace
@@ -180,7 +196,9 @@ absl::StatusOr<Identity> ReadIdentity(const std::string& folder) {
   for (const off_t at : {off_t{0}, kCopyDistance}) {
     std::array<char, kIdentityBytes> bytes{};
     const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), at);
-    if (got <= 0) continue;  // never written
+    // Do not go on with the other copy: it may be the older one.
+    if (got < 0) return posix::ErrorOf(errno, IdPath(folder));
+    if (got == 0) continue;  // never written
     const absl::StatusOr<Identity> copy =
         DecodeIdentity(Slice(bytes.data(), std::size_t(got)));
     if (!copy.ok()) {
@@ -210,9 +228,7 @@ bool DataFolder::IsFormatted(const std::string& path) {
 }
 
 absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (error) return posix::ErrorOf(error.value(), path);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(path));
   if (IsFormatted(path)) {
     const absl::StatusOr<Identity> identity = ReadIdentity(path);
     return absl::FailedPreconditionError(
@@ -232,7 +248,10 @@ absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
   }
   WR_RETURN_IF_ERROR(WriteNew(path + "/node.toml", node.options));
   WR_RETURN_IF_ERROR(WriteNew(path + "/secret", node.secret + "\n"));
-  if (node.identity.born) WR_RETURN_IF_ERROR(WriteNew(path + "/lost", ""));
+  const std::string lost = path + "/lost";
+  ::unlink(lost.c_str());  // an interrupted Format may have left it
+  if (node.identity.born) WR_RETURN_IF_ERROR(WriteNew(lost, ""));
+  WR_RETURN_IF_ERROR(SyncPath(path));
   // Write node.id last, and atomically: a folder with a node.id is complete.
   const std::string draft = path + "/node.id.new";
   WR_RETURN_IF_ERROR(WriteCopy(draft, O_CREAT | O_TRUNC, node.identity));
@@ -254,14 +273,17 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
   const std::string lock_path = path + "/lock";
   Fd lock = OpenFile(lock_path, O_RDWR | O_CREAT);
   if (!lock.ok()) return posix::ErrorOf(errno, lock_path);
-  // Someone may have removed the file, so lock the folder too. Ignore other
-  // errors, because some network file systems cannot lock folders.
   Fd folder = OpenFile(path, O_RDONLY | O_DIRECTORY);
   if (!folder.ok()) return posix::ErrorOf(errno, path);
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 ||
+  const bool locked = ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0;
+  if (!locked && errno != EWOULDBLOCK) return posix::ErrorOf(errno, lock_path);
+  // Someone may have removed the file, so lock the folder too. Only EWOULDBLOCK
+  // counts here, because some network file systems cannot lock folders.
+  if (!locked ||
       (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)) {
     // The owner of the lock has written its process id into the file.
-    const std::string holder(absl::StripSuffix(ReadLine(lock_path), "\n"));
+    const std::string holder(
+        absl::StripSuffix(ReadLine(lock_path).value_or(""), "\n"));
     return absl::FailedPreconditionError(absl::StrCat(
         path, " is in use by ",
         holder.empty() ? "another process" : "the wringerd with pid ", holder));
@@ -293,25 +315,17 @@ absl::Status DataFolder::SetHasServed() {
 
 absl::Status DataFolder::NoticeCopy() {
   const std::string now = OriginOf(OpenFile(IdPath(path_), O_RDONLY));
-  const std::string before = ReadLine(OriginPath(path_));
+  WR_ASSIGN_OR_RETURN(const std::string before, ReadLine(OriginPath(path_)));
+  WR_ASSIGN_OR_RETURN(const bool other_stamp, HasOtherStamp(path_));
   // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
   // The operator must create a marker in g2/log; it counts for all groups.
   const std::string mark =
       absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
-  const bool marked = ::access(mark.c_str(), F_OK) == 0 || HasOtherStamp(path_);
+  const bool marked = ::access(mark.c_str(), F_OK) == 0 || other_stamp;
   if (now == before && !marked) return absl::OkStatus();
   const bool other_files = !now.empty() && !before.empty() && now != before;
   copied_ = identity_.born && (marked || other_files);
-  for (int group = 1; copied_; ++group) {
-    const std::string log = absl::StrCat(path_, "/g", group, "/log");
-    if (::access(log.c_str(), F_OK) != 0) {
-      if (group == 1) continue;  // g1 exists only with several groups
-      break;
-    }
-    WR_RETURN_IF_ERROR(
-        WriteNew(absl::StrCat(log, "/", log_store::kRestoredName), ""));
-    WR_RETURN_IF_ERROR(SyncPath(log));
-  }
+  if (copied_) WR_RETURN_IF_ERROR(MarkLogsAsRestored(path_));
   // A crash before this point is harmless: the next start detects the copy
   // again.
   return posix::ReplaceFile(OriginPath(path_), now, posix::Owner::kThisUser);
@@ -338,7 +352,7 @@ absl::Status DataFolder::KeepSplit(const std::string& split_at) {
   // ReadLine reads only the start of the file, and `split_at` may be longer. So
   // the file begins with a checksum, and only that is compared.
   const std::string checksum = absl::StrCat(Crc32c(split_at), " ");
-  const std::string first = ReadLine(file);
+  WR_ASSIGN_OR_RETURN(const std::string first, ReadLine(file));
   if (absl::StartsWith(first, checksum)) return absl::OkStatus();
   if (identity_.born && !first.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
+#include "engine/base/status_macros.h"
 #include "engine/posix/small_files.h"
 #include "engine/settings/shell_quoted.h"
 
@@ -65,9 +66,8 @@ std::optional<Refusal> CheckNeverServed(const Order& order) {
 absl::Status NoteUnfinished(const Order& order,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former) {
-  std::error_code error;  // ignored: ReplaceFile reports a missing folder
-  std::filesystem::create_directories(
-      std::filesystem::path(order.spec.folder).parent_path(), error);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(
+      std::filesystem::path(order.spec.folder).parent_path()));
   std::string words;
   for (const std::string& backup : backups) words += " " + ShellQuoted(backup);
   if (former) words += "\n" + *former;

@@ -106,8 +106,7 @@ absl::Status CopyGroup(const DeployedNode& node,
 
 absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
                                const std::string& folder) {
-  std::error_code error;  // ignored: ReplaceFile reports a missing folder
-  std::filesystem::create_directories(folder, error);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(folder));
   const std::string file = folder + "/data.resp";
   Commands commands{.file = file};
   WR_RETURN_IF_ERROR(

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/types.h"
 #include "engine/deploy/node_state.h"
 #include "engine/posix/small_files.h"
@@ -137,8 +138,7 @@ absl::Status SaveRoster(const std::string& folder, const Roster& roster) {
   const std::string text = RosterText(roster);
   const absl::StatusOr<std::string> old = posix::ReadFile(FileIn(folder));
   if (old.ok() && *old == text) return absl::OkStatus();
-  std::error_code error;  // ignored: ReplaceFile reports a missing folder
-  std::filesystem::create_directories(folder, error);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(folder));
   return posix::ReplaceFile(FileIn(folder), text);
 }
 

@@ -107,8 +107,7 @@ Result Pattern(const Task& task) {
 // `input` begins with a pattern: node.id and secret of another node. Writes
 // these files into `folder`, and returns the rest of `input`.
 absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
-  std::error_code error;  // ignored: ReplaceFile reports a missing folder
-  fs::create_directories(folder, error);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(folder));
   for (const Slice name : kPatternFiles) {
     const std::size_t end = input.find('\n');
     if (end == Slice::npos) return absl::DataLossError("malformed pattern");
@@ -129,8 +128,7 @@ Result Format(const Task& task) {
   if (!begins) {
     WR_ASSIGN_OR_RETURN(options, TakePattern(task.input, like));
   }
-  std::error_code error;
-  fs::create_directories(task.folder, error);
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(task.folder));
   // The folder remembers the replication model, so `format` needs the options.
   WR_RETURN_IF_ERROR(posix::ReplaceFile(task.folder + "/node.toml", options));
   std::vector<std::string> words = {task.binary, "format",
@@ -140,6 +138,7 @@ Result Format(const Task& task) {
   if (!begins) words.insert(words.end(), {"--like", like});
   if (task.Word(1) == "lost") words.push_back("--lost");
   const absl::Status done = Task::Run(words);
+  std::error_code error;
   fs::remove_all(like, error);
   WR_RETURN_IF_ERROR(done);
   return "";

@@ -52,6 +52,19 @@ absl::Status SyncPath(const std::string& path) {
   return done ? absl::OkStatus() : ErrorOf(errno, what);
 }
 
+absl::Status MakeDurableFolder(const std::string& path) {
+  for (std::size_t end = 0; end < path.size();) {
+    end = path.find('/', end + 1);
+    const std::string folder = path.substr(0, end);
+    if (::mkdir(folder.c_str(), 0777) == 0) {
+      WR_RETURN_IF_ERROR(SyncPath(folder + "/.."));
+    } else if (errno != EEXIST) {
+      return ErrorOf(errno, folder);
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReplaceFile(const std::string& path, Slice text, Owner owner) {
   const std::string what = "cannot write " + path;
   const std::string folder = path.substr(0, path.rfind('/') + 1);

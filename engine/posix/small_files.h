@@ -38,6 +38,8 @@ absl::StatusOr<std::string> ReadFile(const std::string& path,
 absl::Status WriteAll(int fd, Slice bytes, Slice what);
 // Makes a file or a folder durable.
 absl::Status SyncPath(const std::string& path);
+// Creates the folder and its missing parents, and makes their names durable.
+absl::Status MakeDurableFolder(const std::string& path);
 
 // Who owns a file that root writes. kOfFolder gives it to the owner of the
 // folder, so that a service that runs as that user can read it.

@@ -27,7 +27,9 @@ TEST(DataFolder, AnInterruptedFormatCanBeRepeated) {
   const std::string path = folder.path() + "/n2";
   std::filesystem::create_directories(path + "/g2");
   std::ofstream(path + "/node.toml") << "half a li";
+  std::ofstream(path + "/lost") << "";
   ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
+  EXPECT_FALSE(std::filesystem::exists(path + "/lost"));
   EXPECT_EQ(ReadIdentity(path)->node, NodeId(2));
   EXPECT_EQ(*ReadSecret(path), std::string(64, 's'));
 }
@@ -133,7 +135,7 @@ TEST(DataFolder, TheMarkerOfAnOperatorCountsForAllGroups) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/n2";
   ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
-  for (const char* log : {"/g1/log", "/g2/log", "/g3/log"}) {
+  for (const char* log : {"/g1/log", "/g2/log", "/g3/log", "/g5/log"}) {
     fs::create_directories(path + log);
   }
   EXPECT_FALSE(NoticesCopy(path));
@@ -141,6 +143,19 @@ TEST(DataFolder, TheMarkerOfAnOperatorCountsForAllGroups) {
   EXPECT_TRUE(NoticesCopy(path));
   EXPECT_TRUE(fs::exists(path + "/g1/log/restored"));
   EXPECT_TRUE(fs::exists(path + "/g3/log/restored"));
+  EXPECT_TRUE(fs::exists(path + "/g5/log/restored"));
+}
+
+TEST(DataFolder, AFileThatCannotBeReadIsNotTakenForAMissingOne) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/n2";
+  ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
+  const auto opened = DataFolder::Open(path).value();
+  for (const char* name : {"/origin", "/split_at"}) {
+    std::filesystem::create_symlink(path + name, path + name);  // a loop
+  }
+  EXPECT_FALSE(opened->NoticeCopy().ok());
+  EXPECT_FALSE(opened->KeepSplit("m").ok());
 }
 
 TEST(ReplicaOptions, AddressesAreCheckedBeforeTheNodeStarts) {
