@@ -19,7 +19,8 @@
 //     node u32 · two random numbers u64
 //   proof, from both sides: 32 bytes, HMAC-SHA256 with the secret as the key.
 //     Its input is the sender's letter ("C" for the side that connected, "A"
-//     for the side that accepted), then the openings of C and of A
+//     for the side that accepted), then the openings of C and of A, then the
+//     channel binding of TLS (see OpeningProof in peer_link.h)
 //   then, only from the side that connected: length u32 · from u32 · to u32 ·
 //     bytes
 // C sends its opening; A answers with its opening and proof; C sends its proof.

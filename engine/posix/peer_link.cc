@@ -18,7 +18,7 @@ Opening NewOpening(const NetworkOptions& options, NodeId other) {
   return {.cluster = options.cluster,
           .self = options.self,
           .other = other,
-          .random = {Entropy(), Entropy()}};
+          .random = {Opening::kBinds << 32 | Entropy() >> 32, Entropy()}};
 }
 
 }  // namespace
@@ -45,10 +45,11 @@ std::optional<Opening> DecodeOpening(Slice bytes) {
 }
 
 std::string OpeningProof(Slice secret, Side side, const Opening& connected,
-                         const Opening& accepted) {
+                         const Opening& accepted, Slice binding) {
   std::string text(1, char(side));
   EncodeOpening(connected, &text);
   EncodeOpening(accepted, &text);
+  if (connected.binds() && accepted.binds()) absl::StrAppend(&text, binding);
   return ProofOf(secret, text);
 }
 
@@ -140,14 +141,16 @@ void PeerLink::OnBytes(Slice bytes) {
         absl::PermissionDeniedError("the address belongs to another node"));
   }
   const Slice proof = Slice(answer_).substr(Opening::kBytes);
+  const std::string binding = socket_->ChannelBinding();
   if (!SameProof(proof, OpeningProof(options.secret, Side::kAccepted, opening_,
-                                     *opening))) {
+                                     *opening, binding))) {
     ++network_->stats_.refused;
-    return Break(absl::PermissionDeniedError(
-        "it does not know the secret of this cluster"));
+    return Break(absl::PermissionDeniedError(absl::StrCat(
+        "it does not know the secret of this cluster",
+        binding.empty() ? "" : ", or a proxy decrypts the connection")));
   }
-  socket_->output()->append(
-      OpeningProof(options.secret, Side::kConnected, opening_, *opening));
+  socket_->output()->append(OpeningProof(options.secret, Side::kConnected,
+                                         opening_, *opening, binding));
   state_ = State::kOpen;
   network_->loop_->CancelTimer(timer_);
   pause_ = 0;
@@ -229,11 +232,13 @@ bool IncomingLink::Open() {
   peer_ = opening->self;
   input_.erase(0, Opening::kBytes);
   const Opening own = NewOpening(options, peer_);
+  const std::string binding = socket_.ChannelBinding();
   EncodeOpening(own, socket_.output());
   socket_.output()->append(
-      OpeningProof(options.secret, Side::kAccepted, *opening, own));
+      OpeningProof(options.secret, Side::kAccepted, *opening, own, binding));
   socket_.Flush();
-  proof_ = OpeningProof(options.secret, Side::kConnected, *opening, own);
+  proof_ =
+      OpeningProof(options.secret, Side::kConnected, *opening, own, binding);
   return true;
 }
 

@@ -24,15 +24,24 @@ struct Opening {
   NodeId other;
   // New for each connection, so that an old proof cannot be used again.
   std::array<std::uint64_t, 2> random{};
+
+  // A node that supports channel binding writes kBinds into the upper half of
+  // random[0], where older nodes accept any number. An attacker cannot remove
+  // it, because the proofs cover it (compare RFC 8446, section 4.1.3).
+  static constexpr std::uint64_t kBinds = 0x444e4942;  // "BIND"
+  bool binds() const { return random[0] >> 32 == kBinds; }
 };
 void EncodeOpening(const Opening& opening, std::string* out);
 // Returns nullopt if the bytes do not begin with a valid opening.
 std::optional<Opening> DecodeOpening(Slice bytes);
 
 enum class Side : char { kConnected = 'C', kAccepted = 'A' };
-// Returns the HMAC that `side` sends to prove that it knows the secret.
+// Returns the HMAC that `side` sends to prove that it knows the secret. If
+// both nodes support it, the HMAC covers `binding` (Socket::ChannelBinding). So
+// an attacker between two nodes cannot forward it from one TLS connection to
+// another.
 std::string OpeningProof(Slice secret, Side side, const Opening& connected,
-                         const Opening& accepted);
+                         const Opening& accepted, Slice binding);
 
 // The connection to one peer. Connects when there is something to send.
 class PeerLink final : private SocketUser, private env::TimerTarget {

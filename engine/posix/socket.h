@@ -59,6 +59,10 @@ class Socket final : private Watcher, private TurnEnd {
   std::size_t unsent() const {
     return output_.size() - sent_ + (tls_ ? tls_->output().size() : 0);
   }
+  // TlsStream::ChannelBinding; empty without TLS. REQUIRES: OnBytes was called.
+  std::string ChannelBinding() const {
+    return tls_ ? tls_->ChannelBinding() : std::string();
+  }
   // Number of bytes that the operating system has accepted so far. With TLS:
   // the bytes of output() that were encrypted.
   std::uint64_t sent() const { return sent_before_ + sent_; }

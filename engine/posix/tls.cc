@@ -81,6 +81,8 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, Role role)
   if (role != Role::kServer) {
     ::SSL_set_verify(ssl_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                      nullptr);
+    // With TLS 1.2, two connections may have the same channel binding.
+    ::SSL_set_min_proto_version(ssl_, TLS1_3_VERSION);
   }
   if (role != Role::kConnects) {
     ::SSL_set_accept_state(ssl_);
@@ -94,6 +96,16 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, Role role)
 TlsStream::~TlsStream() { ::SSL_free(ssl_); }
 
 bool TlsStream::open() const { return ::SSL_is_init_finished(ssl_) == 1; }
+
+std::string TlsStream::ChannelBinding() const {
+  constexpr Slice kLabel = "EXPORTER-Channel-Binding";
+  std::array<unsigned char, 32> bytes{};
+  const int exported =
+      ::SSL_export_keying_material(ssl_, bytes.data(), bytes.size(),
+                                   kLabel.data(), kLabel.size(), nullptr, 0, 0);
+  WR_CHECK(exported == 1);
+  return {bytes.begin(), bytes.end()};
+}
 
 void TlsStream::Collect() {
   std::array<char, kRecordBytes> bytes{};

@@ -63,6 +63,9 @@ class TlsStream {
   absl::Status Take(Slice arrived, absl::FunctionRef<void(Slice)> give);
   // True once the handshake is done. Nothing can be encrypted before that.
   bool open() const;
+  // Bytes that are equal at both ends of this connection, and different for
+  // every other connection (RFC 9266). REQUIRES: open().
+  std::string ChannelBinding() const;
   // True once the other side has sent TLS close_notify.
   bool ended() const { return ended_; }
   // Encrypts a prefix of `plain`, and returns the length of that prefix.

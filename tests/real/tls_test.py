@@ -5,6 +5,7 @@ certificate.
 
 Everything is on 127.0.0.1 and in a temporary folder.
 """
+import contextlib
 import pathlib
 import re
 import signal
@@ -49,12 +50,12 @@ class TlsTest(unittest.TestCase):
                      "-CA", f"{authority}.pem", "-CAkey", f"{authority}.key",
                      "-CAcreateserial", "-out", f"{name}.pem")
 
-    def start(self, number, authority="ca", days=2, secret=""):
+    def start(self, number, authority="ca", days=2, secret="", ports=(11, 12, 13)):
         """A node with a certificate that `authority` has signed."""
         name = f"n{number}"
         self.certify(name, authority, days)
-        members = " ".join(f"n{n}=127.0.0.1:{self.base + 10 + n}"
-                           for n in (1, 2, 3))
+        members = " ".join(f"n{n}=127.0.0.1:{self.base + port}"
+                           for n, port in enumerate(ports, 1))
         config = self.place / f"{name}.toml"
         config.write_text(
             f'members = "{members}"\n'
@@ -148,6 +149,33 @@ class TlsTest(unittest.TestCase):
         self.assertNotEqual(self.cli(1, "SET", "k", "v"), "OK")
         self.start(3)
         self.assertEqual(self.ask(1, "SET", "k", "v"), "OK")
+
+    def test_a_stranger_with_a_valid_certificate_cannot_sit_between_two_nodes(self):
+        self.certify("stranger", "ca", days=2)
+
+        def encrypt(line, protocol):
+            context = ssl.SSLContext(protocol)
+            context.check_hostname = False
+            context.load_verify_locations(self.place / "ca.pem")
+            context.load_cert_chain(self.place / "stranger.pem", self.place / "stranger.key")
+            return context.wrap_socket(line, server_side=protocol == ssl.PROTOCOL_TLS_SERVER)
+
+        def relay(listener):
+            """Forwards the openings of one connection from n1 to n2."""
+            with contextlib.suppress(OSError), \
+                    encrypt(listener.accept()[0], ssl.PROTOCOL_TLS_SERVER) as n1, \
+                    encrypt(socket.create_connection(("127.0.0.1", self.base + 12), 100),
+                            ssl.PROTOCOL_TLS_CLIENT) as n2:
+                n2.sendall(n1.recv(100))
+                n1.sendall(n2.recv(100))
+                self.assertEqual(n1.recv(100), b"", "n1 trusts the stranger")
+            return "a proxy decrypts" in (self.place / "n1.log").read_text("utf-8")
+
+        with socket.create_server(("127.0.0.1", self.base + 14)) as listener:
+            listener.settimeout(100)
+            self.start(1, ports=(11, 14, 13))
+            self.start(2)
+            wait_for("the refusal", lambda: relay(listener))
 
     def test_sighup_loads_a_renewed_certificate(self):
         node = self.start(1, days=-1)

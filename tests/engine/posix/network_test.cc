@@ -272,11 +272,24 @@ TEST(Opening, AProofIsGoodForOneConnectionAndOneSide) {
   const Opening b{.cluster = 9, .self = kN2, .other = kN1, .random = {3, 4}};
   Opening later = b;
   later.random[1] = 5;
-  const std::string proof = OpeningProof("s", Side::kConnected, a, b);
-  EXPECT_NE(proof, OpeningProof("s", Side::kAccepted, a, b));
-  EXPECT_NE(proof, OpeningProof("s", Side::kConnected, a, later));
-  EXPECT_NE(proof, OpeningProof("t", Side::kConnected, a, b));
-  EXPECT_EQ(proof, OpeningProof("s", Side::kConnected, a, b));
+  const std::string proof = OpeningProof("s", Side::kConnected, a, b, "");
+  EXPECT_NE(proof, OpeningProof("s", Side::kAccepted, a, b, ""));
+  EXPECT_NE(proof, OpeningProof("s", Side::kConnected, a, later, ""));
+  EXPECT_NE(proof, OpeningProof("t", Side::kConnected, a, b, ""));
+  EXPECT_EQ(proof, OpeningProof("s", Side::kConnected, a, b, ""));
+}
+
+TEST(Opening, AProofCoversTheChannelBindingUnlessANodeIsOlder) {
+  const Opening older{.self = kN1, .other = kN2, .random = {1, 2}};
+  Opening newer = older;
+  newer.random[0] |= Opening::kBinds << 32;
+  const auto binds = [](const Opening& a, const Opening& b) {
+    return OpeningProof("s", Side::kConnected, a, b, "tls") !=
+           OpeningProof("s", Side::kConnected, a, b, "");
+  };
+  EXPECT_TRUE(binds(newer, newer));
+  EXPECT_FALSE(binds(newer, older));
+  EXPECT_FALSE(binds(older, newer));
 }
 
 TEST(Proof, IsHmacSha256) {  // RFC 4231, test case 2
