@@ -98,6 +98,7 @@ class LsmEngine : public StorageEngine {
   void RemoveDead();
   absl::Status Flush(std::uint64_t budget);
   absl::Status FinishFlush();
+  void ReclaimCovered(const KeyRanges& deleted);
   absl::Status Compact();
   absl::Status BeginCompaction();
   absl::Status StartCompaction();

@@ -139,6 +139,21 @@ void LsmEngine::Reclaim() {
   }
 }
 
+// Queues the tables that lie completely within a deleted range. Their level may
+// never be compacted again, and removing them needs no new table.
+void LsmEngine::ReclaimCovered(const KeyRanges& deleted) {
+  for (const KeyRange& range : deleted.ranges()) {
+    for (const RunRef& run : RunsFrom(*state_->tables, 0)) {
+      for (const auto& table : run->Overlapping(range.begin, range.end)) {
+        const TableMeta& meta = table->meta();
+        if (range.begin <= meta.begin && meta.end <= range.end) {
+          to_reclaim_.push_back(meta.number);
+        }
+      }
+    }
+  }
+}
+
 absl::Status LsmEngine::Work() {
   env::MutexLock lock(&work_mutex_);
   RemoveDead();
@@ -207,6 +222,7 @@ absl::Status LsmEngine::FinishFlush() {
                      .wal = wal == wal::WalId{} ? base_.wal : wal}};
   Place(std::move(tables), 0, space_->next_number++, &edit);
   WR_RETURN_IF_ERROR(Commit(std::move(edit)));
+  ReclaimCovered(frozen.table->ranges().All(ordinal_));
   auto state = std::make_shared<State>(*state_);
   WR_CHECK(state->memtables.back() == frozen.table);
   state->memtables.pop_back();

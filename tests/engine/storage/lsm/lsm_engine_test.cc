@@ -271,6 +271,17 @@ TEST(LsmEngine, ReclaimFreesTheSpaceOfADeletedRange) {
   EXPECT_EQ(boot.Contents().size(), 4u);
 }
 
+TEST(LsmEngine, TablesWithinADeletedRangeAreRemovedWithoutReclaim) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, LsmOptions());
+  WriteBatch range;
+  range.DeleteRange("k", "l");
+  range.Put("k110", "new");
+  FillThenApply(&boot, range);
+  EXPECT_LT(TableBytes(disk), 2000u);
+  EXPECT_EQ(boot.Contents().size(), 1u);
+}
+
 TEST(LsmEngine, ACompactionThatLackedSpaceWaitsUntilThereIsMore) {
   FakeDisk disk;
   EngineOptions options = LsmOptions(/*journal=*/false);
