@@ -47,7 +47,8 @@ class Answers {
   void Answer(replication::Ticket ticket, wire::ClientReply reply);
   void Answer(replication::Ticket ticket, wire::Outcome outcome,
               NodeId hint = kNoNode);
-  // Answers a request that has no ticket. `boot` is sent with kOtherBoot.
+  // Answers a request that has no ticket. If `outcome` is kOtherBoot, the
+  // answer includes `boot`, the number of this node's current boot.
   void Refuse(NodeId from, const wire::ClientRequest& request,
               wire::Outcome outcome, std::uint32_t boot = 0);
   // Answers all tickets with kUnknown, or kUnavailable for reads. Call it when

@@ -79,8 +79,9 @@ class Expirer final : private env::TimerTarget {
   // The next proposal waits until this entry is executed, or its term has
   // ended.
   LogPosition awaited_;
-  // Applier::ends_written() at the last Look, if that left expired values for
-  // the next one.
+  // Set if the last Look() could not remove all expired values: the number of
+  // expiry times that had been written until then. To keep up with the writers,
+  // the next Look() may remove one more value for each newer expiry time.
   std::optional<std::uint64_t> behind_at_;
   std::int64_t looked_at_ = 0;  // Now() of the last Look
   // Expiry times by key, of values that had already expired at the previous

@@ -7,7 +7,8 @@
 namespace wringer::replica {
 namespace {
 
-// A running client needs only some milliseconds per step.
+// If the build of an index makes no progress for this long, the leader takes it
+// over from the client. A working client makes progress every few milliseconds.
 constexpr Nanos kClientIsGone = 1 * kSecond;
 
 }  // namespace

@@ -20,9 +20,11 @@
 // The step "vote" asks how the group has voted. The step "forget" turns
 // committed and aborted into unknown. All other steps change nothing.
 //
-// The answer to a decision only says whether the decision has ended a prepared
-// part. A pin (pin.h) that conflicts with locks is prepared anyway, to keep new
-// writers out. Its answer is kLocked until these locks are released.
+// The answer to "decide" only says whether that step has ended a prepared part.
+//
+// The table has one exception. A transaction that locks the whole group against
+// writers (pin.h) becomes prepared even if it conflicts with other locks, which
+// keeps new writers out. Its "prepare" gets kLocked until those locks are gone.
 //
 // Three rules make a transaction atomic:
 //
@@ -76,10 +78,13 @@ struct TxnRecord {
   bool operator==(const TxnRecord&) const = default;
 };
 
-// (state + 4 reads_all) u8 · count, groups: varint · count, writes: key bytes ·
-// tag varint · presence (engine/base/presence.h) · value bytes · count, reads:
-// key bytes. If any written value expires, an expiry time varint follows for
-// each write.
+// The format, in which each list begins with its length as a varint:
+//   u8      `state`, plus 4 if `reads_all`
+//   groups  for each: number varint
+//   writes  for each: key bytes, tag varint, presence (engine/base/presence.h),
+//           value bytes
+//   reads   for each: key bytes
+// If any written value expires, an expiry time varint follows for each write.
 void EncodeTxnRecord(const TxnRecord& record, std::string* out);
 bool DecodeTxnRecord(Slice bytes, TxnRecord* record);
 

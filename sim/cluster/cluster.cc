@@ -370,7 +370,8 @@ void Cluster::SetLinks() {
 namespace {
 
 // How often clients ask the directory for the members of the groups; 0: never.
-// An operator can change the members at any time, so the pause has a limit.
+// If dead nodes are replaced (`replace_after` > 0), clients ask at least every
+// 2 s, so that they soon learn of the new members.
 Nanos LookEvery(const Scenario& scenario) {
   return std::min(scenario.cluster.balancer.replace_after, 2 * kSecond);
 }
@@ -475,7 +476,7 @@ SimClientOptions Cluster::ScriptOptions() const {
 SimClient& Cluster::ReplaceScriptClient(SimClientOptions options) {
   script_client_.reset();
   // Use a new incarnation, so that the new client does not accept late answers
-  // that were meant for the previous script client.
+  // that were meant for the client that it replaces.
   options.client.incarnation = Incarnation(++script_clients_);
   script_client_ = std::make_unique<ClientHost>(
       world_, &network_,
@@ -502,7 +503,7 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt) {
   client.home = replicas_[attempt % replicas_.size()];
   client.max_attempts = kPatientAttempts;
   client.attempt_timeout = kProbeAttempt;
-  // With a leader, requests may be retried, so allow time to try every replica.
+  // Allow enough time to look for the leader on every replica.
   const std::size_t tries = capabilities_.has_leader ? replicas_.size() + 1 : 1;
   client.deadline = kProbeAttempt * static_cast<Nanos>(tries);
   return ReplaceScriptClient(options);

@@ -143,9 +143,9 @@ class Nemesis {
   }
 
  private:
-  // Chooses the kind of fault number `slot`, in proportion to the weights. Each
-  // kind draws an exponentially distributed `wait`; the least wait / weight
-  // wins.
+  // Chooses a kind for the fault with the index `slot`, in proportion to the
+  // weights. Each kind draws an exponentially distributed `wait`; the least
+  // wait / weight wins.
   const Family* Winner(std::uint64_t slot) const {
     const Family* winner = nullptr;
     std::uint64_t best = 0;
@@ -187,8 +187,8 @@ class Nemesis {
     return fault;
   }
 
-  // A third of the faults hit the leader, where most bugs are. The node is
-  // chosen when the fault fires.
+  // A third of the faults are aimed at the node that leads when they fire,
+  // because most bugs are in the leader. The others hit a random node.
   Target Victim(RandomStream* random) const {
     const bool leader = random->Below(3) == 0;
     const NodeId node = OneReplica(random);

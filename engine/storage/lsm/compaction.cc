@@ -40,8 +40,8 @@ struct Deletions {
     std::uint64_t hidden = 0;
     for (const RunRef& run : older) {
       for (const auto& table : run->Overlapping(begin, end)) {
-        // Count at least 1: a table with only deleted ranges also prevents
-        // newer deletions from being dropped.
+        // A table with only deleted ranges has 0 entries. Count it as 1,
+        // because a sum of 0 means that no older table overlaps the tombstones.
         hidden += std::max<std::uint64_t>(table->meta().entries, 1);
       }
     }

@@ -108,8 +108,8 @@ absl::Status LsmEngine::LoadTables() {
   }
   WR_RETURN_IF_ERROR(FindUnknownTables(names));
   // What looks like a torn write at the end of the manifest may be a damaged
-  // edit. So change no file until the next edit is written. Then it is still
-  // possible to repair the engine with an intact copy of the manifest. The
+  // edit. So change no file until the next edit is written. Until then, an
+  // operator can repair the engine with an intact copy of the manifest. The
   // edits before the torn write are already durable.
   if (manifest.has_value() && manifest->torn_bytes > 0) return absl::OkStatus();
   // The manifest that was read may be in the page cache only. Make it durable

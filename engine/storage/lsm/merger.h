@@ -24,7 +24,7 @@ class DirectedMerger {
   explicit DirectedMerger(std::vector<std::unique_ptr<Source>> sources)
       : sources_(std::move(sources)) {}
 
-  // Moves to the first key >= target; backwards, to the last key < target.
+  // Moves to the lowest key >= target; backwards, to the highest key < target.
   void Seek(Slice target);  // each of these may yield
   void SeekToFirst();
   void Next() {  // REQUIRES: valid()
@@ -70,7 +70,8 @@ class DirectedMerger {
   // Skips older entries of the first key. Also skips the first entry if a range
   // deletion has deleted it.
   void Settle();
-  // `range` is as in Source::Covers.
+  // True if a newer source has deleted a range that contains the item's key. In
+  // that case, sets `*range` to that range.
   bool Hidden(const Item& item, KeyRange* range);
   void Fail(const absl::Status& status);
   void FindSecond();
