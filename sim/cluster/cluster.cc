@@ -300,6 +300,8 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   };
   node->node_disk().on_error = [this, id](bool read) {
     TellOracles(id, [=](Oracle* oracle) { oracle->OnDiskError(id, read); });
+    if (read) return;
+    TellGroups(id, [=](GroupWatch* watch) { watch->OnFailedWrite(id); });
   };
   node->disk().OnDamagedRead([this, process = node.get()](Slice path) {
     if (!process->serving()) process->node_disk().TellSeenLosses();

@@ -66,6 +66,9 @@ class GroupWatch final : public replica::ReplicaObserver {
   bool HasServed(NodeId node) { return served_[node] != 0; }
 
   void OnDeath(DeathNotice death);
+  // A write or sync failed. That can lose unsynced data, even if the node dies
+  // before it notices the error.
+  void OnFailedWrite(NodeId node) { failed_.insert(node); }
   // The node lost synced data and cannot detect the loss. `only_log`: the node
   // still has its term and vote, so it cannot vote twice in one term.
   void OnSilentLoss(NodeId node, bool only_log = false);
@@ -125,7 +128,8 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
   std::set<NodeId> reset_;  // nodes that discarded log and data since boot
-  // Leaderless only: nodes that a disk failure has halted since their boot.
+  // Nodes with a failed write or sync since their boot, and leaderless nodes
+  // that a disk failure has halted.
   std::set<NodeId> failed_;
   // Nodes that have not caught up since their disk was replaced. The value is
   // true for an old copy, and false for an empty disk.

@@ -68,7 +68,7 @@ struct DeathNotice {
   Incarnation incarnation;
   bool power_lost = false;  // unsynced bytes were lost as well
   bool disk_wiped = false;
-  bool disk_failed = false;  // leaderless: it halted after an I/O error
+  bool disk_failed = false;  // it had an I/O error since it booted
 
   bool MayLackUnsynced() const { return power_lost || disk_failed; }
 };
