@@ -286,10 +286,10 @@ TEST_P(DamagedStateTest, IsRestoredFromTheOthers) {
                                         : wire::ReadLevelKind::kStrong;
   TestClusterOptions options = Small(model, 3, 1);
   options.link = {};
-  options.adjust = [engine = engine,
+  options.adjust = [kind = engine,
                     small = options.adjust](ReplicaOptions* node) {
     small(node);
-    node->engine.engine = engine;
+    node->engine.engine = kind;
     node->engine.journal = node->replication.model == "quorum";
   };
   TestCluster cluster(options);

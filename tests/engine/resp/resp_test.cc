@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "engine/base/coding.h"
 #include "engine/resp/commands.h"
 #include "engine/resp/parser.h"

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/marks.h"
 #include "engine/query/parser.h"
 #include "tests/sim/run/scenarios.h"
 
