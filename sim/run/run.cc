@@ -679,7 +679,10 @@ void Runner::ReadKeys(FinalLook* look) {
   RunTo(world_.now() + RepairTimeOf(scenario_));
   look->StartRepeatedRead(*key);
   const std::uint64_t before = cluster_->recorder().counts().ok;
-  RunScript(kLastLookLimit, done);
+  // The client may wait for its timeout at each node before it finds the
+  // leader.
+  const auto attempts = 2 * static_cast<Nanos>(cluster_->nodes().size());
+  RunScript(kLastLookLimit + attempts * scenario_.workload.timeout, done);
   // The read itself may have found damage that stops a node.
   result_.unread_because = core_->WhyNoReads();
   result_.stays_unread = !over() && result_.unread_because.empty() &&

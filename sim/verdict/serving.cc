@@ -439,8 +439,8 @@ void JudgeFinalReads(const Scenario& scenario, const RunResult& result,
         ": disks lost data unnoticed, and now the directory names a group that "
         "does not own the key";
   } else if (result.stays_unread) {
-    absl::StrAppend(&text, ", also when it was repeated alone (\"",
-                    result.history.name(shown->error), "\")");
+    text = absl::StrCat("the cluster has settled, but reads of \"",
+                        result.history.key_name(shown->key), "\" keep failing");
   } else if (!result.unread_because.empty()) {
     absl::StrAppend(&text, ": ", result.unread_because);
   }
