@@ -30,6 +30,14 @@ absl::StatusOr<KeyRanges> DeletedBy(const std::vector<RunRef>& runs) {
   return deleted;
 }
 
+// True if the disk has space for the output of `plan`. Half of the free space
+// is left for the log and for partly filled sectors.
+bool Fits(const CompactionPlan& plan, const TableSpace& space) {
+  std::uint64_t bytes = 0;
+  for (const RunRef& run : plan.inputs) bytes += run->bytes;
+  return bytes < space.files->FreeBytes() / 2;
+}
+
 void Place(std::vector<TableMeta> tables, std::uint32_t level,
            std::uint64_t run, Edit* edit) {
   for (TableMeta& meta : tables) {
@@ -246,6 +254,10 @@ absl::Status LsmEngine::FinishFlush() {
 // `to_reclaim_`. Leaves `plan_` empty if PlanReclaim has no plan for that
 // table.
 absl::Status LsmEngine::BeginCompaction() {
+  if (needs_more_than_ && compaction_due_ && !to_reclaim_.empty() &&
+      Fits(*PickCompaction(*state_->tables, options_.lsm), *space_)) {
+    needs_more_than_.reset();
+  }
   // Rewrites and regular compactions take turns. While the regular compaction
   // waits for disk space, rewrites come first, because they free space.
   reclaimed_last_ = !to_reclaim_.empty() &&

@@ -312,6 +312,31 @@ TEST(LsmEngine, ACompactionThatLackedSpaceWaitsUntilThereIsMore) {
   EXPECT_EQ(boot.Contents().size(), 5u);
 }
 
+TEST(LsmEngine, ReclaimDoesNotDelayACompactionThatHasSpaceAgain) {
+  FakeDisk disk;
+  EngineOptions options = LsmOptions(/*journal=*/false);
+  options.lsm.compaction = lsm::Compaction::kTiered;
+  options.lsm.memtable_bytes = 1 << 20;
+  options.lsm.level0_slow = options.lsm.level0_stop = 100;
+  EngineBoot boot(&disk, options);
+  for (std::uint64_t i = 1; i <= 30; ++i) {
+    WriteBatch batch;
+    batch.Put("a" + std::to_string(i), std::string(500, 'v'));
+    batch.Put("a", "v");  // so that the tables overlap
+    ASSERT_TRUE(boot.Apply(batch, i).ok());
+    boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+  }
+  const std::size_t before = TableBytes(disk);
+  disk.set_capacity(before);
+  boot.Do([&](StorageEngine& e) {
+    ASSERT_TRUE(absl::IsResourceExhausted(e.Work()));
+    e.Reclaim();
+    disk.set_capacity(10 * before);
+    for (int step = 0; step < 3; ++step) ASSERT_TRUE(e.Work().ok());
+    EXPECT_GT(e.stats().merged_bytes, before / 2);
+  });
+}
+
 TEST(LsmEngine, FilesShrinkAfterDeletionsOfSingleKeys) {
   for (const auto compaction :
        {lsm::Compaction::kLeveled, lsm::Compaction::kTiered}) {
