@@ -422,6 +422,13 @@ std::string Connection::Watch() {
   if (before + keys.size() > kMostQueued) {
     return absl::StrCat("ERR too many watched keys: at most ", kMostQueued);
   }
+  // EXEC sends the watched keys in one message.
+  std::size_t bytes = watched_ == nullptr ? 0 : watched_bytes_;
+  for (const std::string& key : keys) bytes += key.size();
+  if (bytes > kMostBatchBytes) {
+    return absl::StrCat("ERR too many watched keys: at most ", kMostBatchBytes,
+                        " bytes");
+  }
   if (watched_ == nullptr) {
     watched_ = std::make_shared<Watched>();
     watched_bytes_ = 0;

@@ -199,7 +199,13 @@ class Renames final : public KeyTask {
     if (!joins) {
       ApplyPending();
       const std::optional<std::string>& value = state_[op.key].value;
-      copied_ += value ? value->size() : 0;
+      // SETRANGE fills the value up to its offset.
+      const std::size_t filled =
+          op.kind == Op::Kind::kPutPart
+              ? std::min<std::size_t>(std::size_t(op.number),
+                                      txn::kMostValueBytes)
+              : 0;
+      copied_ += std::max(filled, value ? value->size() : 0);
     }
     if (op.end.from_now) given_[op.key] = op.end.time;
     pending_.push_back(op);

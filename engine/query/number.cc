@@ -70,6 +70,10 @@ std::optional<Number> AsNumber(Slice text) {
 
 std::optional<Decimal> AsDecimal(Slice text) {
   if (const auto number = AsNumber(text)) return Decimal{*number};
+  // Each comparison parses the value again, so its length needs a limit. A
+  // double has at most 1074 decimals.
+  constexpr std::size_t kLongest = 1100;
+  if (text.size() > kLongest) return std::nullopt;
   constexpr std::size_t kMostUpToPoint = 21;  // sign, 19 digits, point
   const std::size_t point = text.substr(0, kMostUpToPoint).find('.');
   if (point == Slice::npos) return std::nullopt;

@@ -688,6 +688,28 @@ TEST(Limits, AFinishedCommandStartsNoOtherWhileTheClientReadsNothing) {
   EXPECT_EQ(client.cluster.waiting(), 1u);
 }
 
+TEST(Limits, ATransactionWithRenameCountsWhatSetrangeFills) {
+  FakeClient client;
+  client.Ask({"MULTI"});
+  client.Ask({"RENAME", "a", "b"});
+  for (int i = 0; i < 100; ++i) {
+    client.Ask({"GET", std::to_string(i)});
+    client.Ask({"SETRANGE", std::to_string(i), "1048575", "x"});
+  }
+  EXPECT_TRUE(absl::StrContains(client.Ask({"EXEC"}), "with RENAME"));
+}
+
+TEST(Limits, WatchedKeysFitIntoOneMessage) {
+  FakeClient client;
+  std::string reply;
+  for (int i = 0; i < 1100; ++i) {
+    reply = client.Ask({"WATCH", absl::StrCat(i, std::string(4000, 'k'))});
+  }
+  EXPECT_TRUE(absl::StartsWith(reply, "-ERR too many watched keys"));
+  client.Ask({"MULTI"});
+  EXPECT_TRUE(absl::StartsWith(client.Ask({"EXEC"}), "-EXECABORT"));
+}
+
 TEST(Limits, WatchedKeysCountAsMemoryOfTheConnection) {
   FakeClient client;
   const std::string key(1000, 'k');

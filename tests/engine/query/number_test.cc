@@ -70,5 +70,10 @@ TEST(Number, ASumThatDoesNotFitIsRefused) {
   EXPECT_EQ(ToText(sum), "9223372036854775807.75");
 }
 
+TEST(Number, AVeryLongValueIsAText) {
+  EXPECT_TRUE(AsDecimal("1." + std::string(1074, '0')).has_value());
+  EXPECT_FALSE(AsDecimal("1." + std::string(2000, '0')).has_value());
+}
+
 }  // namespace
 }  // namespace wringer::query
