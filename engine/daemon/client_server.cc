@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/base/status_macros.h"
+#include "engine/daemon/data_folder.h"
 #include "engine/gateway/connection.h"
 
 namespace wringer::daemon {
@@ -152,6 +153,12 @@ void ClientServer::OnTimer(std::uint64_t) {
 }
 
 void ClientServer::OnAccept(int fd, std::string from, bool is_operator) {
+  // The client would miss keys, and the import would overwrite its writes.
+  if (!is_operator && HasMark(options_.folder, "importing")) {
+    return posix::Refuse(
+        fd,
+        "-LOADING a backup is being imported; see `wringer deploy status`\r\n");
+  }
   if (!is_operator && links_.size() >= options_.connections) {
     ++turned_away_;
     if (!CloseStranger()) {

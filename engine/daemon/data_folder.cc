@@ -126,6 +126,11 @@ absl::StatusOr<bool> HasOtherStamp(const std::string& folder) {
 absl::Status MarkLogsAsRestored(const std::string& folder) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
+    // The note may have been copied later than the log, so drop `once_durable`.
+    if (entry.path().native().ends_with("committed") &&
+        ::truncate(entry.path().c_str(), kNoteBytes) == 0) {
+      WR_RETURN_IF_ERROR(posix::SyncPath(entry.path()));
+    }
     const std::string log = entry.path() / "log";
     const bool is_group = entry.path().filename().string().starts_with('g');
     if (!is_group || ::access(log.c_str(), F_OK) != 0) continue;
@@ -365,15 +370,18 @@ absl::Status DataFolder::KeepSplit(const std::string& split_at) {
 }
 
 void NoteCommitted(const std::string& folder, GroupId group,
-                   LogPosition committed) {
+                   const CommitNote& note) {
   std::string bytes;
   {
     Writer out(&bytes);
-    out.U64(committed.term.value());
-    out.U64(committed.index.value());
+    out.U64(note.committed.term.value());
+    out.U64(note.committed.index.value());
   }
   const std::uint32_t crc = Crc32c(bytes);
   Writer(&bytes).U32(crc);
+  Writer(&bytes).U64(note.once_durable.value());
+  const std::uint32_t crc_of_all = Crc32c(bytes);
+  Writer(&bytes).U32(crc_of_all);
   const Fd file = OpenFile(NotePath(folder, group), O_WRONLY | O_CREAT);
   if (!file.ok()) return;
   // A note that was written in part has a wrong CRC, so ignore errors.
@@ -381,20 +389,25 @@ void NoteCommitted(const std::string& folder, GroupId group,
       ::pwrite(file.get(), bytes.data(), bytes.size(), 0);
 }
 
-LogPosition ReadCommitted(const std::string& folder, GroupId group) {
-  const std::string note =
-      posix::ReadFile(NotePath(folder, group), kNoteBytes).value_or("");
-  const Slice all = note;
-  const Slice covered = all.substr(0, kNoteBytes - sizeof(std::uint32_t));
-  if (all.size() != kNoteBytes ||
-      Reader(all.substr(covered.size())).U32() != Crc32c(covered)) {
-    return {};
+CommitNote ReadCommitted(const std::string& folder, GroupId group) {
+  const std::string bytes =
+      posix::ReadFile(NotePath(folder, group), 2 * kNoteBytes).value_or("");
+  Reader in(bytes);
+  // Reads the CRC that ends at offset `end`.
+  const auto intact = [&](std::size_t end) {
+    return bytes.size() >= end &&
+           in.U32() ==
+               Crc32c(Slice(bytes).substr(0, end - sizeof(std::uint32_t)));
+  };
+  CommitNote note;
+  note.committed.term = Term{in.U64()};
+  note.committed.index = LogIndex{in.U64()};
+  if (!intact(kNoteBytes)) return {};
+  const LogIndex durable{in.U64()};
+  if (intact(kNoteBytes + sizeof(std::uint64_t) + sizeof(std::uint32_t))) {
+    note.once_durable = durable;
   }
-  Reader in(covered);
-  LogPosition committed;
-  committed.term = Term{in.U64()};
-  committed.index = LogIndex{in.U64()};
-  return committed;
+  return note;
 }
 
 absl::Status CreateMark(const std::string& folder, Slice name) {

@@ -10,6 +10,7 @@
 //   committed   a log entry that is known to be committed, see NoteCommitted;
 //               further groups use g3-committed, ...
 //   exported    exists once the node must not run again, see SetExported
+//   importing   exists while `deploy` imports a backup; clients are refused
 //   lost        exists if the node was created for a cluster that has data.
 //               Its empty logs then mean missing data, not a new cluster
 //   g3-served   exists once group 3 is `born` (see below); the same for other
@@ -80,14 +81,22 @@ struct NewNode {
 absl::StatusOr<Identity> ReadIdentity(const std::string& folder);
 absl::StatusOr<std::string> ReadSecret(const std::string& folder);
 
-// Writes a note that this entry of the group's log is committed. After a
+// See the fields of ReplicaOptions with the same names. In the file, each is
+// followed by a CRC-32C of all bytes before. Older versions have only the
+// first.
+struct CommitNote {
+  LogPosition committed;
+  LogIndex once_durable;
+};
+
+// Writes a note that an entry of the group's log is committed. After a
 // restart the node can then execute the log up to the entry, and answer reads,
 // without a leader. The note is not synced: if it is lost, the node only
 // executes these entries later. Any thread may call this function.
 void NoteCommitted(const std::string& folder, GroupId group,
-                   LogPosition committed);
-// Returns position zero if there is no valid note.
-LogPosition ReadCommitted(const std::string& folder, GroupId group);
+                   const CommitNote& note);
+// Returns zeros if there is no valid note.
+CommitNote ReadCommitted(const std::string& folder, GroupId group);
 
 // Replaces the file `stamp` by a new file whose text is its own inode number
 // and creation time. This lets NoticeCopy detect a restore into the existing

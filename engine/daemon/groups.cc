@@ -89,7 +89,9 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
     // Without syncs, a majority of the disks may lose a committed entry. So the
     // commit position that NoteCommitted has stored cannot be trusted.
     if (one->log.wal.sync == wal::SyncPolicy::kNone) return;
-    one->committed = ReadCommitted(folder_, one->group);
+    const CommitNote note = ReadCommitted(folder_, one->group);
+    one->committed = note.committed;
+    one->once_durable = note.once_durable;
   };
   remember(&options.replicas.front());
   if (!several()) return options;

@@ -54,6 +54,18 @@ absl::StatusOr<std::shared_ptr<posix::TlsContext>> LoadTls(
                                     .authority = tls.authority});
 }
 
+CommitNote NoteOf(const replica::Replica& replica, const NodeFile& options) {
+  CommitNote note{.committed = replica.applied(), .once_durable = {}};
+  if (replica.status() == nullptr || !wal::SyncsBeforeAck(options.wal))
+    return note;
+  // A replica may execute an entry before its own copy is durable.
+  const LogPosition durable = replica.log().durable().log;
+  if (replica.log().TermAt(durable.index) == durable.term) {
+    note.once_durable = std::min(note.committed.index, durable.index);
+  }
+  return note;
+}
+
 }  // namespace
 
 Process::Process(NodeFile options, std::unique_ptr<DataFolder> folder,
@@ -280,9 +292,9 @@ void Process::OnTimer(std::uint64_t) {
     return;
   }
   for (const auto& replica : node_->replicas()) {
-    const LogPosition applied = replica->applied();
-    if (applied.index == LogIndex{0}) continue;
-    NoteCommitted(folder_->path(), replica->group(), applied);
+    if (replica->applied().index == LogIndex{0}) continue;
+    NoteCommitted(folder_->path(), replica->group(),
+                  NoteOf(*replica, options_));
   }
   world_->log().Say("node.stopped", "");
   End(kExitStopped);
@@ -392,6 +404,11 @@ std::string Process::BackUp(Slice after) {
     if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
       return "got its folder after that backup was written";
     }
+    // After a power loss, other entries may have the indexes of lost ones.
+    if (!wal::SyncsBeforeAck(options_.wal)) {
+      return "answers before it syncs (wal.sync), so its log may not continue "
+             "that backup";
+    }
     begin = *place;
   }
   backs_up_ = true;
@@ -462,6 +479,11 @@ void Process::SetHasServed() {
 void Process::Watch() {
   for (std::uint64_t seconds = 1;; ++seconds) {
     world_->loop().Sleep(kSecond);
+    // Writes to deleted files succeed, so the node would go on acknowledging.
+    if (::access(folder_->path().c_str(), F_OK) != 0 && errno == ENOENT) {
+      world_->log().Say("node.halted", "its folder was removed or renamed");
+      return End(kExitDiskFailed);
+    }
     WatchSpace();
     if (seconds % kDaySeconds == 1) WatchCertificate();
     if (seconds % kStampEverySeconds == 0) {
@@ -478,8 +500,9 @@ void Process::Watch() {
       }
       if (std::exchange(progress.applied, applied) == applied) continue;
       const GroupId group = replica->group();
+      const CommitNote note = NoteOf(*replica, options_);
       world_->disk_pool().Run(
-          [&] { NoteCommitted(folder_->path(), group, applied); });
+          [&] { NoteCommitted(folder_->path(), group, note); });
     }
   }
 }
@@ -641,6 +664,7 @@ Page Process::PageOf(Slice path) const {
   }
   std::string problem = WhyNotServing();
   if (problem.empty() && Recovers()) problem = kRecovers;
+  if (HasMark(folder_->path(), "importing")) problem = "imports a backup";
   if (problem.empty()) return {.status = 200, .text = "ok\n"};
   return {.status = 503, .text = problem + "\n"};
 }

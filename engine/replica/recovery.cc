@@ -172,6 +172,9 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
     parts.state_lost =
         recovery.log.state_lost ||
         (recovery.log.restarted && start.applied == LogPosition{});
+    const bool looks_intact = !recovery.log.blank && !parts.state_lost &&
+                              recovery.log.damaged.empty();
+    if (looks_intact) start.once_durable = parts.options.once_durable;
     start.committed = CommittedIn(*parts.log, recovery.log, parts.options);
   } else {
     WR_RETURN_IF_ERROR(parts.merge_applier->Load());

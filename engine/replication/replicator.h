@@ -92,6 +92,8 @@ struct Start {
   std::string config{};
   // Leaderless models: the time of the newest version in the store.
   std::uint64_t newest = 0;
+  // See ReplicaOptions::once_durable. 0 if `log` itself shows a loss.
+  LogIndex once_durable{};
 };
 
 // The first number for requests to other nodes after a boot. Numbers must not

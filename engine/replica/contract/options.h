@@ -65,6 +65,10 @@ struct ReplicaOptions {
   // A log position known to be committed, if the creator of the replica has
   // one. The replica can then execute the log up to it without asking a leader.
   LogPosition committed;
+  // This replica's log was once both committed and durable up to this index. If
+  // the log is now shorter, it has lost its end, which its files cannot show.
+  // Only Raft uses this.
+  LogIndex once_durable;
   // Executes the whole log, even entries that may never have been committed.
   // Used to rescue the data of a node that will never join its group again.
   bool executes_whole_log = false;

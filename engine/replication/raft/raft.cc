@@ -217,12 +217,16 @@ LogPosition Raft::LastHeld(const Start& start) const {
 
 void Raft::RecoverDamage(const Start& start, Ready& ready) {
   if (start.log.state_lost) return RecoverLostState(start);
-  if (start.log.damaged.empty() && !start.log.end_lost) return;
+  // A short log is expected if an earlier start has already recorded a loss.
+  const bool recorded = forgot_ != 0 || promised_ > log_.last();
+  const bool end_lost = start.log.end_lost ||
+                        (!recorded && log_.last().index < start.once_durable);
+  if (start.log.damaged.empty() && !end_lost) return;
   WR_MARK(kRaftDamagedLog);
   if (raft_.on_corrupt_entry == CorruptEntryRule::kHalt) halted_ = true;
   const bool careless = raft_.on_corrupt_entry == CorruptEntryRule::kTruncate ||
                         WR_MUTANT(kRaftTruncatesDamage);
-  if (start.log.end_lost && !careless) {
+  if (end_lost && !careless) {
     // Rule 7: as after a lost disk, it is not known how much was promised.
     WR_MARK(kRaftForgot);
     forgot_ = start.entropy | 1;

@@ -88,12 +88,13 @@ TEST(DataFolder, RemembersWhatIsCommittedUnlessTheNoteIsDamaged) {
   ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
   for (const auto& [group, file] : {std::pair(kFirstDataGroup, "/committed"),
                                     std::pair(GroupId{3}, "/g3-committed")}) {
-    EXPECT_EQ(ReadCommitted(path, group), LogPosition{});
+    EXPECT_EQ(ReadCommitted(path, group).committed, LogPosition{});
     const LogPosition committed{Term{3}, LogIndex{700}};
-    NoteCommitted(path, group, committed);
-    EXPECT_EQ(ReadCommitted(path, group), committed);
+    NoteCommitted(path, group, {committed, LogIndex{3}});
+    EXPECT_EQ(ReadCommitted(path, group).once_durable, LogIndex{3});
+    EXPECT_EQ(ReadCommitted(path, group).committed, committed);
     std::filesystem::resize_file(path + file, 19);
-    EXPECT_EQ(ReadCommitted(path, group), LogPosition{});
+    EXPECT_EQ(ReadCommitted(path, group).committed, LogPosition{});
   }
 }
 
