@@ -244,10 +244,11 @@ class Changer {
 // while, because right after a failure an election may still be running.
 std::optional<Refusal> CheckLeader(const Order& order) {
   std::vector<std::string> down;
+  bool serves = false;
   const auto has_leader = [&] {
     const std::vector<NodeState> states = order.deployment.LookAtAll();
     down.clear();
-    bool serves = false;
+    serves = false;
     for (std::size_t i = 0; i < states.size(); ++i) {
       serves |= states[i].serves();
       const bool runs = states[i].pid != 0 && !states[i].hangs;
@@ -257,6 +258,8 @@ std::optional<Refusal> CheckLeader(const Order& order) {
   };
   const bool decided =
       WaitUntil(WithElections(order, kElectionSeconds), has_leader);
+  // A joining node may have no vote yet, so the others can serve without it.
+  if (serves && order.roster.joining != 0) return {};
   if (decided && down.size() <= Spare(order, order.deployment.nodes.size())) {
     return {};
   }
@@ -277,7 +280,16 @@ std::optional<Refusal> CheckMajority(const Order& order,
     ++voters;
     if (after.nodes[i].stay == Stay::kJoins) continue;
     const NodeState state = after.Look(i);
-    if (state.pid == 0 || state.hangs) down.push_back(after.nodes[i].name);
+    // A node that runs may be cut off, or may have lost its data.
+    const auto votes = [&] {
+      const NodeState now = after.Look(i);
+      return now.serves() && !now.recovers();
+    };
+    if (state.pid == 0 || state.hangs ||
+        (!order.change->adds &&
+         !WaitUntil(WithElections(order, kElectionSeconds), votes))) {
+      down.push_back(after.nodes[i].name);
+    }
   }
   if (down.size() <= Spare(order, voters)) return {};
   return Refusal{
@@ -355,6 +367,8 @@ Outcome ChangeNodes(const Order& order) {
     refusal = CheckFolders(order);
     if (!refusal) refusal = CheckLeader(order);
     if (!refusal) refusal = CheckMajority(order, after);
+  } else if (!refusal && !order.change->adds) {
+    refusal = CheckMajority(order, after);  // a node may have failed since
   }
   if (refusal) return order.Refuse(refusal->what, refusal->remedy);
   if (order.plans) {

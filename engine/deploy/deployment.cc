@@ -37,6 +37,16 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
                          "move it, or set deployment.folder to another place"});
     return;
   }
+  // Without a readable node.toml, `state.options` has only defaults.
+  if (state.options.members.empty() &&
+      (state.options.model() != node.options.model() ||
+       state.options.split_at != node.options.split_at ||
+       state.options.storage.engine != node.options.storage.engine)) {
+    refusals->push_back(
+        {node.folder + "/node.toml cannot be read, or has no members",
+         "correct it, or copy that of another node"});
+    return;
+  }
   if (state.options.model() != node.options.model()) {
     refusals->push_back(
         {absl::StrCat(node.name, " was created for the replication model \"",
@@ -167,7 +177,7 @@ std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
                                ", which another node uses")
                 : absl::StrCat("there is no address for ", node.name),
           "leave more ports between the addresses in [deployment], and name a "
-          "machine for each node if it has `hosts`; then restart the nodes"};
+          "machine for each node if it has `hosts`; then use `down` and `up`"};
     }
   }
   return {};

@@ -218,6 +218,7 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
         "restore it into a cluster with replication.model = \"raft\"");
   }
   Order fresh = order;
+  fresh.imports = true;
   fresh.roster = NewRoster(order);
   const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);
   if (!replaced.ok()) return order.Fail(replaced);
@@ -247,6 +248,14 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
         "  ", Counted(commands.keys, first ? "key" : "change"), " imported\n"));
   }
   NoteFinished(order);
+  for (const DeployedNode& node : fresh.deployment.nodes) {
+    const auto opened = fresh.deployment.Do(node, "clients", {"on"});
+    if (opened.ok()) continue;
+    order.Complain(
+        opened.status().message(),
+        "the data are complete; to admit clients: " + order.CommandFor("up"));
+    return Outcome::kUnhealthy;
+  }
   return Outcome::kDone;
 }
 

@@ -346,6 +346,9 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
     if (key == "served") state.served = value == "true";
   }
   state.noted_at = NotedAt(folder);
+  state.importing = ::access((folder + "/importing").c_str(), F_OK) == 0;
+  state.empty =
+      state.noted_at == 0 && ::access((folder + "/lost").c_str(), F_OK) == 0;
   const std::optional<daemon::NodeFile> options = ReadOptions(folder);
   // If node.toml is damaged, use the defaults: `wringer deploy up` rewrites it.
   state.options = options.value_or(daemon::NodeFile());

@@ -27,6 +27,9 @@ struct NodeState {
   std::string cluster{};     // the id of its cluster, if known
   bool served = false;       // true if the folder may hold data
   bool uncertified = false;  // true if ca.pem, written last, is missing
+  bool importing = false;    // true if it refuses clients because of an import
+  bool empty =
+      false;  // true if it replaces a lost folder and has copied nothing
   daemon::NodeFile options;  // node.toml
   // The groups, such as "g2 g3", in which the node had executed writes that the
   // cluster has lost. The node keeps these writes in log.damaged.

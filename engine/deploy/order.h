@@ -37,6 +37,7 @@ struct Order {
   Roster roster;
   std::optional<Change> change;  // for add, replace and remove
   bool plans = false;            // dry run: only print the change
+  bool imports = false;          // Up starts nodes that refuse clients
   // For restore: the backup folders, in order. For backup: the new folder,
   // followed by the earlier backup if only the changes since then are wanted.
   std::vector<std::string> backups;

@@ -81,6 +81,16 @@ absl::Status PrepareFolder(const Deployment& deployment,
   if (deployment.authority.empty() || (state.formatted && !state.uncertified)) {
     return absl::OkStatus();
   }
+  if (std::error_code error;
+      !fs::exists(deployment.authority + "/ca.pem", error)) {
+    for (const NodeState& other : deployment.LookAtAll()) {
+      if (!other.formatted || other.uncertified) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          deployment.authority, " is missing, and ", other.name,
+          " would refuse a new authority. Bring it back; or run `down`, "
+          "remove ca.pem from the folder of each node, and run `up`"));
+    }
+  }
   WR_ASSIGN_OR_RETURN(const std::string certificate,
                       NewCertificate(deployment.authority, node));
   return deployment.Do(node, "certify", {}, certificate).status();

@@ -212,7 +212,8 @@ Outcome Rescue(const Order& order) {
   // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
       std::count_if(states.begin(), states.end(), [](const NodeState& state) {
-        return state.served && !state.recovers();
+        return state.served &&
+               !(state.pid == 0 ? state.empty : state.recovers());
       }));
   if (std::none_of(states.begin(), states.end(), served)) {
     return order.Refuse("no node has data", "restore a folder from a backup");

@@ -111,6 +111,18 @@ Outcome Restart(const Order& order) {
   const std::size_t spare = SpareFolders(order);
   if (ComplainAbout(order, MakePlan(deployment.nodes, states, spare)))
     return Outcome::kRefused;
+  for (std::size_t i = 0; i < states.size() && states.size() > 1; ++i) {
+    const DeployedNode& node = deployment.nodes[i];
+    const std::string& members = states[i].options.members;
+    const std::string own = node.name + "=" + PeerAddressOf(node) + " ";
+    if (states[i].pid == 0 || members.empty() ||
+        (members + " ").find(own) != std::string::npos) {
+      continue;
+    }
+    return order.Refuse(
+        node.name + " would get an address that the other nodes do not know",
+        "change all nodes at once: `down`, then `up`");
+  }
   if (ComplainAboutDown(order, states)) return Outcome::kUnhealthy;
   std::vector<std::size_t> turns = order.chosen;
   std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {

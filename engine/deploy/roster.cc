@@ -121,7 +121,9 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
     return absl::DataLossError(
         absl::StrCat(FileIn(folder), ": ", roster.status().message()));
   }
-  for (std::uint32_t node = 1; node <= nodes; ++node) {
+  constexpr std::uint32_t kHighestNumber = 999;
+  std::optional<Roster> found;
+  for (std::uint32_t node = 1; node <= kHighestNumber; ++node) {
     const auto options = ReadOptions(absl::StrCat(folder, "/n", node));
     Roster roster;
     if (!options || !ReadNames(options->members, &roster.nodes) ||
@@ -129,9 +131,16 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
       continue;
     }
     roster.next = roster.nodes.back() + 1;
-    return roster;
+    // The folder of a removed node has an old list.
+    if (found && *found != roster) {
+      return absl::DataLossError(absl::StrCat(
+          FileIn(folder),
+          " is missing, and the nodes list different members. "
+          "It needs lines like nodes = \"n2 n3 n4\" and next = \"n5\""));
+    }
+    found = roster;
   }
-  return FirstRoster(nodes);
+  return found.value_or(FirstRoster(nodes));
 }
 
 absl::Status SaveRoster(const std::string& folder, const Roster& roster) {

@@ -42,8 +42,8 @@ std::string RosterText(const Roster& roster);
 absl::StatusOr<Roster> ReadRoster(Slice text);
 
 // Loads the roster of the deployment in `folder`. If nodes.toml is missing,
-// uses the members in the first readable node.toml of n1 to n`nodes`. If there
-// is none, the roster is n1 to n`nodes`.
+// uses the members in the node.toml files in `folder`, and returns kDataLoss if
+// they differ. If there is no such file, the roster is n1 to n`nodes`.
 absl::StatusOr<Roster> LoadRoster(const std::string& folder,
                                   std::uint32_t nodes);
 // The file is on disk when this returns.

@@ -165,15 +165,33 @@ Result Write(const Task& task) {
 
 Result MoveTo(const Task& task) {
   std::error_code error;
-  if (!fs::exists(task.folder, error)) return "";
-  for (int n = 1; n < 1000; ++n) {
-    const std::string to = absl::StrCat(task.folder, ".", task.Word(0), "-", n);
-    if (fs::exists(to, error)) continue;
-    fs::rename(task.folder, to, error);
-    if (!error) return to;
-    break;
+  if (!fs::exists(task.folder, error)) {
+    // An interrupted command may have renamed the target of a link.
+    const std::string target = fs::path(task.folder).parent_path() /
+                               fs::read_symlink(task.folder, error);
+    if (!error &&
+        fs::exists(absl::StrCat(target, ".", task.Word(0), "-1"), error)) {
+      WR_RETURN_IF_ERROR(posix::MakeDurableFolder(target));
+    }
+    return "";
   }
-  return absl::UnavailableError(absl::StrCat("cannot rename ", task.folder));
+  // A link usually leads to a data disk. The new data must be there too.
+  const bool link = fs::is_symlink(task.folder, error);
+  const std::string from =
+      link ? fs::canonical(task.folder, error).string() : task.folder;
+  for (int n = 1; n < 1000; ++n) {
+    const std::string to = absl::StrCat(from, ".", task.Word(0), "-", n);
+    if (fs::exists(to, error)) continue;
+    fs::rename(from, to, error);
+    if (error) break;
+    if (link) WR_RETURN_IF_ERROR(posix::MakeDurableFolder(from));
+    return to;
+  }
+  return absl::UnavailableError(
+      absl::StrCat("cannot rename ", from, ": ", error.message(),
+                   link ? ". Move its contents into a subfolder, point the "
+                          "link there, and repeat"
+                        : ""));
 }
 
 // ---- processes ----
@@ -286,6 +304,19 @@ Result GiveOrders(const Task& task) {
   return GiveOrder(task.folder, task.Word(0));
 }
 
+Result AdmitClients(const Task& task) {
+  const std::string mark = task.folder + "/importing";
+  if (task.Word(0) == "off") {
+    WR_RETURN_IF_ERROR(posix::ReplaceFile(mark, ""));
+    return "";
+  }
+  std::error_code error;
+  fs::remove(mark, error);
+  if (error) return absl::UnavailableError("cannot remove " + mark);
+  WR_RETURN_IF_ERROR(posix::SyncPath(task.folder));
+  return "";
+}
+
 Result ImportFile(const Task& task) {
   std::uint64_t executed = 0;
   std::string error;
@@ -349,11 +380,12 @@ Result ExportNode(const Task& task) {
 }
 
 constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {
-    {"look", Look},         {"why", Why},           {"format", Format},
-    {"pattern", Pattern},   {"certify", Certify},   {"write", Write},
-    {"ports", Ports},       {"start", StartNode},   {"stop", StopNode},
-    {"order", GiveOrders},  {"import", ImportFile}, {"backup", BackUpNode},
-    {"export", ExportNode}, {"move", MoveTo},       {"fetched", RemoveBackup}};
+    {"look", Look},           {"why", Why},           {"format", Format},
+    {"pattern", Pattern},     {"certify", Certify},   {"write", Write},
+    {"ports", Ports},         {"start", StartNode},   {"stop", StopNode},
+    {"order", GiveOrders},    {"import", ImportFile}, {"backup", BackUpNode},
+    {"export", ExportNode},   {"move", MoveTo},       {"fetched", RemoveBackup},
+    {"clients", AdmitClients}};
 
 }  // namespace
 
@@ -375,7 +407,8 @@ std::string EncodeState(const NodeState& state) {
       "formatted ", int{state.formatted}, "\nname ", state.name, "\nserved ",
       int{state.served}, "\npid ", state.pid, "\nhangs ", int{state.hangs},
       "\nuncertified ", int{state.uncertified}, "\ncluster ", state.cluster,
-      "\ndiverged ", state.diverged, "\nnoted_at ", state.noted_at, "\n");
+      "\ndiverged ", state.diverged, "\nnoted_at ", state.noted_at,
+      "\nimporting ", int{state.importing}, "\nempty ", int{state.empty}, "\n");
   for (const auto& [name, value] : state.metrics) {
     absl::StrAppend(&text, "metric ", name, " ", value, "\n");
   }
@@ -399,6 +432,8 @@ NodeState DecodeState(Slice text) {
     }
     if (key == "served") state.served = value == "1";
     if (key == "uncertified") state.uncertified = value == "1";
+    if (key == "importing") state.importing = value == "1";
+    if (key == "empty") state.empty = value == "1";
     if (key == "hangs") state.hangs = value == "1";
     if (key == "pid" && !absl::SimpleAtoi(value, &state.pid)) state.pid = 0;
     if (key == "metric") {

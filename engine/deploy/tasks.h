@@ -17,6 +17,7 @@
 //   start FOLDER [systemd]    stores node.toml (input) and starts the node
 //   stop FOLDER [systemd]     stops the node and waits for it
 //   order FOLDER ORDER        sends an admin command and returns the reply
+//   clients FOLDER on|off     off: the node refuses clients, for an import
 //   import FOLDER FILE        executes the commands in the input or, if there
 //                             is none, in the file
 //   backup FOLDER [PLACE]     writes FOLDER/backup and waits for it. PLACE is a

@@ -52,6 +52,10 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
     WR_RETURN_IF_ERROR(PrepareFolder(order.deployment, nodes[i], states[i],
                                      like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
+    if (states[i].importing == order.imports) continue;
+    WR_RETURN_IF_ERROR(
+        order.deployment.Do(nodes[i], "clients", {order.imports ? "off" : "on"})
+            .status());
   }
   return OnlyStoppedNodesMoved(nodes, states) ? TellNodes(order.deployment)
                                               : absl::OkStatus();
@@ -165,6 +169,12 @@ Outcome Up(const Order& order) {
           &text, "  ", node.name,
           " is being added or removed; to go on with it: ", order.program,
           " deploy ", CommandOf(order.roster, order.file), "\n");
+    }
+    if (states[i].pid != 0 && !states[i].serves() && !changes &&
+        !states[i].hangs) {
+      absl::StrAppend(&text, "  ", node.name,
+                      " runs, but does not serve yet\n");
+      started.push_back(i);
     }
     if (states[i].pid != 0 || (changes && !states[i].formatted)) continue;
     status = Start(deployment, node);

@@ -2,6 +2,7 @@
 
     disaster_test.py WRINGER WRINGERD
 """
+import contextlib
 import os
 import pathlib
 import shutil
@@ -12,7 +13,7 @@ import time
 import unittest
 
 from deploy_test import WRINGERD, RealTest
-from real_cluster import LEADERLESS, Client, Node, free_ports, wait_for
+from real_cluster import LEADERLESS, Client, Disconnected, Node, free_ports, wait_for
 
 
 class ClusterTest(RealTest):
@@ -98,6 +99,62 @@ class ClusterTest(RealTest):
         self.assertEqual(self.ask("n1", "GET", "k"), "v")
         cluster.deploy("up")
 
+    def test_clients_are_refused_until_the_import_is_complete(self):
+        cluster = self.cluster
+        saved = self.write_backup("saved", [("SET", f"k{i}", "v") for i in range(30000)])
+
+        def last_key():
+            try:
+                with contextlib.closing(Client(cluster.port_of("n2"))) as client:
+                    return client.ask("GET", "k29999")
+            except (Disconnected, OSError):
+                return "down"
+
+        seen = set()
+        with subprocess.Popen(cluster.command("restore", saved),
+                              stdout=subprocess.DEVNULL) as restore:
+            while restore.poll() is None:
+                seen.add(last_key())
+                time.sleep(0.01)
+        self.assertEqual(restore.returncode, 0)
+        self.assertNotIn(None, seen)
+        self.assertEqual(self.ask("n2", "GET", "k29999"), "v")
+        # As if the command had been killed just before it admitted clients.
+        pathlib.Path(cluster.folder, "n2/importing").touch()
+        wait_for("the refusal", lambda: last_key().startswith("LOADING"))
+        self.assertIn("n2 refuses clients", cluster.deploy("status", check=False)[1])
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n2", "GET", "k29999"), "v")
+
+    def test_a_restore_stays_on_the_disk_that_a_link_names(self):
+        cluster = self.cluster
+        disk = pathlib.Path(cluster.folder + ".disk", "data")
+        disk.mkdir(parents=True)
+        os.rmdir(cluster.folder)
+        os.symlink(disk, cluster.folder)
+        cluster.deploy("restore", self.write_backup("saved", [("SET", "k", "v")]))
+        self.assertEqual(self.ask("n1", "GET", "k"), "v")
+        self.assertTrue((disk / "n1/node.id").exists())
+
+    def test_a_log_without_syncs_allows_only_whole_backups(self):
+        cluster = self.cluster
+        cluster.settings.append('wal.sync="none"')
+        cluster.deploy("up")
+        monday, tuesday = cluster.folder + ".monday", cluster.folder + ".tuesday"
+        cluster.deploy("backup", monday)
+        code, text = cluster.deploy("backup", tuesday, monday, check=False)
+        self.assertEqual(code, 2)
+        self.assertIn("wal.sync", text)
+
+    def test_a_failed_add_can_be_cancelled(self):
+        cluster = self.cluster
+        cluster.settings.append("cluster.nodes=1")
+        cluster.deploy("up")
+        pathlib.Path(cluster.folder, "n2").touch()
+        self.assertNotEqual(cluster.deploy("add", check=False)[0], 0)
+        cluster.deploy("remove", "n2")
+        self.assertEqual(list(cluster.status()), ["n1"])
+
     def test_one_command_at_a_time_changes_a_cluster(self):
         cluster = self.cluster
         # `up` waits three seconds for this port.
@@ -140,6 +197,78 @@ class FolderTest(RealTest):
         self.assertEqual(self.ask("n1", "SET", "old", "v"), "OK")
         self.cluster.await_copies()
         self.n1 = pathlib.Path(self.cluster.folder, "n1")
+
+    def test_a_log_that_has_lost_its_end_is_noticed(self):
+        self.cluster.deploy("down")
+        self.write_without_n3()
+        for file in self.n1.glob("g2/log/wal/*"):
+            file.write_bytes(file.read_bytes().split(b"k10")[0])
+        self.expect_n1_to_wait_for_n2()
+
+    def test_a_log_that_was_cut_at_damage_is_no_new_loss(self):
+        cluster = self.cluster
+        for i in range(20):
+            self.assertEqual(self.ask("n1", "SET", f"k{i}", "v"), "OK")
+        cluster.await_copies()
+        cluster.deploy("down")
+        for file in pathlib.Path(cluster.folder).glob("n[12]/g2/log/wal/*"):
+            file.write_bytes(file.read_bytes().replace(b"k10", b"K10"))
+        with subprocess.Popen(cluster.command("up", "n1", "n2"),
+                              stdout=subprocess.DEVNULL) as up:
+            self.addCleanup(up.kill)
+            wait_for("n2", lambda: cluster.status()["n2"]["pid"])
+            time.sleep(1)
+            up.kill()
+        cluster.deploy("down")
+        cluster.deploy("up")
+        self.assertEqual(self.ask("n1", "GET", "k19"), "v")
+
+    def test_a_repeated_remove_keeps_a_majority(self):
+        cluster = self.cluster
+        pathlib.Path(cluster.folder, "n2/node.toml.tmp").mkdir()
+        self.assertIn("repeat", cluster.deploy("remove", "n3", check=False)[1])
+        cluster.kill("n2")
+        shutil.rmtree(f"{cluster.folder}/n2")
+        self.assertIn("no majority", self.refusal("remove", "n3"))
+        cluster.deploy("up")
+        cluster.deploy("remove", "n3")
+        self.assertEqual(self.ask("n2", "GET", "old"), "v")
+
+    def test_a_lost_roster_is_not_taken_from_a_removed_node(self):
+        self.cluster.deploy("replace", "n1")
+        roster = f"{self.cluster.folder}/nodes.toml"
+        os.rename(roster, roster + ".gone")
+        self.assertIn("nodes.toml is missing", self.refusal("down"))
+        os.rename(roster + ".gone", roster)
+
+    def test_restart_refuses_new_addresses_of_peers(self):
+        cluster = self.cluster
+        cluster.settings.append(f'deployment.peers="127.0.0.1:{free_ports(nodes=3)}"')
+        self.assertIn("`down`, then `up`", self.refusal("restart"))
+        cluster.deploy("down")
+        cluster.deploy("up")
+
+    def test_a_node_without_its_folder_stops(self):
+        pid = self.cluster.status()["n1"]["pid"]
+        os.rename(self.n1, self.cluster.folder + ".gone")
+        wait_for("the end of n1", lambda: not os.path.exists(f"/proc/{pid}/exe"))
+
+    def test_an_empty_replacement_does_not_count_as_a_copy(self):
+        cluster = self.cluster
+        cluster.deploy("down")
+        shutil.rmtree(f"{cluster.folder}/n3")
+        for _ in range(2):  # the second `up` must not report a success either
+            with subprocess.Popen(cluster.command("up", "n3"),
+                                  stdout=subprocess.DEVNULL) as up:
+                self.addCleanup(up.kill)
+                wait_for("n3", lambda: cluster.status()["n3"]["pid"])
+                time.sleep(1)
+                self.assertNotEqual(up.poll(), 0)
+                up.kill()
+        cluster.deploy("down")
+        shutil.rmtree(f"{cluster.folder}/n2")
+        cluster.deploy("rescue")
+        self.assertEqual(self.ask("n1", "GET", "old"), "v")
 
     def test_a_restore_into_the_existing_files_is_noticed(self):
         cluster = self.cluster
@@ -241,6 +370,16 @@ class QuorumTest(RealTest):
             self.assertEqual(code, 2, text)
             self.assertIn(f'"k" {why}', text)
         self.assertEqual(sorted(os.listdir(saved.parent)), ["HSET", "SET", "cluster"])
+
+    def test_status_and_up_name_the_real_problem(self):
+        cluster = self.cluster
+        cluster.settings += ["replication.quorum.w=1", "replication.quorum.r=1",
+                             'workload.levels.read="quorum"']
+        cluster.deploy("up")
+        cluster.deploy("down", "n3")
+        self.assertNotIn("cluster is down", cluster.deploy("status", check=False)[1])
+        pathlib.Path(cluster.folder, "n3/node.toml").write_text("[", encoding="utf-8")
+        self.assertIn("node.toml cannot be read", cluster.deploy("up", check=False)[1])
 
     def test_new_settings_must_find_the_stored_keys(self):
         def up(**numbers):

@@ -147,6 +147,16 @@ class RemoteTest(HostsTest):
             shutil.rmtree(f"{cluster.folder}/{name}")
         self.assertIn("has served", cluster.deploy("up", check=False)[1])
 
+    def test_a_lost_authority_is_not_replaced_silently(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        cluster.kill("n1")
+        shutil.rmtree(f"{cluster.folder}/n1")
+        os.rename(f"{cluster.folder}/authority", f"{cluster.folder}.ca")
+        self.assertIn("authority is missing", cluster.deploy("up", check=False)[1])
+        os.rename(f"{cluster.folder}.ca", f"{cluster.folder}/authority")
+        cluster.deploy("up")
+
 
 SSHD = shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
 

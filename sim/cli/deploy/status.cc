@@ -102,6 +102,12 @@ std::string Alarms(const Order& order, const std::vector<NodeState>& states) {
     absl::StrAppend(&text, "  ! ", wrong->what, "\n    ", wrong->remedy, "\n");
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (states[i].importing) {
+      absl::StrAppend(
+          &text, "  ! ", nodes[i].name,
+          " refuses clients because of an import. If that has ended: ",
+          order.CommandFor("up"), "\n");
+    }
     for (const Slice group :
          absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
       const std::string path = absl::StrCat(nodes[i].folder, "/", group);
@@ -170,8 +176,11 @@ Outcome ShowStatus(const Order& order, bool as_json) {
     newest = std::max(newest, state.applied());
     if (state.leads()) leader = &state;
   }
-  const Service service = ServiceOf(
+  Service service = ServiceOf(
       nodes, states, [&order](std::size_t n) { return Spare(order, n); });
+  // Spare also protects stored data, so a leaderless cluster may work with
+  // fewer nodes. Such a node serves only if it reaches enough of the others.
+  service.works |= order.settings.model() != "raft" && service.serving > 0;
   // Report that a node was started with an old copy of its data, even if the
   // other nodes have brought it up to date since.
   const bool restored = absl::c_any_of(
