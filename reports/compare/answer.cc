@@ -151,10 +151,16 @@ std::string RisksOf(const Comparison& comparison,
                                                 : "Each of them";
     absl::StrAppend(&text, " ", who, " ", risk, ".");
   }
-  // For example, a fault on "leader" hits no node of a leaderless design.
   for (const ComparedCell& cell : comparison.cells) {
-    if (absl::c_linear_search(recommended, cell.name) && !WasHit(cell) &&
-        absl::c_any_of(comparison.cells, WasHit)) {
+    if (!absl::c_linear_search(recommended, cell.name)) continue;
+    if (const auto runs =
+            std::ranges::count_if(cell.runs, &ComparedRun::unmeasured)) {
+      absl::StrAppend(&text, " For ", cell.name,
+                      ", [expect] was not measured in ", runs, " of ",
+                      cell.runs.size(), " runs.");
+    }
+    // For example, a fault on "leader" hits no node of a leaderless design.
+    if (!WasHit(cell) && absl::c_any_of(comparison.cells, WasHit)) {
       absl::StrAppend(&text, " The faults had no effect on ", cell.name,
                       ", so the comparison may be unfair.");
     }
@@ -310,12 +316,13 @@ std::vector<Answer> ChangesOf(const Comparison& comparison) {
   return answers;
 }
 
-// Returns the answers under each load. If some load has only one design,
+// Returns the answers under each load. If each load has only one design,
 // returns instead how the measures change with the load.
 std::vector<Answer> AnswersByLoad(const Comparison& comparison) {
   std::vector<Answer> answers;
-  for (const Comparison& load : UnderEachLoad(comparison)) {
-    if (load.cells.size() == 1) return ChangesOf(comparison);
+  const std::vector<Comparison> loads = UnderEachLoad(comparison);
+  if (loads.size() == comparison.cells.size()) return ChangesOf(comparison);
+  for (const Comparison& load : loads) {
     for (Answer& answer : AnswersOf(load)) {
       answer.load = load.title;
       answers.push_back(std::move(answer));
@@ -406,7 +413,7 @@ std::vector<std::string> RefusedCells(const Comparison& comparison) {
   std::vector<std::string> refused;
   for (const ComparedCell& cell : comparison.cells) {
     const std::string reason = ReasonAgainst(comparison, cell);
-    if (!reason.empty()) {
+    if (!reason.empty() && !Eligible(comparison, cell)) {
       refused.push_back(absl::StrCat(cell.name, ": ", reason));
     }
   }
@@ -472,7 +479,7 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
         " planned faults had an effect, so this says nothing about failures."));
   } else if (planned > 0) {
     std::string note =
-        absl::StrCat("Every design met the same ", planned, " faults; ");
+        absl::StrCat("Faults planned for each design: ", planned, "; ");
     absl::StrAppend(&note, least == most ? "" : absl::StrCat(least, " to "),
                     most, " had an effect.");
     const std::size_t others = SeedsWithOtherFaults(comparison);
@@ -596,7 +603,7 @@ std::vector<std::string> GuaranteeNotes(const Comparison& comparison) {
   };
   add("Held in every run", held);
   add("Held in the runs that tested it", partly);
-  add("Not checked, because no run could have violated it", untested);
+  add("Not checked in any run", untested);
   return notes;
 }
 

@@ -20,7 +20,7 @@
 namespace wringer::reports {
 
 enum class GuaranteeState : std::uint8_t {
-  kUntested,  // nothing in the run could have violated it
+  kUntested,  // the run does not show whether it holds
   kHolds,
   kViolated,
   kUndecided,
@@ -55,6 +55,8 @@ struct ComparedRun {
   // True if the run was repeated with a longer load (`run --longer-load`). The
   // outages are then those of the longer run, and violations count from both.
   bool repeated = false;
+  bool hit_leader = false;        // a fault hit a node while it was the leader
+  std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
 };
 
 struct ComparedCell {

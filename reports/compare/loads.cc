@@ -42,6 +42,7 @@ std::vector<Comparison> UnderEachLoad(const Comparison& comparison) {
       next.title = cell.load;
       next.needs = comparison.needs;
       next.best = comparison.best;
+      next.left_out = comparison.left_out;
       load = loads.insert(loads.end(), std::move(next));
     }
     load->cells.push_back(cell);

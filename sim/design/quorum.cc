@@ -255,6 +255,12 @@ class Quorum final : public Design {
 
   Mistake WhyOneStops(const Scenario& s, bool reads) const override {
     const QuorumOptions& q = s.replication.quorum;
+    if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
+        PromisesOfCopies(s).WritesReadFirst()) {
+      return {
+          absl::StrCat("writes first read from all ", q.n, " owners of a key"),
+          "a smaller replication.quorum.r goes on without one"};
+    }
     if ((reads ? q.r : CopiesOfAWrite(s)) < q.n) return {};
     if (!reads && q.w < q.n) return WhyWritesNeedAll(s);
     return {absl::StrCat(reads ? "reads ask" : "writes wait for", " all ", q.n,

@@ -210,6 +210,8 @@ Risk RiskOf(const Scenario& scenario) {
   risk.one_stops =
       scenario.cluster.nodes > 1 &&
       (no_failover || !design.WhyOneStops(scenario, /*reads=*/false).ok());
+  risk.one_stops_reads = scenario.cluster.nodes > 1 &&
+                         !design.WhyOneStops(scenario, /*reads=*/true).ok();
   return risk;
 }
 
@@ -266,8 +268,11 @@ std::string RiskText(const Risk& risk) {
   } else if ((stale & ~loses) != 0) {
     parts.push_back(absl::StrCat("may return old values ", WhenText(stale)));
   }
-  if (risk.one_stops)
+  if (risk.one_stops) {
     parts.push_back("may stop writing while one node is down");
+  } else if (risk.one_stops_reads) {
+    parts.push_back("may stop answering reads while one node is down");
+  }
   return absl::StrJoin(parts, ", and ");
 }
 

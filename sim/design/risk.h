@@ -33,6 +33,7 @@ struct Risk {
   static constexpr std::uint32_t kNoFencing = 1u << 19;
   // The design has several nodes, but cannot write while one of them is down.
   bool one_stops = false;
+  bool one_stops_reads = false;  // the same for reads
   // Only RisksOf sets these. For each kind of weakness, `ranks` has the number
   // of compared designs that are better than this one. `weaknesses` describes
   // the kinds for which this number is not 0.

@@ -54,11 +54,9 @@ std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
       scenario.workload.levels.write.kind == WriteLevelSpec::Kind::kAny;
   const std::uint32_t spare = (any_node ? scenario.cluster.nodes : owners) -
                               design.CopiesWhenAcknowledged(scenario);
-  // With the version schemes kAbd, kKeep and kMerge, a write first reads from
-  // `r` owners.
-  const bool reads_first = !copies.clock_versions || copies.keeps_concurrent;
-  return reads_first ? std::min(spare, owners - scenario.replication.quorum.r)
-                     : spare;
+  return copies.WritesReadFirst()
+             ? std::min(spare, owners - scenario.replication.quorum.r)
+             : spare;
 }
 
 }  // namespace

@@ -54,6 +54,10 @@ struct CopyPromises {
   bool leaders_by_region = false;
   // If two writes are concurrent, both values are kept.
   bool keeps_concurrent = false;
+
+  // True if a write first reads from `r` owners, as with the version schemes
+  // kAbd, kKeep and kMerge.
+  bool WritesReadFirst() const { return !clock_versions || keeps_concurrent; }
 };
 
 }  // namespace wringer::sim

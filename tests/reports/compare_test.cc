@@ -366,8 +366,7 @@ void Judge(const std::vector<GuaranteeState>& states, ComparedCell* cell) {
 TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) Judge({GuaranteeState::kUntested}, &cell);
-  const std::string note =
-      "Not checked, because no run could have violated it: linearizable.";
+  const std::string note = "Not checked in any run: linearizable.";
   const std::string text =
       ComparisonText(c, {.color = false, .ascii = false, .width = 100});
   EXPECT_TRUE(absl::StrContains(text, note)) << text;

@@ -113,7 +113,20 @@ std::string WhyNoYear(const sim::Scenario& scenario,
              "fault last longer";
     }
   }
+  if (spares && design.facts().has_leader && scenario.cluster.groups == 1 &&
+      std::ranges::none_of(cell.runs, &ComparedRun::hit_leader)) {
+    return "the fault caused no failover in any run; aim it at \"any\", with "
+           "enough seeds";
+  }
   return "";
+}
+
+std::uint64_t KindsFired(const reports::Comparison& comparison) {
+  std::uint64_t kinds = 0;
+  for (const reports::ComparedCell& cell : comparison.cells) {
+    for (const ComparedRun& run : cell.runs) kinds |= run.kinds_fired;
+  }
+  return kinds;
 }
 
 // Explains why a run has no measures. For the values of `violation`, see
@@ -143,6 +156,7 @@ class Compare {
                                                : kHeld;
     if (incomplete != kHeld && !KeepWholeSeeds()) return incomplete;
     DropUntestedNeeds();
+    c_.tested = WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
@@ -199,7 +213,6 @@ class Compare {
     c_.axes = matrix_.axes;
     c_.left_out = matrix_.left_out;
     c_.baseline = matrix_.baseline;
-    c_.tested = WhatWasTested(matrix_.cells);
     for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
       if (IsLoad(matrix_.axes[i])) c_.loads.push_back(i);
     }

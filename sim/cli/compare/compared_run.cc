@@ -13,6 +13,7 @@
 #include "reports/compare/measure_history.h"
 #include "reports/report/figures.h"
 #include "reports/transactions/transactions.h"
+#include "sim/cli/compare/tested.h"
 #include "sim/design/design.h"
 #include "sim/explore/materialise.h"
 #include "sim/scenario/regions.h"
@@ -36,10 +37,10 @@ using reports::kNoValue;
 using reports::Measure;
 
 // How many numbers EncodeComparedRun writes before the texts: seed, digest,
-// three fault fields, three flags, the lengths of the first two texts,
+// four fault fields, four flags, the lengths of the first two texts,
 // guarantees and measures.
 constexpr std::size_t kNumbers =
-    10 + reports::kGuaranteeCount + reports::kMeasureCount;
+    12 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -128,9 +129,28 @@ void MeasureCosts(const sim::RunMetrics& metrics, ComparedRun* run) {
   set(Measure::kDiskUsed, static_cast<std::int64_t>(metrics.disk_bytes_used));
 }
 
-void CountFaults(const sim::Ledger& ledger, ComparedRun* run) {
+// True if the last role of a target of the fault, before it, was leader.
+bool HitsLeader(const reports::History& history,
+                const sim::LedgerEntry& entry) {
+  return absl::c_any_of(entry.nodes, [&](NodeId node) {
+    const std::string name = NodeName(node);
+    bool leads = false;
+    for (const reports::NodeEvent& event : history.node_events()) {
+      if (event.ns >= entry.fired_at || history.name(event.node) != name)
+        continue;
+      leads = event.kind == reports::NodeEventKind::kLeader;
+    }
+    return leads;
+  });
+}
+
+void CountFaults(const sim::RunResult& result, ComparedRun* run) {
   std::string hits;
-  for (const sim::LedgerEntry& entry : ledger.entries()) {
+  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.fired) {
+      run->kinds_fired |= BitOf(entry.fault.kind);
+      run->hit_leader = run->hit_leader || HitsLeader(result.history, entry);
+    }
     ++run->faults_planned;
     run->faults_effective +=
         entry.verdict() == sim::FaultVerdict::kEffective ? 1u : 0u;
@@ -182,9 +202,12 @@ std::string BrokenPromise(const sim::Scenario& scenario,
   return "";
 }
 
+// True for a fault that is active at the end of the load, and that has no
+// duration or a longer one than the whole load.
 bool IsPermanent(const sim::LedgerEntry& entry, const sim::RunResult& result) {
   return entry.verdict() == sim::FaultVerdict::kEffective &&
-         !entry.fault.duration &&
+         (!entry.fault.duration ||
+          entry.fault.duration->low >= result.load_ended) &&
          (entry.ended_at < 0 || entry.ended_at >= result.load_ended);
 }
 
@@ -233,7 +256,8 @@ std::string UnservedAtTheEnd(const sim::Scenario& scenario,
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
     const bool late = entry.ended_at < 0 || entry.ended_at > last.from_ns;
     const bool effective = entry.verdict() == sim::FaultVerdict::kEffective;
-    if (effective && late && entry.fault.duration) {
+    if (effective && late && entry.fault.duration &&
+        !IsPermanent(entry, result)) {
       late_fault = std::min(late_fault, entry.fired_at);
     }
   }
@@ -469,7 +493,7 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   }
   run.values[std::size_t(Measure::kSettles)] =
       result->converged_after.value_or(kNoValue);
-  CountFaults(result->ledger, &run);
+  CountFaults(*result, &run);
   return run;
 }
 
@@ -478,7 +502,8 @@ std::string EncodeComparedRun(const ComparedRun& run) {
       run.seed, " ", run.digest, " ", run.faults_planned, " ",
       run.faults_effective, " ", run.faults_hash, " ",
       run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
-      run.repeated ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size());
+      run.repeated ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
+      run.kinds_fired, " ", run.hit_leader ? 1 : 0);
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
@@ -497,13 +522,15 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   std::uint64_t client_decides = 0;
   std::uint64_t ends_in_outage = 0;
   std::uint64_t repeated = 0;
+  std::uint64_t hit_leader = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
                                  &ends_in_outage,     &repeated,
-                                 &dead_bytes,         &unmet_bytes};
+                                 &dead_bytes,         &unmet_bytes,
+                                 &run.kinds_fired,    &hit_leader};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -521,11 +548,13 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1 || repeated > 1)
+      client_decides > 1 || ends_in_outage > 1 || repeated > 1 ||
+      hit_leader > 1)
     return damaged;
   run.client_decides = client_decides == 1;
   run.ends_in_outage = ends_in_outage == 1;
   run.repeated = repeated == 1;
+  run.hit_leader = hit_leader == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);
   run.defect = texts.substr(dead_bytes + unmet_bytes);

@@ -12,7 +12,6 @@
 #include "sim/design/expectation.h"
 #include "sim/design/risk.h"
 #include "sim/scenario/names.h"
-#include "sim/scenario/random_kinds.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/schema/schema.h"
 
@@ -80,13 +79,8 @@ std::string FaultsText(const Kinds& kinds, bool random) {
 // Names the common accidents that the scenario does not try: crash, power loss,
 // partition, wrong clock and lost disk. Only the kinds listed below count as a
 // try; for example, a slow disk does not count as "a wrong clock".
-std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
+std::string NotTried(std::uint64_t kinds_fired) {
   using enum sim::FaultKind;
-  if (faults.random) {
-    for (const auto& [kind, options] : sim::RandomKindsOf(&*faults.random)) {
-      if (options->weight > 0) ++kinds[kind];
-    }
-  }
   std::vector<std::string> missing;
   for (const std::vector<sim::FaultKind>& named :
        {std::vector{kCrash},
@@ -94,8 +88,9 @@ std::string NotTried(Kinds kinds, const sim::FaultsSpec& faults) {
         {kPartition},
         {kClockStep, kClockDrift, kClockFreeze},
         {kWipe}}) {
-    const bool tried = absl::c_any_of(
-        named, [&](sim::FaultKind kind) { return kinds.contains(kind); });
+    const bool tried = absl::c_any_of(named, [&](sim::FaultKind kind) {
+      return (kinds_fired & BitOf(kind)) != 0;
+    });
     if (!tried) missing.push_back(sim::TextOf(sim::InfoOf(named[0]).breaks));
   }
   return absl::StrJoin(missing, ", ");
@@ -122,7 +117,8 @@ bool IsLoad(Slice key) {
          absl::StartsWith(key, "run.");
 }
 
-std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
+std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
+                                       std::uint64_t kinds_fired) {
   const auto value = [&](Slice path) { return CommonValue(cells, path); };
   Kinds kinds;
   for (const sim::FaultSpec& fault : cells[0].scenario.faults.timeline) {
@@ -132,20 +128,21 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
   const bool same = absl::c_all_of(cells, [&](const DesignCell& cell) {
     return cell.scenario.faults == cells[0].scenario.faults;
   });
+  const std::string clients = value("workload.clients");
   const std::string nodes = value("cluster.nodes");
   std::vector<std::string> lines = {
-      absl::StrCat("Workload: ", value("workload.clients"), " clients, pace ",
-                   value("workload.pace"), ", ", MixText(cells), " on ",
-                   value("workload.keys.count"), " keys, values of ",
-                   value("workload.values"), ", ", value("run.length"),
-                   " a run."),
+      absl::StrCat(
+          "Workload: ", clients, clients == "1" ? " client" : " clients",
+          ", pace ", value("workload.pace"), ", ", MixText(cells), " on ",
+          value("workload.keys.count"), " keys, values of ",
+          value("workload.values"), ", ", value("run.length"), " a run."),
       absl::StrCat("Hardware, simulated: ", nodes,
                    nodes == "1" ? " node" : " nodes", ", disk ",
                    value("disk.device"), ", network ", value("network.profile"),
                    ", one core a node."),
       absl::StrCat("Clocks: offset ", value("clocks.offset"), ", drift ",
                    value("clocks.drift"), "."),
-      absl::StrCat(same ? "Faults in each run: "
+      absl::StrCat(same ? "Faults planned for each run: "
                         : "Faults of the first column (the others differ): ",
                    FaultsText(kinds, random), ".")};
   if (const sim::Topology* regions = sim::TopologyOf(cells[0].scenario)) {
@@ -153,7 +150,7 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells) {
                                  ". Median round trips: ", RoundTrips(*regions),
                                  " (Azure, April 2024)."));
   }
-  const std::string missing = NotTried(kinds, cells[0].scenario.faults);
+  const std::string missing = NotTried(kinds_fired);
   if (!missing.empty()) {
     lines.push_back(absl::StrCat("Not tried: ", missing, "."));
   }

@@ -3,6 +3,7 @@
 #ifndef WR_SIM_CLI_COMPARE_TESTED_H_
 #define WR_SIM_CLI_COMPARE_TESTED_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,11 +19,18 @@ namespace wringer::cli {
 // database, such as their read level or their timeout.
 bool IsLoad(Slice key);
 
+// The bit of `kind` in ComparedRun::kinds_fired.
+inline std::uint64_t BitOf(sim::FaultKind kind) {
+  return std::uint64_t{1} << static_cast<int>(kind);
+}
+
 // Returns one sentence each for workload, hardware, clocks and faults, and one
 // for the classes of faults that were not tried. Values that differ between the
 // designs are called "varied", but faults and regions are taken from the first
-// design. Also says if a part of [expect] is not used.
-std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells);
+// design. Also says if a part of [expect] is not used. `kinds_fired` has the
+// kinds of faults that fired in at least one run; only those count as tried.
+std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
+                                       std::uint64_t kinds_fired);
 
 }  // namespace wringer::cli
 

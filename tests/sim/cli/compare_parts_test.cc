@@ -29,7 +29,8 @@ TEST(Loads, AreWhatNobodyCanChoose) {
   }
 }
 
-std::string TestedIn(const std::vector<std::string>& files) {
+std::string TestedIn(const std::vector<std::string>& files,
+                     std::uint64_t kinds_fired = 0) {
   std::vector<DesignCell> cells;
   for (const std::string& file : files) {
     sim::ParseResult read = sim::ParseScenario(
@@ -41,17 +42,19 @@ std::string TestedIn(const std::vector<std::string>& files) {
                      .settings = {},
                      .scenario = *std::move(read.scenario)});
   }
-  return absl::StrJoin(WhatWasTested(cells), "\n");
+  return absl::StrJoin(WhatWasTested(cells, kinds_fired), "\n");
 }
 
 TEST(Tested, NamesTheFaultsThatWereNotTried) {
   const std::string calm = TestedIn({""});
-  EXPECT_TRUE(absl::StrContains(calm, "Faults in each run: none."));
+  EXPECT_TRUE(absl::StrContains(calm, "Faults planned for each run: none."));
   EXPECT_TRUE(absl::StrContains(calm, "a power loss")) << calm;
   const std::string power = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"power-loss\", "
-       "node = \"n1\", for = \"1s\" } ]\n"});
-  EXPECT_TRUE(absl::StrContains(power, "Faults in each run: 1 power-loss."));
+       "node = \"n1\", for = \"1s\" } ]\n"},
+      BitOf(sim::FaultKind::kPowerLoss));
+  EXPECT_TRUE(
+      absl::StrContains(power, "Faults planned for each run: 1 power-loss."));
   const std::size_t not_tried = power.find("Not tried: ");
   ASSERT_NE(not_tried, std::string::npos);
   EXPECT_EQ(power.find("a power loss", not_tried), std::string::npos) << power;
@@ -60,7 +63,8 @@ TEST(Tested, NamesTheFaultsThatWereNotTried) {
 TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
   const std::string text = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"slow-cpu\", "
-       "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"});
+       "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"},
+      BitOf(sim::FaultKind::kSlowCpu) | BitOf(sim::FaultKind::kCrash));
   EXPECT_TRUE(absl::StrContains(text,
                                 "Not tried: a power loss, a network partition, "
                                 "a wrong clock, the loss of a disk."))

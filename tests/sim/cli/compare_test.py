@@ -30,6 +30,61 @@ def median(cell, measure):
     return values[(len(values) - 1) // 2]
 
 
+class FormerMistakes(house.InScratch):
+    """Comparisons that once gave a wrong or incomplete answer."""
+
+    ACK = ["--axis", "replication.primary_backup.ack=async,semi-sync"]
+    SYNC = ["--axis", "wal.sync=every,none"]
+
+    def answer(self, lines, *args, seconds=1):
+        path = self.write("q.toml", f'''format = 1
+name = "q"
+run.length = "{seconds}s"
+workload.clients = 3
+workload.pace = "closed 20ms"
+''' + "\n".join(lines))
+        done = house.wringer("compare", path, "--seeds", "6", *args)
+        return " ".join((done.stdout + done.stderr).split())
+
+    @staticmethod
+    def crash(node, length):
+        return ('faults.timeline = [{ id = "f", at = "500ms", do = "crash", '
+                f'node = "{node}", for = "{length}" }}]')
+
+    def test_a_fault_that_is_longer_than_the_load_excuses_no_outage(self):
+        self.assertIn("No design meets",
+                      self.answer([self.crash("n3", "1h")], *self.ACK, seconds=10))
+
+    def test_the_answer_says_what_one_dead_node_stops(self):
+        self.assertIn("may stop answering reads", self.answer([], *self.ACK))
+        quorum = ['replication = { model = "quorum", quorum.r = 3 }']
+        self.assertIn("may stop writing", self.answer(quorum, *self.SYNC))
+
+    def test_a_recommended_design_is_not_refused_too(self):
+        text = self.answer(['replication.model = "raft"', 'expect.availability.min = "90%"',
+                            self.crash("n3", "2s..3s")], *self.SYNC, seconds=4)
+        self.assertIn("For every, [expect] was not measured in", text)
+        self.assertNotIn("every: did not meet", text)
+
+    def test_a_year_needs_a_failover(self):
+        for node in ("n3", "leader"):
+            text = self.answer(
+                ['workload.levels.read = "leader"', self.crash(node, "2s")], *self.ACK,
+                "--a-year", "failures=4,repair=1h,disks=2%,rebuild=6h", seconds=4)
+            self.assertEqual("caused no failover" in text, node == "n3", text)
+
+    def test_a_fault_that_never_fired_was_not_tried(self):
+        never = self.crash("n3", "1s").replace(
+            'at = "500ms"', 'when = { event = "leader-changed", count = 9 }')
+        self.assertIn("Not tried: a crash", self.answer([never], *self.ACK))
+
+    def test_a_load_that_only_one_design_can_run_keeps_the_other_answers(self):
+        text = self.answer([], "--axis", "replication.model=quorum,raft",
+                           "--axis", "workload.mix.cas=0,1")
+        self.assertIn("only raft can run", text)
+        self.assertNotIn(" falls ", text)
+
+
 class Command(house.InScratch):
     AXIS = ["--axis", "replication.model=raft,primary_backup", "--seeds", "3"]
 
@@ -108,8 +163,7 @@ class Command(house.InScratch):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertNotIn("Held in", done.stdout)
         self.assertNotIn("acknowledged writes lost", done.stdout)
-        self.assertRegex(done.stdout, r"Not checked, because no run could have "
-                                      r"violated it:\s+no\s+acknowledged\s+write")
+        self.assertRegex(done.stdout, r"Not checked in any run:\s+no\s+acknowledged\s+write")
         data = json.loads(house.wringer(*words, "--json").stdout)
         self.assertEqual(set(data["cells"][0]["guarantees"].values()), {".."})
 
@@ -282,7 +336,8 @@ class Cases(house.InScratch):
                 "--set", f'faults.timeline.a={{at="700ms",do="crash",node="n1"{more}}}',
                 "--axis", "replication.primary_backup.failover_timeout=400ms,2s")[1]
         self.assertEqual([cell["eligible"] for cell in late("")["cells"]], [True, False])
-        self.assertIn("The load ended during a write outage", json.dumps(late(',for="5s"')))
+        self.assertIn("The load ended during a write outage", json.dumps(late(',for="900ms"')))
+        self.assertEqual([cell["eligible"] for cell in late(',for="5s"')["cells"]], [True, False])
 
     def test_the_longer_load_keeps_a_repair_that_is_on_its_way(self):
         _, data = compare(
@@ -428,7 +483,7 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
 
     def test_a_year_is_added_up_from_rates(self):
         path = "scenarios/questions/nines-a-year.toml"
-        _, data = compare(path, "--seeds", "2", "--a-year", RATES)
+        _, data = compare(path, "--seeds", "6", "--a-year", RATES)
         shares = [float(re.search(r": ([\d.]+) %", year)[1]) for year in data["years"]]
         self.assertEqual(shares, sorted(shares), "each node more gives more nines")
         _, data = compare(self.tiny, "--axis", "cluster.nodes=3,5", "--seeds", "1",

@@ -174,20 +174,23 @@ std::vector<Row> PrimaryBackups() {
   return {
       {"sync", ack(AckRule::kSync), "may stop writing while one node is down"},
       {"async", ack(AckRule::kAsync),
-       "may lose acknowledged writes after any kind of fault"},
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
       {"semi-sync that goes on alone",
        [](Scenario* s) {
          s->replication.primary_backup.ack = AckRule::kSemiSync;
          s->replication.primary_backup.degrade = DegradeRule::kAsync;
        },
-       "may lose acknowledged writes after any kind of fault"},
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
       {"semi-sync that goes on alone, and shows writes early",
        [](Scenario* s) {
          s->replication.primary_backup.ack = AckRule::kSemiSync;
          s->replication.primary_backup.degrade = DegradeRule::kAsync;
          s->replication.primary_backup.visible = Visibility::kBeforeAck;
        },
-       "may lose acknowledged writes after any kind of fault"},
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
       {"all replicas of a set that may shrink",
        [](Scenario* s) {
          s->replication.primary_backup.degrade = DegradeRule::kShrink;
