@@ -64,7 +64,11 @@ class AtMostOnceChecker {
       const Operation& op = history_.op(i);
       const OpIndex made = index_.WriterOf(key, op.observed_tag);
       if (made == kNoOp) continue;
-      if (newest == kNoOp || OlderVersion(history_, newest, made)) {
+      // No version is certainly newer than a write without an answer. So
+      // replace such a write by any other version that is not older.
+      if (newest == kNoOp || OlderVersion(history_, newest, made) ||
+          (made != newest && !history_.op(newest).WriteAcknowledged() &&
+           !OlderVersion(history_, made, newest))) {
         newest = made;
         seen_by = i;
       } else if (made != blamed && Again(made, newest, seen_by, i)) {

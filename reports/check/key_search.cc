@@ -42,8 +42,11 @@ class SearchBuilder {
     RegisterModel& model = *input_.model;
     if (op.Observes()) {
       const std::uint64_t seen = Seen(op);
+      // A cas compares tags, and two versions may have the same bytes.
       const bool refused_what_it_wanted =
-          op.kind == OpKind::kCas && seen == Made(op.key, op.expected_tag);
+          op.kind == OpKind::kCas &&
+          (op.tag_known ? op.observed_tag == op.expected_tag
+                        : seen == Made(op.key, op.expected_tag));
       return model.Read(refused_what_it_wanted ? Impossible() : seen);
     }
     const std::uint64_t made = Made(op.key, op.op_id);

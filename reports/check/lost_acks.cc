@@ -94,13 +94,22 @@ class LostAckChecker {
     // Agreement proves nothing while replicas still apply entries: a group may
     // have only one replica left, and that replica may lag.
     if (!end.at_rest) return nullptr;
+    // Owners that agree may have different tombstones. The latest one counts.
+    const auto returned = [&](const FinalReplica& replica) {
+      std::uint64_t ret = 0;
+      if (const FinalEntry* entry = replica.Find(key))
+        ReturnOf(key, entry->tag, &ret);
+      return replica.Find(key) == nullptr ? kNeverSeq : ret;  // it was removed
+    };
     const FinalReplica* first = nullptr;
     std::size_t agree = 0;
     for (const FinalReplica& replica : end.replicas) {
       const bool owns = absl::c_linear_search(owners->nodes, replica.node);
       if (!owns || !replica.reachable) continue;
       if (first == nullptr) first = &replica;
-      if (SameToClients(first->Find(key), replica.Find(key))) ++agree;
+      if (!SameToClients(first->Find(key), replica.Find(key))) continue;
+      ++agree;
+      if (returned(replica) > returned(*first)) first = &replica;
     }
     return agree == owners->nodes.size() ? first : nullptr;
   }

@@ -173,8 +173,9 @@ class SessionChecker {
     }
     if (suspect || !tested_[kMonotonicReads]) {
       Own(kMonotonicReads, reads_, i, seen);
-      Own(kMonotonicReads, scanned_, i, seen);
     }
+    // `suspect` does not cover the versions that only scans have seen.
+    Own(kMonotonicReads, scanned_, i, seen);
     ++results_[kReadYourWrites].coverage;
     ++results_[kMonotonicReads].coverage;
     if (!sequential_[s]) return;
@@ -197,6 +198,11 @@ class SessionChecker {
     places.reads = std::max(places.reads, before_[seen].reads);
   }
 
+  std::uint64_t ReturnOf(const Step& step) const {
+    return step.scan != nullptr ? step.scan->return_seq
+                                : history_.op(step.op).return_seq;
+  }
+
   // Returns the last step of session `s` on the key that had returned before
   // event `called`; null if there is none.
   const Step* LastBefore(const StepMap& steps, std::uint32_t s, KeyId key,
@@ -210,10 +216,7 @@ class SessionChecker {
     });
     while (at != mine.begin()) {
       --at;
-      const std::uint64_t returned = at->scan != nullptr
-                                         ? at->scan->return_seq
-                                         : history_.op(at->op).return_seq;
-      if (returned < called) return &*at;
+      if (ReturnOf(*at) < called) return &*at;
     }
     return nullptr;
   }
@@ -225,8 +228,13 @@ class SessionChecker {
         LastBefore(steps, session_of_[read], op.key, op.call_seq);
     if (step == nullptr) return;
     tested_[g] = true;
-    if (OlderVersion(history_, seen, step->version)) {
-      Violation(g, read, *step, kNoOp);
+    while (step != nullptr && step->version != seen) {
+      if (OlderVersion(history_, seen, step->version)) {
+        return Violation(g, read, *step, kNoOp);
+      }
+      // A write without an answer has no known place, so look further back.
+      if (history_.op(step->version).WriteAcknowledged()) return;
+      step = LastBefore(steps, session_of_[read], op.key, ReturnOf(*step));
     }
   }
 

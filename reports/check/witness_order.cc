@@ -75,8 +75,10 @@ bool InOneTransaction(const Operation& a, const Operation& b) {
 }
 
 bool Saw(const Operation& read, const Operation& write) {
-  return write.kind == OpKind::kDelete ? !read.found
-                                       : read.observed_tag == write.op_id;
+  if (write.kind == OpKind::kDelete) return !read.found;
+  return read.tag_known
+             ? read.observed_tag == write.op_id
+             : read.found && read.observed_digest == write.written_digest;
 }
 
 }  // namespace

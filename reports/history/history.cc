@@ -156,7 +156,9 @@ void History::CutAt(std::int64_t ns) {
     op.call_ns = whole.call_ns;
     op.client = whole.client;
     op.key = whole.key;
-    op.kind = whole.kind;
+    // Only its answer had turned a deletion into a get.
+    op.kind = whole.kind == OpKind::kGet && !IsRead(whole) ? OpKind::kDelete
+                                                           : whole.kind;
     op.write_asked = whole.write_asked;
     op.read_asked = whole.read_asked;
     op.copies_asked = whole.copies_asked;

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -77,11 +78,17 @@ KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
     if (event.f->text != "cas") return KeyPlace::kTuple;
     const Edn& first = event.value->items[0];
     if (!IsPair(&event.value->items[1])) return KeyPlace::kNone;
-    if (!first.IsSequence()) return KeyPlace::kTuple;
+    if (!first.IsSequence() && !first.IsNil()) return KeyPlace::kTuple;
     // [[1 2] [3 4]] is probably [old new] in a register that holds pairs.
     so_far = KeyPlace::kNone;
   }
   return so_far;
+}
+
+// A write may be called with nil, and name its value only in the answer.
+bool IsAnswerTo(const MicroOp& call, const MicroOp& answer) {
+  return call.key == answer.key && call.write == answer.write &&
+         (!call.write || call.value == kNilValue || call.value == answer.value);
 }
 
 class EdnImporter {
@@ -183,7 +190,8 @@ class EdnImporter {
     } else if (type == EventType::kOk && !known) {
       pairing_.Drop(call, &history_.left_out.nil_reads);
     } else if (type == EventType::kOk && Answers(op->kind)) {
-      if (call->key != op->key || call->txn.size() != op->txn.size()) {
+      if (call->key != op->key ||
+          !absl::c_equal(call->txn, op->txn, IsAnswerTo)) {
         return LineError(event.line,
                          "the answer is not of the operation that was called");
       }
@@ -193,10 +201,10 @@ class EdnImporter {
                call->value == kNilValue &&
                options_.model == ForeignModel::kCasRegister) {
       // Knossos allows a write to be called with nil and to name its value only
-      // in the answer. `true` and `:ok` are a status, not a value.
+      // in the answer. `true`, `:ok` and "ok" are a status, not a value.
       const bool named = Arguments(event, false, op, &known).empty();
       const Slice text = history_.values.Text(op->value);
-      const bool status = text == "true" || text == ":ok";
+      const bool status = text == "true" || text == ":ok" || text == "\"ok\"";
       if (named && !status && op->key == call->key) call->value = op->value;
     } else if (type == EventType::kOk && options_.model == ForeignModel::kKv &&
                call->value == kNilValue && Kv(event, op).empty() &&
@@ -280,7 +288,9 @@ class EdnImporter {
       op->value = Value(&value->items[1]);
       return "";
     }
-    op->value = Value(value);
+    // A client may log the zero of its language together with `:found false`.
+    op->value =
+        op->kind == ForeignKind::kRead && !found ? kNilValue : Value(value);
     *known = op->kind != ForeignKind::kRead || op->value != kNilValue ||
              !found || options_.nil_read_is_absent;
     return "";
@@ -363,7 +373,11 @@ absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
       return absl::InvalidArgumentError("the initial value is not one value");
     }
     Edn value = (*forms)[0];
-    if (dialect == EdnDialect::kJson) MakeIntegerIfWhole(&value);
+    if (dialect == EdnDialect::kJson) {
+      const std::string list = absl::StrCat("[", *options.initial, "]");
+      if (Edn json; EdnStream(list, dialect).Next(&json)) value = json;
+      MakeIntegerIfWhole(&value);
+    }
     // Treat a word without quotes as a string.
     options.initial = value.type == Edn::Type::kSymbol
                           ? absl::StrCat("\"", value.text, "\"")

@@ -22,22 +22,26 @@ CheckResult CheckFencing(const History& history) {
   absl::flat_hash_map<std::pair<KeyId, Tag>, std::int64_t> tokens;
   const auto each = [&history](auto visit) {
     for (const Transaction& txn : history.transactions()) {
-      if (txn.outcome != Outcome::kOk) continue;
+      if (txn.outcome == Outcome::kFail) continue;
       for (const TxnAccess& access : txn.accesses) {
         if (IsGuarded(history.key_name(access.key))) visit(txn, access);
       }
     }
   };
-  each([&](const Transaction&, const TxnAccess& access) {
-    if (access.reads) tokens[{access.key, access.seen}] = access.number;
+  each([&](const Transaction& txn, const TxnAccess& access) {
+    if (!access.reads || txn.outcome != Outcome::kOk) return;
+    tokens[{access.key, access.seen}] = access.number;
   });
   each([&](const Transaction& txn, const TxnAccess& access) {
     if (!access.writes) return;
     const auto before = tokens.find({access.key, access.replaced});
     const auto own = tokens.find({access.key, txn.op_id});
-    if (before == tokens.end() || own == tokens.end()) return;
+    const bool answered = txn.outcome == Outcome::kOk;
+    if (own == tokens.end() || (answered && before == tokens.end())) return;
     ++result.coverage;
-    if (own->second >= before->second) return;
+    // Without an answer, only the token that the writer had read is known.
+    const std::int64_t previous = answered ? before->second : access.number;
+    if (own->second >= previous) return;
     Finding finding{
         .kind = "stale-holder", .key = access.key, .calls = {txn.op_id}};
     Complete(history, &finding);
@@ -48,7 +52,7 @@ CheckResult CheckFencing(const History& history) {
                      " to ", MomentText(txn.return_ns), "."),
         absl::StrCat(
             "A later holder of the lock had written before, with token ",
-            before->second, "."),
+            previous, "."),
         "Rule broken: once a lock has a new holder, the former one has no "
         "effect."};
     result.Add(std::move(finding));

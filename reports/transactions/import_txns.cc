@@ -1,5 +1,6 @@
 #include "reports/transactions/import_txns.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -57,10 +58,11 @@ class TxnImporter {
 
   absl::Status Event(const Edn& map, const PairedEvent& event) {
     const Edn* const value = map.Find("value");
+    const Edn* const key = map.Find("key");
+    const std::string prefix =
+        key == nullptr || key->IsNil() ? "" : EdnText(*key) + "/";
     if (event.first) {
-      const Edn* const key = map.Find("key");
-      prefixes_.push_back(key == nullptr || key->IsNil() ? ""
-                                                         : EdnText(*key) + "/");
+      prefixes_.push_back(prefix);
       history_.txns.push_back(
           {.process = event.process, .call = event.position});
     }
@@ -77,13 +79,28 @@ class TxnImporter {
       return LineError(txn.line,
                        "a transaction needs :value [[:r key value] ...]");
     }
+    if (!prefix.empty() && prefix != prefixes_[event.op]) {
+      return LineError(txn.line,
+                       "the call does not have the :key of this answer");
+    }
+    const std::ptrdiff_t called = WritesOf(txn);
     txn.first = static_cast<std::uint32_t>(history_.steps.size());
     txn.count = static_cast<std::uint32_t>(value->items.size());
     for (const Edn& item : value->items) {
       const Slice problem = Step(item, prefixes_[event.op], answered);
       if (!problem.empty()) return LineError(txn.line, problem);
     }
-    return absl::OkStatus();
+    if (WritesOf(txn) >= called) return absl::OkStatus();
+    return LineError(
+        txn.line,
+        "the answer lacks a write of its call; list all steps in both");
+  }
+
+  std::ptrdiff_t WritesOf(const ForeignTxn& txn) const {
+    const auto first = history_.steps.begin() + txn.first;
+    return std::count_if(first, first + txn.count, [](const TxnStep& step) {
+      return step.kind != TxnStep::Kind::kRead;
+    });
   }
 
   // Returns an error message, or an empty string on success.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -176,38 +177,83 @@ class TransactionChecker {
 
   // Finds which transaction replaced each version.
   void LinkVersions(DependencyGraph* graph) {
-    struct Unlinked {
-      std::uint32_t writer = 0;
-      std::size_t count = 0;
-    };
-    absl::flat_hash_map<KeyId, Unlinked> unlinked;
+    // By key, the writers whose previous version is not known.
+    std::map<KeyId, std::vector<std::uint32_t>> unlinked;
     for (const std::uint32_t i : numbers_) {
-      const Transaction& txn = txns_[i];
-      for (const TxnAccess& access : txn.accesses) {
+      const bool ok = txns_[i].outcome == Outcome::kOk;
+      for (const TxnAccess& access : txns_[i].accesses) {
         if (!access.writes) continue;
-        if (txn.outcome != Outcome::kOk) {
-          Unlinked& one = unlinked[access.key];
-          one.writer = number_of_[i];
-          ++one.count;
-          continue;
+        if (ok) Link(graph, access.key, access.replaced, number_of_[i]);
+        if (!ok || running_.contains(access.replaced)) {
+          unlinked[access.key].push_back(number_of_[i]);
         }
-        Link(graph, access.key, access.replaced, number_of_[i]);
       }
     }
-    // A write with an unknown outcome does not record which version it
-    // replaced. If a key has only one such write, it must fill the only gap in
-    // the order of versions.
-    for (const std::uint32_t i : numbers_) {
-      if (txns_[i].outcome == Outcome::kOk) continue;
-      for (const TxnAccess& access : txns_[i].accesses) {
-        if (!access.writes || unlinked[access.key].count != 1) continue;
-        Tag last = kInitialTag;
-        for (auto next = next_.find({access.key, last}); next != next_.end();
-             next = next_.find({access.key, last})) {
-          last = txns_[numbers_[next->second]].op_id;
+    for (const Transaction& txn : txns_) {
+      if (txn.outcome != Outcome::kOk) continue;
+      for (const TxnAccess& access : txn.accesses) {
+        if (!access.reads || !unlinked.contains(access.key)) continue;
+        readers_[{access.key, access.seen}].push_back(&txn);
+      }
+    }
+    for (const auto& [key, writers] : unlinked) LinkChains(graph, key, writers);
+  }
+
+  // Versions of one key, each of which replaced the one before it.
+  struct Chain {
+    std::uint32_t first = kNoTxn;  // its first writer; none if initial
+    Tag last = kInitialTag;
+    // Over all transactions that wrote or read one of the versions.
+    std::uint64_t earliest_return = kNeverSeq;
+    std::uint64_t latest_call = 0;
+  };
+
+  Chain ChainFrom(KeyId key, std::uint32_t writer) {
+    Chain chain{.first = writer};
+    const auto include = [&chain](const Transaction& txn) {
+      chain.earliest_return = std::min(chain.earliest_return, txn.return_seq);
+      chain.latest_call = std::max(chain.latest_call, txn.call_seq);
+    };
+    // The loop has a bound, because the versions of a file may form a circle.
+    for (std::size_t length = 0; length <= numbers_.size(); ++length) {
+      if (writer != kNoTxn) {
+        chain.last = txns_[numbers_[writer]].op_id;
+        include(txns_[numbers_[writer]]);
+      }
+      for (const Transaction* txn : readers_[{key, chain.last}]) include(*txn);
+      const auto next = next_.find({key, chain.last});
+      if (next == next_.end()) break;
+      writer = next->second;
+    }
+    return chain;
+  }
+
+  // Orders the chains that begin with `writers`. All come after the chain of
+  // the initial version. Chain A comes before chain B if a transaction of A
+  // returned before one of B was called (Gibbons and Korach, "Testing Shared
+  // Memories").
+  void LinkChains(DependencyGraph* graph, KeyId key,
+                  const std::vector<std::uint32_t>& writers) {
+    // Keeps the number of edges linear. One is enough to show a stale read.
+    constexpr std::size_t kMostSuccessors = 16;
+    std::vector<Chain> chains;
+    for (const std::uint32_t by : writers) chains.push_back(ChainFrom(key, by));
+    std::ranges::stable_sort(chains, {}, &Chain::earliest_return);
+    chains.insert(chains.begin(), ChainFrom(key, kNoTxn));
+    for (auto a = chains.begin(); a != chains.end(); ++a) {
+      const bool by_time = a != chains.begin();
+      const std::uint32_t writer = WriterOf(key, a->last);
+      std::size_t left = kMostSuccessors;
+      for (auto b = a + 1; b != chains.end() && left > 0; ++b) {
+        if (by_time && a->earliest_return >= b->latest_call) continue;
+        --left;
+        if (writer != kNoTxn) {
+          graph->Add(writer, b->first, EdgeKind::kWw, key, by_time);
         }
-        if (last == txns_[i].op_id) continue;
-        Link(graph, access.key, last, number_of_[i]);
+        for (const Transaction* txn : readers_[{key, a->last}]) {
+          graph->Add(number_of_[std::size_t(txn - txns_.data())], b->first,
+                     EdgeKind::kRw, key, by_time);
+        }
       }
     }
   }
@@ -230,6 +276,10 @@ class TransactionChecker {
   // Ignores tags that belong to no recorded transaction, because they may come
   // from writes outside transactions.
   void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
+    // A transaction that replaced its own version was executed twice.
+    if (access.replaced == txn.op_id) {
+      return NeverCommitted(txn, access.key, access.replaced, "replaced");
+    }
     // AddEdges checks a version that was also read.
     if (access.reads && access.seen == access.replaced) return;
     if (WriterOf(access.key, access.replaced) == kNoTxn &&
@@ -248,8 +298,9 @@ class TransactionChecker {
     finding.at_ns = txn.return_ns;
     finding.explanation = {
         absl::StrCat("T1: ", TransactionText(history_, txn, {key}), "."),
-        absl::StrCat("No committed transaction wrote ", VersionText(tag),
-                     " to ", finding.key_text, ", which T1 ", verb, "."),
+        absl::StrCat(tag == txn.op_id ? "No earlier" : "No committed",
+                     " transaction wrote ", VersionText(tag), " to ",
+                     finding.key_text, ", which T1 ", verb, "."),
         "Rule broken: a transaction sees only what was committed."};
     result_.AddOfMany(std::move(finding));
   }
@@ -303,6 +354,8 @@ class TransactionChecker {
   std::vector<std::uint32_t> numbers_;    // index in txns_, by graph node
   std::vector<TxnTimes> times_;
   absl::flat_hash_map<KeyTag, std::uint32_t> next_;  // replacer of each version
+  // The readers of each version, only for the keys that LinkChains gets.
+  absl::flat_hash_map<KeyTag, std::vector<const Transaction*>> readers_;
   std::vector<Anomaly> found_;
   bool dependent_ = false;
   CheckResult result_;
@@ -312,6 +365,17 @@ class TransactionChecker {
 
 CheckResult CheckTransactions(const History& history, TxnLevel level) {
   return TransactionChecker(history, level).Run();
+}
+
+std::optional<KeyId> FindSharedKey(const History& history) {
+  std::vector<bool> plain(history.key_count());
+  for (const Operation& op : history.ops()) plain[op.key] = true;
+  for (const Transaction& txn : history.transactions()) {
+    for (const TxnAccess& access : txn.accesses) {
+      if (plain[access.key]) return access.key;
+    }
+  }
+  return std::nullopt;
 }
 
 CheckResult CheckSums(const History& history) {

@@ -5,8 +5,9 @@
 // number of reads and writes.
 //
 // A transaction with an unknown outcome counts as committed if a successful
-// transaction read or replaced one of its writes. The version that such a write
-// replaced can be inferred if all other writes of the key are known.
+// transaction read or replaced one of its writes. Such a write does not record
+// the version that it replaced. If a key has several of them, only real time
+// orders them. Levels that ignore real time are checked without that order.
 #ifndef WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_TRANSACTIONS_H_
 
@@ -23,6 +24,10 @@ namespace wringer::reports {
 // is any anomaly, the summary names the strongest level that still holds.
 // REQUIRES: history is sealed.
 CheckResult CheckTransactions(const History& history, TxnLevel level);
+
+// Returns a key that both a transaction and a plain operation use. The checks
+// cannot judge such a key, because each sees only one kind of write.
+std::optional<KeyId> FindSharedKey(const History& history);
 
 // Some workloads keep the sum of a set of numbers constant. Checks that each
 // transaction that reads all these numbers finds Transaction::expected_sum.

@@ -486,6 +486,16 @@ TEST(Convergence, OnlyOwnersAreCompared) {
   ExpectFound(Judge(Check::kConvergence, s.history), "divergence");
 }
 
+TEST(LostAcks, TheLatestTombstoneOfTheOwnersCounts) {
+  Sketch s;
+  HoldAtTheEnd(&s, "n1", s.TagOf(s.Delete("k", 1, 2)));
+  s.Put("k", 3, 4);
+  HoldAtTheEnd(&s, "n2", s.TagOf(s.Delete("k", 5, 6)));
+  for (auto& r : s.history.final_state().replicas) r.entries[0].found = false;
+  OwnedByTwo(&s);
+  EXPECT_TRUE(Judge(Check::kLostAcks, s.history).holds());
+}
+
 TEST(LostAcks, OwnersThatAgreeAreTheLastWord) {
   Sketch s;
   const OpIndex a = s.Put("k", 1, 2);
@@ -553,6 +563,16 @@ TEST(AtMostOnce, AVersionThatComesBackFurtherOnInTheLogWasAppliedTwice) {
   s[a].attempts = 1;
   EXPECT_EQ(Judge(Check::kAtMostOnce, s.history).status,
             CheckStatus::kNotApplicable);
+}
+
+TEST(AtMostOnce, AnOpenWriteDoesNotEndTheCheck) {
+  Sketch s;
+  s.Get("k", s.TagOf(s.Put("k", 1, 0)), 2, 3);
+  const OpIndex a = s.Put("k", 4, 5);
+  s[a].attempts = 2;
+  s.Get("k", s.TagOf(s.Put("k", 6, 7)), 8, 9);
+  HoldAtTheEnd(&s, "n1", s.TagOf(a));
+  ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
 }
 
 TEST(AtMostOnce, TheFinalStateMayShowIt) {
@@ -657,6 +677,18 @@ TEST(Sessions, ASessionMustNotGoBack) {
   s.Get("k", s.TagOf(a), 7, 8);
   EXPECT_EQ(Sessions(s),
             (std::vector<CheckStatus>{kUntested, kNo, kYes, kUntested}));
+}
+
+TEST(Sessions, AnOpenWriteDoesNotHideAStepBack) {
+  Sketch s;
+  const OpIndex open = s.Put("k", 1, 0);
+  const OpIndex a = s.Put("k", 2, 3);
+  const OpIndex b = s.Put("k", 4, 5);
+  s.client = 9;
+  s.Get("k", s.TagOf(b), 6, 7);
+  s.Get("k", s.TagOf(open), 8, 9);
+  s.Get("k", s.TagOf(a), 10, 11);
+  EXPECT_EQ(Sessions(s)[1], kNo);
 }
 
 TEST(Sessions, WritesOfASessionAreSeenInItsOrder) {

@@ -244,5 +244,14 @@ TEST(Describe, DurationsHaveThreeDigitsAndAUnit) {
   EXPECT_EQ(MomentText(7412000000), "7.412 s");
 }
 
+TEST(History, ADeletionThatIsCutOffMayHaveDeleted) {
+  Sketch s;
+  const OpIndex del = s.Delete("x", 3, 9);
+  s[del].kind = OpKind::kGet;
+  s[del].write_asked = WriteLevel::kLocal;
+  s.history.CutAt(6 * Sketch::kMs);
+  EXPECT_EQ(s[del].kind, OpKind::kDelete);
+}
+
 }  // namespace
 }  // namespace wringer::reports

@@ -354,5 +354,16 @@ TEST(Scans, ScansAndGetsOfAClientNeverGoBack) {
   }
 }
 
+TEST(Scans, AGetDoesNotGoBackBehindAScannedOpenWrite) {
+  Written w;
+  const OpIndex open = w.s.Put("b", 14, 0);
+  w.s.client = 7;
+  w.s.Get("b", w.s.TagOf(w.b2), 15, 16);
+  w.s.Get("b", w.s.TagOf(w.b2), 17, 18);
+  w.Scan({w.a2, open}, 5, ReadLevel::kSession, 21);
+  w.s.Get("b", w.s.TagOf(w.b2), 23, 24);
+  EXPECT_EQ(w.Sessions(), "non-monotonic-read");
+}
+
 }  // namespace
 }  // namespace wringer::reports

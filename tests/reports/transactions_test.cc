@@ -694,9 +694,9 @@ struct Txns {
         history.InternKey(absl::StrCat("k", history.key_count()));
       }
     }
-    const std::uint64_t call = tag;
+    const std::uint64_t call = overlap ? tag : 2 * tag;
     const std::size_t place = history.CallTxn(txn, {call, 0});
-    history.CompleteTxn(place, outcome, {1000 + tag, 1000});
+    history.CompleteTxn(place, outcome, {call + (overlap ? 1000 : 1), 1000});
     return tag;
   }
   std::string Kinds(TxnLevel level = TxnLevel::kStrict) {
@@ -711,6 +711,7 @@ struct Txns {
     return kinds;
   }
   History history;
+  bool overlap = true;  // false: each returns before the next one is called
 };
 
 TEST(Transactions, KnownVersionsShowEachAnomaly) {
@@ -773,6 +774,39 @@ TEST(Transactions, AnUnknownOutcomeFillsTheGapThatItLeft) {
   EXPECT_EQ(run.Kinds(TxnLevel::kSnapshot), "G-single");
 }
 
+TEST(Transactions, SeveralUnknownOutcomesHideNoStaleRead) {
+  for (Tag seen = 0; seen <= 7; ++seen) {
+    Txns run;
+    run.overlap = false;
+    run.Add({}, {{0, 0}});
+    for (int gap = 0; gap < 3; ++gap) {
+      run.Add({}, {{0, run.Add({}, {{0, 0}}, Outcome::kUnknown)}});
+    }
+    run.Add({{0, seen}}, {});
+    EXPECT_EQ(run.Kinds(), seen == 7 ? "" : "G-single-realtime") << seen;
+    EXPECT_EQ(run.Kinds(TxnLevel::kSerializable), "") << seen;
+  }
+}
+
+TEST(Transactions, UnknownOutcomesTakeEffectInAnyOrderButOnlyOnce) {
+  for (const bool again : {false, true}) {
+    Txns run;
+    run.overlap = false;
+    run.Add({}, {{0, 0}}, Outcome::kUnknown);
+    run.Add({}, {{0, 0}}, Outcome::kUnknown);
+    run.Add({{0, 2}}, {});
+    run.Add({{0, 1}}, {});
+    if (again) run.Add({{0, 2}}, {});
+    EXPECT_EQ(run.Kinds(), again ? "G-single-realtime" : "");
+  }
+}
+
+TEST(Transactions, ATransactionDoesNotReplaceItsOwnVersion) {
+  Txns run;
+  run.Add({{0, 1}}, {{0, 1}});
+  EXPECT_EQ(run.Kinds(), "G1a");
+}
+
 TEST(Transactions, TheSumOfAllAccountsStays) {
   History history;
   history.InternKey("a");
@@ -788,6 +822,18 @@ TEST(Transactions, TheSumOfAllAccountsStays) {
   const CheckResult result = CheckSums(history);
   EXPECT_EQ(result.violations, 1u);
   EXPECT_EQ(KindsOf(result), "changed-sum");
+}
+
+TEST(Transactions, AStaleHolderOfALockNeedsNoAnswer) {
+  History h;
+  const KeyId key = h.InternKey("l/guarded");
+  Transaction writer{.op_id = 1};
+  writer.accesses = {{.key = key, .writes = true, .number = 3}};
+  Transaction reader{.op_id = 2};
+  reader.accesses = {{.key = key, .reads = true, .seen = 1, .number = 2}};
+  h.CompleteTxn(h.CallTxn(writer, {1, 0}), Outcome::kUnknown, {2, 0});
+  h.CompleteTxn(h.CallTxn(reader, {3, 0}), Outcome::kOk, {4, 0});
+  EXPECT_EQ(KindsOf(CheckFencing(h)), "stale-holder");
 }
 
 TEST(Transactions, AFormerHolderOfALockHasNoEffect) {

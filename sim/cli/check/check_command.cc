@@ -118,6 +118,13 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
         "see reports/history/README.md for the format; histories of other "
         "tools need --format and --model");
   }
+  if (const auto key = reports::FindSharedKey(*history)) {
+    return Complain(
+        absl::StrCat(options.history, ": the key \"",
+                     reports::PrintableText(history->key_name(*key)),
+                     "\" is used both inside and outside transactions"),
+        "record each operation on this key as a transaction");
+  }
   if (HasUnusedOption(options, "a history of Wringer",
                       {"--level", "--isolation", "--budget"})) {
     return kUsage;

@@ -35,6 +35,7 @@ foreach(
   name
   cli
   cases
+  histories
   one_failure
   options
   page
