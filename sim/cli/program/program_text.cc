@@ -136,10 +136,10 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
     absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
                     Plural(result.further_states, "more folder"), "\n");
   }
-  if (result.old_time_states > 0) {
-    absl::StrAppend(
-        &out, "also tested: ", Plural(result.old_time_states, "folder"),
-        " in which overwritten files have their old modification time\n");
+  if (result.time_states > 0) {
+    absl::StrAppend(&out, "also tested: ", Plural(result.time_states, "folder"),
+                    " in which the bytes and the modification time of a file "
+                    "do not match\n");
   }
   if (!result.not_repeated.empty()) {
     absl::StrAppend(&out,

@@ -43,6 +43,26 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
   return state;
 }
 
+std::optional<ProgramCrash> WithNextTime(const Recording& recording,
+                                         const ProgramCrash& crash) {
+  using Kind = FileOperation::Kind;
+  if (crash.lost > 0) return std::nullopt;
+  const auto& all = recording.operations;
+  std::size_t next = crash.operation;
+  while (next < all.size() &&
+         (all[next].is_sync() || all[next].kind == Kind::kClose))
+    ++next;
+  if (next == all.size() || all[next].kind != Kind::kWrite) return std::nullopt;
+  // If the previous operation changed the same file, its time is new already.
+  if (next > recording.setup && all[next - 1].file == all[next].file &&
+      all[next - 1].kind != Kind::kAttributes) {
+    return std::nullopt;
+  }
+  ProgramCrash changed = crash;
+  changed.operation = next + 1;
+  return changed;
+}
+
 OldTimes::OldTimes(const Recording& recording,
                    const std::vector<std::string>& profiles)
     : first_write_(1) {

@@ -20,6 +20,12 @@ namespace wringer::sim {
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state);
 
+// Linux sets the modification time before it copies the bytes of a write. If
+// `crash` has lost nothing and a write comes next, returns it with a later
+// `operation`, for which WithTimes sets the time of that write.
+std::optional<ProgramCrash> WithNextTime(const Recording& recording,
+                                         const ProgramCrash& crash);
+
 // A write that only replaces bytes reaches the disk without the file system's
 // journal, even with fdatasync. So after a power loss, the file can have new
 // bytes and its old modification time. This class finds such states.

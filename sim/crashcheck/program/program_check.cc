@@ -201,7 +201,8 @@ class ProgramCheck {
     WR_RETURN_IF_ERROR(CheckUndamaged());
     WR_RETURN_IF_ERROR(CheckCrashes());
     WR_RETURN_IF_ERROR(Explain(run_));
-    WR_RETURN_IF_ERROR(CheckOldTimes());
+    WR_RETURN_IF_ERROR(CheckTimes(/*old=*/true));
+    WR_RETURN_IF_ERROR(CheckTimes(/*old=*/false));
     if (options_.also_recovery) {
       WR_RETURN_IF_ERROR(ForEachGood(&ProgramCheck::CheckRecovery));
     }
@@ -209,6 +210,12 @@ class ProgramCheck {
       WR_RETURN_IF_ERROR(ForEachGood(&ProgramCheck::CheckRepeat));
     }
     if (options_.also_full) {
+      if (std::ranges::any_of(run_.recording.operations,
+                              &FileOperation::moved_in)) {
+        result_.unfollowed.push_back(
+            "failing writes and syncs of a file that was moved in. Create it "
+            "in $WRINGER_DIR");
+      }
       WR_RETURN_IF_ERROR(CheckFailing(FailingCalls::Kind::kDiskFull));
       WR_RETURN_IF_ERROR(CheckFailing(FailingCalls::Kind::kSyncFails));
     }
@@ -562,32 +569,39 @@ class ProgramCheck {
     return [this, until] { return options_.seconds > 0 && Elapsed() > until; };
   }
 
-  // Finds programs that take an unchanged time as proof of unchanged bytes.
-  absl::Status CheckOldTimes() {
+  // Finds programs that take a modification time as proof of the bytes. Tests
+  // new bytes with `old` times, or else old bytes with new times.
+  absl::Status CheckTimes(bool old) {
     const std::set<std::size_t> failed = Failed();
     const OldTimes old_times(run_.recording, options_.profiles);
     std::vector<ProgramCrash> crashes;
     for (std::size_t i = 0;
          i < run_.verdicts.verified && crashes.size() < kFurtherStates; ++i) {
       if (failed.contains(i)) continue;
-      if (auto crash = old_times.Apply(run_.points.crashes[i])) {
+      const ProgramCrash& passed = run_.points.crashes[i];
+      if (auto crash = old ? old_times.Apply(passed)
+                           : WithNextTime(run_.recording, passed)) {
         crashes.push_back(*std::move(crash));
       }
     }
     WR_ASSIGN_OR_RETURN(const StateVerdicts verdicts,
                         CheckStates(run_.recording, crashes, run_.promises,
                                     verifier_.get(), OverAfterPart(8), {}));
-    result_.old_time_states = verdicts.verified;
+    result_.time_states += verdicts.verified;
     result_.flaky += verdicts.flaky;
     for (const auto& [kind, failure] : verdicts.failures) {
       ProgramFinding finding = FindingOf(failure, crashes, verdicts);
       const ProgramCrash& crash = crashes[failure.crashes.front()];
-      finding.during = "with old modification times";
-      finding.lost = {"the new modification time of overwritten files"};
+      finding.during =
+          old ? "with old modification times" : "with a new modification time";
+      finding.lost = {
+          old ? "the new modification time of overwritten files"
+              : "the bytes of a write, but not its modification time"};
       finding.advice =
-          "compare contents or a version number, not times: new bytes can "
-          "reach "
-          "the disk before their time, and fdatasync does not save the time";
+          absl::StrCat("compare contents or a version number, not times: ",
+                       old ? "new bytes can reach the disk before their time, "
+                             "and fdatasync does not save the time"
+                           : "a new time can reach the disk before the bytes");
       finding.saved =
           CaseOf(WithTimes(run_.recording, crash.operation, crash.state),
                  run_.promises[crash.promises]);

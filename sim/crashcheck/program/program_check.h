@@ -127,8 +127,8 @@ struct ProgramCheckResult {
   std::string not_repeated;        // why `run` cannot be repeated
   std::size_t failing_runs = 0;    // runs with failing writes or syncs
   std::size_t further_states = 0;  // checked in these extra runs
-  std::size_t old_time_states = 0;  // checked again with old modification times
-  std::int64_t milliseconds = 0;    // real time for the `verified` states
+  std::size_t time_states = 0;    // checked again with other modification times
+  std::int64_t milliseconds = 0;  // real time for the `verified` states
 };
 
 // kInvalidArgument: `printed_acks` is invalid. kNotFound: a profile is unknown.

@@ -194,7 +194,7 @@ absl::Status Replay::Apply(const FileOperation& op) {
 }
 
 // A direct write bypasses the page cache, so a power loss may tear it at any
-// sector.
+// sector. But it does not change the size of the file after each sector.
 absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   const std::uint64_t end = op.offset + op.data.size();
   const std::uint64_t new_from = std::max(op.offset, file->Size());
@@ -203,8 +203,8 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   const bool by_page = partly_synced_.contains(op.file) && end <= file->Size();
   for (std::size_t at = 0, step = 0; at < op.data.size(); at += step) {
     const std::uint64_t offset = op.offset + at;
-    step = op.direct ? kSectorBytes
-           : by_page ? kPageBytes - offset % kPageBytes
+    step = op.direct && offset < new_from ? kSectorBytes
+           : by_page                      ? kPageBytes - offset % kPageBytes
                      : NextSize(new_from, end, offset) - offset;
     WR_RETURN_IF_ERROR(
         file->ReplayWrite(offset, Slice(op.data).substr(at, step), op.direct));

@@ -661,15 +661,8 @@ void CallReader::EndOfWrite(const TracedCall& call, std::uint64_t n) {
       (call.number == SYS_pwritev2 && (a[5] & RWF_APPEND) != 0);
   // In append mode, Linux appends even if the call gives an offset.
   if (at_offset && appends) low = call.file->bytes.size();
-  if (call.file->mapped) {
-    // RecordMappedWrites may have recorded these bytes already, so record only
-    // what still differs.
-    mirror_->NoteAppends(*call.file);
-    mirror_->NoteChanges(*call.file, low, low + n);
-  } else {
-    mirror_->NoteWrite(*call.file, low, low + n,
-                       (position.flags & O_DIRECT) != 0);
-  }
+  mirror_->NoteWrite(*call.file, low, low + n,
+                     (position.flags & O_DIRECT) != 0);
   NoteSyncOfWrite(call.file, {low, low + n}, position.flags,
                   call.number == SYS_pwritev2 ? a[5] : 0);
 }

@@ -411,7 +411,11 @@ void FolderMirror::NoteSize(MirrorFile& file) {
   struct stat stat;
   if (file.type != Type::kFile || ::fstat(file.descriptor, &stat) != 0) return;
   const std::uint64_t size = std::uint64_t(stat.st_size);
-  if (size == file.bytes.size()) return;
+  if (size == file.bytes.size()) {
+    // Truncating an empty file, as in `: > stamp`, changes only its time.
+    if (size == 0 && file.changes == 0) NoteAttributes(file);
+    return;
+  }
   if (size == 0 && !file.awaits_close) {
     file.awaits_close = true;
     ++awaiting_close_;

@@ -503,6 +503,42 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, code, text)
                 self.assertEqual("fdatasync does not save the time" in text, code == 1)
 
+    def test_a_new_time_does_not_prove_new_bytes(self):
+        setup = ("echo old > out; touch -d 2020-01-01 out stamp; "
+                 "echo new > src; touch -d 2021-01-01 src")
+        safe = "cp src t; sync t; mv t out; sync ."
+        for run, marker, code in (("dd if=src of=out conv=notrunc,fsync", "out", 1),
+                                  (safe, "out", 0),
+                                  (f": > stamp; {safe}", "stamp", 1),
+                                  (f"{safe}; : > stamp", "stamp", 0)):
+            with self.subTest(run):
+                done, text = self.check(run, f"test src -nt {marker} || cmp src out",
+                                        setup=setup)
+                self.assertEqual(done.returncode, code, text)
+
+    def test_a_full_disk_gives_no_pass_for_a_file_from_outside(self):
+        done, text = self.check(
+            "echo new > ../t; sync ../t; mv ../t f && sync .", "test -s f",
+            "--also", "full", setup="echo old > f")
+        self.assertEqual(done.returncode, 4, text)
+        self.assertIn("a file that was moved in", text)
+
+    def test_equal_bytes_that_are_written_again_to_a_mapped_file_count(self):
+        run = PYTHON + self.write("save.py", """import mmap, os
+f = os.open("f", os.O_RDWR)
+unused = mmap.mmap(f, 0)
+while True:
+    os.pwrite(f, b"new", 0)
+    try:
+        os.fsync(f)
+        break
+    except OSError:
+        pass
+""")
+        done, text = self.check(run, 'test ! -s "$WRINGER_ACKS" || grep -q new f',
+                                "--also", "full", setup="echo old > f")
+        self.assertEqual(done.returncode, 0, text)
+
     def test_a_file_from_outside_is_synced_only_if_the_program_did_it(self):
         run = PYTHON + self.write("save.py", SAVE_FROM_OUTSIDE)
         for steps, code, said in (
