@@ -185,6 +185,7 @@ class FailingCalls : public DiskFault {
       const bool read = op == DiskOp::kRead;
       if (!hangs_) rule.on_fired = [disk, read] { disk->on_error(read); };
       rules_.push_back(disk_->AddFault(std::move(rule)));
+      if (op == DiskOp::kJournal) journal_ = rules_.back();
     }
   }
   void End() override {
@@ -209,7 +210,8 @@ class FailingCalls : public DiskFault {
  private:
   // The file system stays read-only until a restart mounts it again.
   bool TurnedReadOnly() const {
-    return !hangs_ && turned_read_only_.value_or(disk_->read_only());
+    return !hangs_ && journal_ && disk_->fault_count(*journal_).fired > 0 &&
+           turned_read_only_.value_or(disk_->read_only());
   }
   FaultCount Count() const {
     FaultCount sum;
@@ -223,6 +225,7 @@ class FailingCalls : public DiskFault {
   SimDisk* disk_;
   const bool hangs_;
   std::vector<IoFaultId> rules_;
+  std::optional<IoFaultId> journal_;  // the rule for commits of the journal
   std::optional<bool> turned_read_only_;
 };
 

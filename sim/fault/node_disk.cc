@@ -58,6 +58,9 @@ void NodeDisk::Apply() {
   }
   disk_->SetSlow(worst.factor * 100);
   disk_->SetIgnoresSyncs(worst.ignores_syncs);
+  // Each call of SetFull grants the spare bytes again.
+  if (spare_ == worst.spare) return;
+  spare_ = worst.spare;
   if (worst.spare) {
     disk_->SetFull(*worst.spare);
   } else {

@@ -103,6 +103,7 @@ class NodeDisk {
 
   SimDisk* disk_;
   std::vector<const DiskCondition*> conditions_;
+  std::optional<std::uint64_t> spare_;  // as last given to the disk
   bool damaged_ = false;
   // Locations that were damaged since the last TakeDamagedEnds.
   std::vector<SeenLoss> flipped_;

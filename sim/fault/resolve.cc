@@ -40,6 +40,18 @@ class Resolver {
         random_(RandomKey(key, Purpose("fault.target"))),
         undrawn_(cluster.Replicas()) {}
 
+  // Keeps "any" away from the single nodes that `list` names.
+  void Reserve(const std::vector<Target>& list) {
+    for (const Target& target : list) {
+      if (target.kind == Target::Kind::kNode ||
+          target == Target::Of(Role::kLeader) ||
+          target == Target::Of(Role::kOldLeader)) {
+        for (const NodeId node : NodesOf(target)) reserved_.push_back(node);
+      }
+    }
+    Normalise(&reserved_);
+  }
+
   // Replaces each target of `*list` by nodes. ResolveOthers handles `others`.
   void ResolveList(std::vector<Target>* list) {
     Nodes nodes;
@@ -107,10 +119,12 @@ class Resolver {
       case Role::kMinority:
         return Choose(replicas, (replicas.size() - 1) / 2, &random_);
       case Role::kAny: {
-        if (undrawn_.empty()) return {};
-        const Nodes one = Choose(undrawn_, 1, &random_);
-        std::erase(undrawn_, one.front());
-        return one;
+        while (!undrawn_.empty()) {
+          const Nodes one = Choose(undrawn_, 1, &random_);
+          std::erase(undrawn_, one.front());
+          if (!Contains(reserved_, one.front())) return one;
+        }
+        return {};
       }
       case Role::kAll:
         return replicas;
@@ -133,7 +147,8 @@ class Resolver {
   const FaultTarget& cluster_;
   NodeId old_leader_;
   RandomStream random_;
-  Nodes undrawn_;  // so that each "any" of a fault gets a different node
+  Nodes undrawn_;   // so that each "any" of a fault gets a different node
+  Nodes reserved_;  // ascending
   Nodes named_;
   std::vector<std::vector<Target>*> waiting_;
 };
@@ -207,7 +222,10 @@ void PartitionLinks(const PartitionParams& partition,
       AddOneWay(AsNodes(partition.from), AsNodes(partition.to), links);
       break;
     case PartitionShape::kBridge: {
-      const auto [left, right] = Halves(partition, cluster);
+      if (!partition.bridge) break;  // no node has its role
+      auto [left, right] = Halves(partition, cluster);
+      std::erase(left, partition.bridge->node);
+      std::erase(right, partition.bridge->node);
       AddBothWays(left, right, links);
       break;
     }
@@ -255,15 +273,16 @@ std::string DescribePartition(const PartitionParams& partition) {
 
 // Resolves all targets except `link.between`, whose two groups stay separate.
 void PinTargets(FaultSpec* pinned, Resolver* resolver) {
-  resolver->ResolveOne(&pinned->partition.bridge);
-  resolver->ResolveList(&pinned->nodes);
-  for (auto& side : pinned->partition.sides) resolver->ResolveList(&side);
-  resolver->ResolveList(&pinned->partition.isolate);
-  resolver->ResolveList(&pinned->partition.except);
-  resolver->ResolveList(&pinned->partition.from);
-  resolver->ResolveList(&pinned->partition.to);
-  resolver->ResolveList(&pinned->link.from);
-  resolver->ResolveList(&pinned->link.to);
+  PartitionParams& partition = pinned->partition;
+  std::vector<std::vector<Target>*> lists = {&pinned->nodes};
+  for (auto& side : partition.sides) lists.push_back(&side);
+  lists.insert(lists.end(),
+               {&partition.isolate, &partition.except, &partition.from,
+                &partition.to, &pinned->link.from, &pinned->link.to});
+  resolver->Reserve(pinned->link.between);
+  for (const auto* list : lists) resolver->Reserve(*list);
+  resolver->ResolveOne(&partition.bridge);
+  for (auto* list : lists) resolver->ResolveList(list);
 }
 
 Nodes AllNodes(const FaultSpec& pinned) {

@@ -80,7 +80,13 @@ void SimNetwork::Hold(Message* message) {
   Link& link = links_[message->link];
   message->event = EventId();
   // While the message is held, `arrives` stores its remaining travel time.
-  const Nanos from = std::max(message->departs, world_->now());
+  // A fault that limits the bandwidth may end first, so its queue is left out
+  // here, and Release builds it again.
+  const bool throttled = RateOf(link).second != kNoIndex;
+  if (throttled) link.last_arrival = link.line_free = 0;
+  const Nanos from = std::max(
+      throttled ? std::exchange(message->line_until, 0) : message->departs,
+      world_->now());
   message->arrives = std::max<Nanos>(message->arrives - from, 0);
   message->departs = 0;
   link.held.Append(message);

@@ -316,6 +316,11 @@ void SimNetwork::Release(std::uint32_t index) {
     link.held.Remove(message);
     message->departs = world_->now();
     message->arrives += world_->now();
+    if (link.cuts == 0 && RateOf(link).second != kNoIndex) {
+      message->arrives +=
+          QueueForBandwidth(link, world_->now(), message->bytes.size());
+      message->line_until = link.line_free;
+    }
     link.in_flight.Append(message);
     if (link.cuts > 0) {
       Lose(message, "cut");

@@ -83,7 +83,7 @@ void Needs(const DocValue& row, const FaultSpec& fault, Slice key,
   if (!Has(row, key)) {
     log->Error(
         KindSpan(row),
-        absl::StrCat("a ", NameOf(fault.kind), " fault needs `", key, "`"),
+        absl::StrCat("this ", NameOf(fault.kind), " fault needs `", key, "`"),
         absl::StrCat("add ", key, " = ", example));
   }
 }

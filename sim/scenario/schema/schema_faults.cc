@@ -224,8 +224,9 @@ const std::vector<Field>& DiskFields() {
           "cache, which the next sync reports",
           "[\"write\", \"sync\"]")
           .For(Of(K::kIoError, K::kIoHang)),
-      Value<Count64, &S::errors>("errors",
-                                 "how many fail; 0: all until the end", "3")
+      Value<Count64, &S::errors>(
+          "errors", "how many of each kind of call fail; 0: all until the end",
+          "3")
           .For(Of(K::kIoError)),
       Value<Count64, &S::writes>("writes",
                                  "how many are lost; 0: all until the end", "3")
