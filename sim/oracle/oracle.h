@@ -29,6 +29,7 @@ struct Finding {
   std::string rule;  // "promise", "state", "one-leader", "lease" ...
   std::string text;  // one sentence with the evidence
   LogIndex entry;    // the log entry that the finding is about; 0: none
+  GroupId group = kFirstDataGroup;  // whose log has that entry
 };
 
 class FindingLog {

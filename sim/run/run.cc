@@ -818,6 +818,7 @@ void Runner::Collect() {
   for (const auto& oracles : oracles_) {
     std::vector<Finding> found = oracles->findings().findings();
     found.resize(oracles->configs().before_regrant().value_or(found.size()));
+    for (Finding& finding : found) finding.group = oracles->group();
     result_.findings.insert(result_.findings.end(), found.begin(), found.end());
     const std::vector<NodeId> losers = oracles->SilentLosers();
     result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),

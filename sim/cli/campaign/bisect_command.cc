@@ -52,9 +52,10 @@ std::string CommitLine(const std::string& folder) {
   return log.ok() ? log.out.substr(0, log.out.find('\n')) : "?";
 }
 
-// Returns all violations in the output of `run --json`. Returns an empty list
+// Returns the violations in the output of `run --json`. Returns an empty list
 // for any other text.
-std::vector<std::string> ViolationsIn(const std::string& document) {
+std::vector<std::string> ViolationsIn(const std::string& document,
+                                      bool with_excused = true) {
   std::vector<std::string> ids;
   const auto run = reports::ParseJson(document);
   const reports::Json* verdict = run.ok() ? run->Find("verdict") : nullptr;
@@ -62,6 +63,8 @@ std::vector<std::string> ViolationsIn(const std::string& document) {
       verdict != nullptr ? verdict->Find("violations") : nullptr;
   if (all == nullptr) return ids;
   for (const reports::Json& one : all->items) {
+    const reports::Json* excused = one.Find("excused");
+    if (!with_excused && excused != nullptr && excused->boolean) continue;
     const reports::Json* id = one.Find("id");
     if (id != nullptr) ids.push_back(id->text);
   }
@@ -95,8 +98,9 @@ std::string ExpectedViolation(const BisectOptions& options) {
 // a different bug.
 int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
   // A crash of the engine is a finding, too: 134 is abort, 139 a segmentation
-  // fault.
-  const bool died = ended.code >= 128;
+  // fault. A kill from outside, for example for lack of memory, is not.
+  const bool died = ended.code >= 128 && ended.code != 128 + SIGKILL &&
+                    ended.code != 128 + SIGTERM;
   if (ended.code != kHeld && ended.code != kFinding && !died) {
     return Skip(absl::StrCat("ended with ", ended.code, ": no verdict"));
   }
@@ -107,6 +111,10 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
       (options.violation.empty() || options.violation == expected)) {
     if (died && expected != "engine/crash") {
       return Skip(absl::StrCat("crashes instead of showing ", expected));
+    }
+    const auto others = ViolationsIn(ended.out, /*with_excused=*/false);
+    if (!shown && !others.empty()) {
+      return Skip(absl::StrCat("shows ", others[0], " instead of ", expected));
     }
     Err(absl::StrCat("wringer:   ", shown || died ? "shows " : "does not show ",
                      expected, "\n"));

@@ -18,6 +18,7 @@
 #include "sim/cli/reproduce/explanation.h"
 #include "sim/cli/reproduce/log_differences.h"
 #include "sim/cli/reproduce/node_lines.h"
+#include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/design/common.h"
@@ -303,8 +304,14 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
   question.of_nodes = true;
   question.of_end = absl::StartsWith(failure.id, "liveness/");
   if (question.of_end || result.findings.empty()) return question;
-  const sim::Finding& first = result.findings[0];
+  if (failure.missed_limit()) return question;
+  const auto named = absl::c_find_if(result.findings, [&](const auto& one) {
+    return absl::StrCat("safety/", one.rule) == failure.id;
+  });
+  const sim::Finding& first =
+      named != result.findings.end() ? *named : result.findings[0];
   question.until = first.at;
+  question.path.group = first.group;
   if (first.entry.value() != 0) {
     question.path.entries = {first.entry.value()};
   }
@@ -349,8 +356,12 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   }
   sim::RunOptions run;
   run.seed = chosen->seed;
-  const auto result = sim::Run(scenario, run);
+  const auto result = RunWithProgress(common, scenario, run);
   if (!result.ok()) return Complain(result.status().message());
+  if (result->end == sim::RunEnd::kWallLimit) {
+    explanation.undecided = "limits: stopped by run.limits.wall";
+    return Print(common, explanation);
+  }
   const sim::Verdict verdict = Judge(scenario, *result);
   const sim::Failure failure = FailureOf(verdict);
   for (const sim::SlowSpell& spell :

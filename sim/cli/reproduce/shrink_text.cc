@@ -209,8 +209,10 @@ std::string NeededText(const ShrinkStory& story) {
   if (settings.empty()) return out;
   return absl::StrCat(
       out, "\n",
-      Folded(absl::StrCat("Needed: ", absl::StrJoin(settings, ", "), "."), "",
-             "  "));
+      Folded(
+          absl::StrCat(story.shrunk.complete ? "Needed: " : "Perhaps needed: ",
+                       absl::StrJoin(settings, ", "), "."),
+          "", "  "));
 }
 
 std::string NotNeededText(const ShrinkStory& story) {

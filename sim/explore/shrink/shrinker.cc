@@ -241,7 +241,10 @@ void Shrinker::ShrinkSettings() {
 }
 
 void Shrinker::WeakenFaults() {
+  const std::vector<FaultSpec> apart = best_.faults.timeline;
   TakeWhile([this] { return MergedFaults(best_); });
+  const auto gone = Missing(apart, best_.faults.timeline, &FaultSpec::id);
+  merged_.insert(merged_.end(), gone.begin(), gone.end());
   for (std::size_t i = 0; i < best_.faults.timeline.size(); ++i) {
     for (int step = 0; step < 24; ++step) {
       if (!Take(WeakerFaults(best_, i))) break;
@@ -409,6 +412,8 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   result.runs = prober_->runs();
   result.faults_dropped =
       Missing(scenario.faults.timeline, best_.faults.timeline, &FaultSpec::id);
+  result.faults_dropped =
+      Missing(result.faults_dropped, merged_, &FaultSpec::id);
   result.settings_dropped =
       Missing(settings, ChangedSettings(best_), &ChangedSetting::path);
   for (const Mutant mutant : scenario.mutants) {

@@ -125,6 +125,7 @@ class Shrinker {
   ShrinkOptions options_;
   Listener listener_;
   Scenario best_;
+  std::vector<FaultSpec> merged_;  // faults that became part of another
 };
 
 }  // namespace wringer::sim

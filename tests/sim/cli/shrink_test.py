@@ -227,6 +227,36 @@ class Explain(Cli):
         self.assertNotRegex(steps, r"(?s)executes entry.*receives m#\d+ from c")
         self.assertNotIn("never received", steps)
 
+    def test_it_explains_the_violation_that_it_names(self):
+        done = self.wringer("explain", "scenarios/mutants/raft_counts_itself_early.toml")
+        self.assertIn("[disk-full-r11]", done.stdout)
+        self.assertIn("has entry 18", done.stdout)
+
+    def test_it_follows_the_log_of_the_group_that_broke_the_rule(self):
+        with open(self.path("g.toml"), "w", encoding="utf-8") as file:
+            file.write("""format = 1
+name = "x"
+seed = 2
+mutants = ["wal_ack_before_sync"]
+run.length = "1s"
+cluster = { nodes = 3, groups = 3 }
+replication.model = "raft"
+workload.keys.count = 3
+workload.clients = 3
+workload.script = [
+  { id = 1, client = 1, at = "500ms", do = "put", key = 2 },
+  { id = 2, client = 2, at = "500500us", do = "put", key = 2 },
+]
+""")
+        done = self.wringer("explain", self.path("g.toml"))
+        self.assertRegex(done.stdout, r"n2 .*promises (entry 5|it)")
+
+    def test_it_stops_at_the_limit_of_real_time(self):
+        done = self.wringer("explain", ASYNC, "--set", "run.length=1h",
+                            "--set", "run.limits.wall=1s")
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("run.limits.wall", done.stdout)
+
     def test_where_nothing_broke_it_says_why_it_was_slow(self):
         done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
                             "--seed", "5")

@@ -68,6 +68,11 @@ TEST_F(ShrinkText, TellsWhatIsNeededAndHowExactly) {
   EXPECT_LT(text.find("put"), text.find("power-loss"));
 }
 
+TEST_F(ShrinkText, StoppedEarlyItCallsNoSettingNeeded) {
+  shrunk_.complete = false;
+  EXPECT_EQ(NeededText(Story()).find("Needed:"), std::string::npos);
+}
+
 TEST_F(ShrinkText, TellsWhatIsNot) {
   EXPECT_NE(NotNeededText(Story()).find("wal.sync = \"every\""),
             std::string::npos);

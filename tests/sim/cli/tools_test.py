@@ -451,6 +451,15 @@ class BisectAStory(History):
         self.assertEqual(done.returncode, 2, done.stdout)
         self.assertIn("add --violation expectation/not-seen", done.stderr)
 
+    def test_another_failure_is_never_good(self):
+        self.repo_file("tool", History.tool(self, ["liveness/stuck"]))
+        self.assertEqual(self.bisect("--step").returncode, 125)
+
+    def test_a_run_that_is_killed_is_no_crash(self):
+        self.repo_file("tool", "#!/bin/sh\nkill -KILL $$\n")
+        done = self.bisect("--step", "--violation", "engine/crash")
+        self.assertEqual(done.returncode, 125, done.stderr)
+
     def test_a_crash_is_never_good(self):
         self.repo_file("tool", "#!/bin/sh\nkill -ABRT $$\n")
         self.assertEqual(self.bisect("--step").returncode, 125)

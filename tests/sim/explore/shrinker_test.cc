@@ -137,6 +137,19 @@ TEST(Shrinker, LeavesWhatTheFailureNeedsAndNothingElse) {
   EXPECT_EQ(result.faults_dropped.size(), 3u);
 }
 
+TEST(Shrinker, AMergedFaultIsStillNeeded) {
+  FakeProber prober([](const Scenario& s) {
+    std::size_t hit = 0;
+    for (const FaultSpec& fault : s.faults.timeline) {
+      if (fault.kind == FaultKind::kPowerLoss) hit += fault.nodes.size();
+    }
+    return hit >= 2;
+  });
+  const ShrinkResult result = Shrinker(&prober, {}, nullptr).Run(Large());
+  ASSERT_EQ(result.after.faults, 1u);
+  EXPECT_EQ(result.faults_dropped.size(), 2u);
+}
+
 TEST(Shrinker, TakesTheMildestFaultThatDoes) {
   FakeProber prober([](const Scenario& s) {
     return HasFault(s, FaultKind::kPowerLoss) || HasFault(s, FaultKind::kCrash);
