@@ -136,6 +136,10 @@ void DrawLevels(std::uint64_t seed, LevelsSpec* levels) {
   levels->write.kind = draw.Of(kWrites);
   const std::uint32_t copies = draw.Count(1, 3);
   if (levels->write.kind == Write::kCount) levels->write.copies = copies;
+  // These levels guarantee little, so few checks apply and few runs use them.
+  constexpr Write kWeak[] = {Write::kMem, Write::kOs, Write::kAny};
+  const Write weak = draw.Of(kWeak);
+  if (draw.Percent(6)) levels->write = {.kind = weak};
 }
 
 void DrawNetwork(std::uint64_t seed, NetworkSpec* network) {
@@ -182,6 +186,18 @@ void DrawDisk(std::uint64_t seed, DiskSpec* disk) {
   const bool tears = disk->torn_writes != 0;
   if (draw.Percent(20) && tears) disk->torn_garbage = garbage;
   disk->neighbour_damage = draw.Percent(10) && tears;
+  // These take their share from ext4, because posix-strict loses the most.
+  constexpr FileSystemProfile kOthers[] = {
+      FileSystemProfile::kExt4Writeback, FileSystemProfile::kXfsLike,
+      FileSystemProfile::kCowLike, FileSystemProfile::kRaw};
+  const FileSystemProfile other = draw.Of(kOthers);
+  if (draw.Percent(40) &&
+      disk->file_system == FileSystemProfile::kExt4Ordered) {
+    disk->file_system = other;
+  }
+  if (disk->file_system == FileSystemProfile::kCowLike) {
+    disk->after_fsync_error = AfterFsyncError::kReverts;
+  }
 }
 
 void DrawClocks(std::uint64_t seed, ClockSpec* clocks) {
