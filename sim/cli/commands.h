@@ -95,6 +95,7 @@ struct SweepOptions {
   std::optional<std::uint64_t> last_seed;
   std::optional<std::int64_t> real_ns;        // --for
   std::optional<std::uint64_t> runs;          // --runs
+  bool began_with_budget = false;             // resumed: had --for or --runs
   int workers = 0;                            // 0: one for each core
   std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
   // A run that takes longer counts as hung. Unset: the limits of the scenarios.

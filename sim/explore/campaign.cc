@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -93,11 +94,28 @@ absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
 
 void Campaign::FindLost() {
   if (options_.real_ns || (!options_.runs && !plan_.size())) return;
-  for (std::uint64_t n = 0; !options_.runs || n < *options_.runs; ++n) {
+  FindLostBefore(options_.runs.value_or(~std::uint64_t{0}), Shard());
+}
+
+void Campaign::FindLostOf(const Shard& shard) {
+  std::uint64_t end = 0;
+  std::size_t scenarios = 0;
+  std::ifstream(results_->EndPath(shard)) >> end >> scenarios;
+  // With other scenarios, the same numbers mean other runs.
+  if (scenarios == plan_.scenarios().size()) FindLostBefore(end, shard);
+}
+
+void Campaign::FindLostBefore(std::uint64_t end, const Shard& shard) {
+  std::set<PlannedRun> lost(lost_.begin(), lost_.end());
+  for (std::uint64_t n = 0; n < end; ++n) {
     const std::optional<PlannedRun> run = plan_.At(n);
-    if (!run) return;
-    if (completed_.count(*run) == 0 && !plan_.Repeats(n)) lost_.push_back(*run);
+    if (!run) break;
+    if (shard.Has(plan_.scenarios()[run->scenario].path, run->seed) &&
+        !completed_.contains(*run)) {
+      lost.insert(*run);
+    }
   }
+  lost_.assign(lost.begin(), lost.end());
 }
 
 absl::Status Campaign::EndShard() const {
@@ -106,9 +124,9 @@ absl::Status Campaign::EndShard() const {
   // only when it is complete, on any file system.
   const std::string fresh = results_->RecordPath(-1) + ".new";
   std::error_code error;
-  {
-    const auto file = RecordWriter::Open(fresh);
-    if (!file.ok()) return file.status();
+  if (!(std::ofstream(fresh)
+        << next_job_ << ' ' << plan_.scenarios().size() << std::endl)) {
+    return absl::UnavailableError(absl::StrCat("cannot write ", fresh));
   }
   std::filesystem::rename(fresh, results_->EndPath(*options_.shard), error);
   if (!error) return absl::OkStatus();

@@ -87,6 +87,10 @@ class Campaign {
   // Call after all shards have ended. If the plan is finite, marks every run
   // without a record as lost.
   void FindLost();
+  // Marks the runs as lost that an ended shard has made, but that have no
+  // record here. Works with a time budget too, because EndShard notes how far
+  // it came.
+  void FindLostOf(const Shard& shard);
 
   const Tally& tally() const { return tally_; }
   std::uint64_t resumed() const { return resumed_; }  // runs loaded by Resume
@@ -101,6 +105,7 @@ class Campaign {
   // Returns the next job that the guide chooses. Returns nullopt at the end,
   // and also while the guide waits for results.
   std::optional<std::uint64_t> NextGuided();
+  void FindLostBefore(std::uint64_t end, const Shard& shard);
   bool Unfinished() const;
   bool InTime() const;
   absl::StatusOr<bool> IsNew(const RunRecord& record);

@@ -39,6 +39,11 @@ FailureKind ReadKind(const Json& object) {
   }
   const Json* count = object.Find("count");
   if (count != nullptr) (void)count->GetUint(&kind.count);
+  const Json* also = object.Find("also");
+  kind.lists_also = also != nullptr;
+  if (also != nullptr) {
+    for (const Json& id : also->items) kind.also.emplace(id.text, 0);
+  }
   if (const Json* scenarios = object.Find("scenarios")) {
     for (const Json& path : scenarios->items) {
       kind.places.emplace_back().scenario = path.text;
@@ -55,7 +60,10 @@ FailureKind In(std::vector<FailureKind> places) {
                           return a.events < b.events;
                         });
   part.count = 0;
-  for (const FailureKind& place : places) part.count += place.count;
+  for (const FailureKind& place : places) {
+    part.count += place.count;
+    part.also.insert(place.also.begin(), place.also.end());
+  }
   part.places = std::move(places);
   return part;
 }
@@ -64,6 +72,25 @@ bool Shows(const FailureKind& kind, const std::string& scenario) {
   return std::any_of(
       kind.places.begin(), kind.places.end(),
       [&](const FailureKind& place) { return place.scenario == scenario; });
+}
+
+// A run is filed under its first violation. So a known failure could hide a new
+// violation of the same run. Returns a text about that violation, or "".
+std::string NewViolation(const FailureKind& place,
+                         const std::map<std::string, FailureKind>& before) {
+  for (const auto& violation : place.also) {
+    const std::string& id = violation.first;
+    const bool known = std::ranges::any_of(before, [&](const auto& entry) {
+      const FailureKind& kind = entry.second;
+      return !kind.lists_also ||
+             (Shows(kind, place.scenario) &&
+              (kind.violation == id || kind.also.contains(id)));
+    });
+    if (known) continue;
+    return absl::StrCat("now also ", id, " (seed ", SeedName(violation.second),
+                        "); ");
+  }
+  return "";
 }
 
 }  // namespace
@@ -101,7 +128,10 @@ std::vector<ComparedKind> CompareKinds(
     const bool listed = !known->second.places.empty();
     for (const FailureKind& place : kind.places) {
       const bool shown = !listed || Shows(known->second, place.scenario);
-      (shown ? old : added).push_back(place);
+      const std::string worse = shown ? NewViolation(place, before) : "";
+      (shown && worse.empty() ? old : added)
+          .emplace_back(place)
+          .summary.insert(0, worse);
     }
     if (added.empty()) {
       ongoing.push_back({KindStatus::kOngoing, kind});
@@ -114,7 +144,11 @@ std::vector<ComparedKind> CompareKinds(
   }
   fresh.insert(fresh.end(), ongoing.begin(), ongoing.end());
   for (const auto& [name, kind] : before) {
-    if (now.count(name) == 0) fresh.push_back({KindStatus::kGone, kind});
+    const auto hides = [&id = kind.violation](const auto& entry) {
+      return entry.second.also.contains(id);
+    };
+    if (now.contains(name) || std::ranges::any_of(now, hides)) continue;
+    fresh.push_back({KindStatus::kGone, kind});
   }
   return fresh;
 }
@@ -134,6 +168,8 @@ std::string FindingsJson(const std::vector<ComparedKind>& kinds,
     json.Field("phase", kind.phase).Field("count", kind.count);
     json.Field("scenario", kind.scenario).Key("scenarios").Array();
     for (const FailureKind& place : kind.places) json.String(place.scenario);
+    json.End().Key("also").Array();
+    for (const auto& [id, seed] : kind.also) json.String(id);
     json.End();
     json.Field("seed", SeedName(kind.seed));
     json.Field("summary", kind.summary).End();
@@ -163,6 +199,7 @@ absl::StatusOr<std::map<std::string, FailureKind>> ReadFindings(
     if (added) continue;
     // A kind is listed twice if it has a new and an ongoing part. Merge them.
     known->second.count += kind.count;
+    known->second.also.merge(kind.also);
     std::vector<FailureKind>& places = known->second.places;
     places.insert(places.end(), kind.places.begin(), kind.places.end());
   }

@@ -15,7 +15,9 @@
 namespace wringer::sim {
 
 enum class KindStatus : std::uint8_t {
-  kNew,      // not in the baseline, or there only in other scenarios
+  // Not in the baseline, or there only in other scenarios, or its runs now have
+  // a further violation that the baseline lacks.
+  kNew,
   kOngoing,  // in the baseline and in this campaign
   kGone,     // only in the baseline
 };

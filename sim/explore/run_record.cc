@@ -149,6 +149,7 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Field("seed", SeedName(r.seed)).Field("build", r.build);
   json.Field("verdict", RunVerdictName(r.verdict));
   json.Field("violation", r.violation);
+  if (!r.also.empty()) json.Field("also", r.also);
   json.Field("fingerprint", r.fingerprint).Field("rule", r.rule);
   json.Field("role", r.role).Field("phase", r.phase);
   json.Field("summary", r.summary).Field("model", r.model);
@@ -197,6 +198,9 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
                      FindVerdict(in.Text("verdict"), &r.verdict);
   r.build = in.Text("build");
   r.violation = in.Text("violation");
+  if (const Json* also = json->Find("also")) {
+    for (const Json& id : also->items) r.also.push_back(id.text);
+  }
   r.fingerprint = in.Text("fingerprint");
   r.rule = in.Text("rule");
   r.role = in.Text("role");

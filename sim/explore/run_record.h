@@ -58,8 +58,9 @@ struct RunRecord {
   std::string build;  // "0.1.0 1a2b3c4"
 
   RunVerdict verdict = RunVerdict::kPassed;
-  std::string violation;    // "safety/lost-ack"; empty unless failed
-  std::string fingerprint;  // six hex digits; empty unless failed
+  std::string violation;          // "safety/lost-ack"; empty unless failed
+  std::vector<std::string> also;  // further violations that fail the run
+  std::string fingerprint;        // six hex digits; empty unless failed
   // The fingerprint is a hash of `violation` and the next three fields. `rule`
   // names what was broken first. If an oracle blames a node, `role` (such as
   // "leader") and `phase` ("recovering" or "serving") say what that node was

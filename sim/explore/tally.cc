@@ -11,6 +11,10 @@ constexpr std::size_t kUndecidedKept = 3;
 
 void AddToOne(const RunRecord& record, FailureKind* kind) {
   ++kind->count;
+  for (const std::string& id : record.also) {
+    std::uint64_t& seed = kind->also.try_emplace(id, record.seed).first->second;
+    seed = std::min(seed, record.seed);
+  }
   if (kind->count > 1 && record.events >= kind->events) return;
   kind->violation = record.violation;
   kind->fingerprint = record.fingerprint;

@@ -30,6 +30,9 @@ struct FailureKind {
   std::uint64_t digest = 0;
   std::uint64_t events = 0;
   std::string summary;
+  // Further violations of these runs, each with the lowest seed that shows it.
+  std::map<std::string, std::uint64_t> also;
+  bool lists_also = true;  // false in a baseline that an older build wrote
   // One entry for each scenario that shows the failure. The `places` of these
   // entries are empty.
   std::vector<FailureKind> places;

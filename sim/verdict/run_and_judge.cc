@@ -68,6 +68,11 @@ void Conclude(const Verdict& verdict, RunRecord* record) {
     return;
   }
   record->violation = failing->id;
+  for (const reports::Violation& other : verdict.violations) {
+    if (other.excused || other.id == failing->id) continue;
+    if (!absl::c_linear_search(record->also, other.id))
+      record->also.push_back(other.id);
+  }
   record->rule = verdict.rule;
   record->role = verdict.role;
   record->phase = verdict.phase;

@@ -57,6 +57,12 @@ std::string EndOfLog(const sim::ResultsDir& results, const sim::Shard& shard) {
   return "";
 }
 
+absl::StatusOr<sim::Shard> ShardOfFile(const std::filesystem::path& file) {
+  const std::string name = file.filename().string();
+  return sim::ParseShard(
+      absl::StrReplaceAll(name.substr(0, name.find('.')), {{"-of-", "/"}}));
+}
+
 }  // namespace
 
 int CheckShardFlags(const ShardFlags& flags, bool resumes) {
@@ -147,15 +153,28 @@ absl::StatusOr<std::vector<sim::Shard>> RunShards(
       runner.Run(on_record, tick, [] { return interrupted == 0; }));
   std::vector<sim::Shard> missing = runner.Missing();
   if (missing.empty()) sharded.campaign->FindLost();
+  for (const sim::Shard& shard : EndedShards(*sharded.results)) {
+    sharded.campaign->FindLostOf(shard);
+  }
   return missing;
+}
+
+std::vector<sim::Shard> EndedShards(const sim::ResultsDir& results) {
+  std::vector<sim::Shard> ended;
+  std::error_code error;
+  for (const auto& file :
+       std::filesystem::directory_iterator(results.File("shards"), error)) {
+    const auto shard = ShardOfFile(file.path());
+    if (shard.ok() && file.path().extension() == ".end")
+      ended.push_back(*shard);
+  }
+  return ended;
 }
 
 std::vector<sim::Shard> UnendedShards(const sim::ResultsDir& results) {
   std::set<std::uint64_t> counts;
   for (const std::filesystem::path file : results.RecordFiles()) {
-    const std::string name = file.filename().string();
-    const auto shard = sim::ParseShard(
-        absl::StrReplaceAll(name.substr(0, name.find('.')), {{"-of-", "/"}}));
+    const auto shard = ShardOfFile(file);
     if (shard.ok()) counts.insert(shard->count);
   }
   // If the runs were divided in several ways, one complete division is enough.

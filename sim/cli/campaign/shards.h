@@ -58,6 +58,8 @@ absl::StatusOr<std::vector<sim::Shard>> RunShards(
 // For shards that another scheduler started: returns those that have not ended.
 // The names of the record files tell the number of shards.
 std::vector<sim::Shard> UnendedShards(const sim::ResultsDir& results);
+// The shards that have recorded their end, in any order.
+std::vector<sim::Shard> EndedShards(const sim::ResultsDir& results);
 
 // Prints which shards are missing, why, and the commands that repeat them.
 void ComplainOfMissing(const std::vector<sim::Shard>& missing,

@@ -116,9 +116,7 @@ class Sweep {
                                        });
     screen.Clear();
     if (!ran.ok()) return ExitCodeOf(ran);
-    if (OnlyCollects() && campaign_->tally().runs != plan_->size()) {
-      missing_ = UnendedShards(*results_);
-    }
+    if (OnlyCollects() && campaign_->tally().runs != plan_->size()) FindGaps();
     const int code = Conclude(screen.real_ns());
     if (interrupted == 0) ComplainOfMissing(missing_, Sharded());
     return code;
@@ -128,6 +126,18 @@ class Sweep {
   bool OnlyCollects() const {
     return options_.shards.shards == 0 &&
            (options_.real_ns == 0 || options_.runs == 0u);
+  }
+
+  // For a process that only collects: finds the runs that should have a record.
+  void FindGaps() {
+    missing_ = UnendedShards(*results_);
+    const std::vector<sim::Shard> ended = EndedShards(*results_);
+    for (const sim::Shard& shard : ended) campaign_->FindLostOf(shard);
+    unfinished_ = ended.empty() && !options_.began_with_budget && LacksRuns();
+  }
+
+  bool LacksRuns() const {
+    return campaign_->tally().runs < plan_->size().value_or(0);
   }
 
   int PrintFolder() const {
@@ -426,6 +436,7 @@ class Sweep {
     outcome.torn = campaign_->torn();
     outcome.lost = campaign_->lost();
     outcome.missing = missing_;
+    outcome.unfinished = unfinished_;
     outcome.real_ns = real_ns;
     outcome.workers = UsedWorkers(real_ns);
     outcome.interrupted = interrupted != 0;
@@ -466,7 +477,8 @@ class Sweep {
     // A kind of failure is "gone" if only the baseline has it. An incomplete
     // sweep reports no kind as gone, because a missing run might show it.
     const bool complete = !outcome->interrupted && missing_.empty() &&
-                          outcome->lost.empty() && outcome->NeverRan() == 0;
+                          outcome->lost.empty() && outcome->NeverRan() == 0 &&
+                          !LacksRuns();
     std::erase_if(outcome->kinds, [&](const sim::ComparedKind& listed) {
       return listed.status == sim::KindStatus::kGone && !complete;
     });
@@ -487,6 +499,7 @@ class Sweep {
   std::unique_ptr<sim::SeedGuide> guide_;  // --guided
   std::unique_ptr<sim::Campaign> campaign_;
   std::vector<sim::Shard> missing_;  // shards that did not end
+  bool unfinished_ = false;          // see SweepOutcome
   fiber::StackReserve stacks_;       // used in workers
   std::set<std::pair<std::uint64_t, std::string>> sample_;    // seed and path
   std::set<std::pair<std::uint64_t, std::string>> outdated_;  // see IsOutdated

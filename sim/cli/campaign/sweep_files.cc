@@ -194,6 +194,8 @@ absl::Status KeepFindings(const SweepOptions& options,
                                          options.settings, kind.seed);
     // The sweep checks the marks over all runs, so one run need not reach them.
     if (!planned->pinned) drawn.expect.marks.clear();
+    if (kind.violation == "engine/hang" && options.run_ns)
+      drawn.run.limits.wall = *options.run_ns;
     WR_RETURN_IF_ERROR(
         WriteFile(scenario, sim::DumpScenario(drawn, kind.seed)));
     std::string capsule;

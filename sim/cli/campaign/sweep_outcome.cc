@@ -60,7 +60,7 @@ ExitCode SweepOutcome::exit_code() const {
   // A sweep with unfinished work is not a success.
   if (NeverRan() > 0 || tally->inconclusive > 0) return kInconclusive;
   if (!untested.empty() || !unreached.empty()) return kInconclusive;
-  if (SettingNeverHeld()) return kInconclusive;
+  if (unfinished || SettingNeverHeld()) return kInconclusive;
   return tally->operations == 0 ? kInconclusive : kHeld;
 }
 

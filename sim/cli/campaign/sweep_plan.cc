@@ -55,10 +55,12 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
     return false;
   }
   for (const sim::ScenarioEntry& entry : *entries) {
-    const bool known = absl::c_any_of(
-        *scenarios,
-        [&](const PlannedScenario& s) { return s.path == entry.path; });
-    if (known) continue;
+    const auto known =
+        std::ranges::find(*scenarios, entry.path, &PlannedScenario::path);
+    if (known != scenarios->end()) {
+      if (!folder) known->pinned.reset();  // a named file runs with all seeds
+      continue;
+    }
     auto scenario = options.swarm.on
                         ? LoadSwarmBase(common, entry.path, options.settings)
                         : LoadOrComplain(common, entry.path, options.settings);
@@ -238,7 +240,19 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   std::uint64_t last = 0;
   if (Seed(json->Find("last_seed"), &last)) options->last_seed = last;
   if (!options->runs && !options->real_ns) ReadBudget(*json, options);
+  options->began_with_budget = json->Find("runs") || json->Find("for_ns");
   ReadLimits(*json, options);
+  // Folders are listed again, so a missing file would drop out unnoticed.
+  if (const Json* planned = json->Find("scenarios")) {
+    for (const std::string& file : planned->names) {
+      std::error_code error;
+      if (file == kSwarmPath || std::filesystem::exists(file, error)) continue;
+      return absl::NotFoundError(
+          absl::StrCat("\"", file,
+                       "\" is part of this sweep, but is not found; bring it "
+                       "back, or begin a new sweep"));
+    }
+  }
   const auto flag = [&](const char* name) {
     const Json* value = json->Find(name);
     return value != nullptr && value->boolean;

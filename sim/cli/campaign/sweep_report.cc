@@ -129,7 +129,7 @@ std::string ResultsLine(const SweepOutcome& o) {
   }
   if (o.torn > 0) {
     absl::StrAppend(&text, " torn     ", Plural(o.torn, "record"),
-                    " cut off by a kill; those runs were made again\n");
+                    " cut off, for example by a kill, and ignored\n");
   }
   return text;
 }
@@ -244,7 +244,8 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
     absl::StrAppend(&text, "  ", sign, " lost     ",
                     o.plan->scenarios()[run.scenario].path, " seed ",
                     SeedText(run.seed),
-                    ": its worker was killed from outside twice (out of "
+                    ": its record is missing, or its worker was killed from "
+                    "outside twice (out of "
                     "memory?); --resume tries again\n");
   }
   for (const sim::Shard& shard : o.missing) {
@@ -331,6 +332,8 @@ std::string SweepVerdict(const SweepOutcome& o) {
       return "FAIL   self-test: see the ✗ above";
     case kInconclusive:
       if (o.tally->runs == 0) return "FAIL   0 runs prove nothing";
+      if (o.unfinished)
+        return "INCONCLUSIVE   not every seed ran: resume without a budget";
       if (o.NeverRan() > 0) {
         return "INCONCLUSIVE   not every scenario ran";
       }
@@ -343,7 +346,8 @@ std::string SweepVerdict(const SweepOutcome& o) {
   }
   if (kinds == 0) return "PASS";
   return absl::StrCat("PASS   nothing new; ", Plural(kinds, "kind"),
-                      " of failure were in the baseline, too");
+                      " of failure ", kinds == 1 ? "was" : "were",
+                      " in the baseline, too");
 }
 
 std::string SweepText(const SweepOutcome& o, const Style& style) {

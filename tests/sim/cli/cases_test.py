@@ -79,6 +79,46 @@ class Sweeps(house.InScratch):
         done = self.sweep(a, b, "--seeds", "1..2", "--baseline", baseline)
         self.assertEqual(done.returncode, 0, done.stdout)
 
+    def test_a_known_failure_hides_no_further_violation(self):
+        a = self.write("a.toml", FAILS.format(name="a", sync="every"))
+        words = [a, "--seeds", "1..2", *house.MUTANT, "--set", "disk.device=hdd-7200"]
+        self.assertEqual(self.sweep(*words).returncode, 1)
+        with open(self.latest("findings.json"), encoding="utf-8") as file:
+            known = file.read()
+        for also, code in ((r"\g<0>", 0), (',"also":[]', 1), ("", 0)):
+            baseline = self.write("known.json", re.sub(r',"also":\[.*?\]', also, known))
+            done = self.sweep(*words, "--baseline", baseline)
+            self.assertEqual(done.returncode, code, done.stdout)
+            self.assertEqual("now also safety/" in done.stdout, code == 1, done.stdout)
+
+    def test_missing_records_of_an_ended_shard_are_no_pass(self):
+        self.sweep(self.tiny, "--seeds", "1..4", "--for", "10min", "--runs", "0")
+        for shard in ("1/2", "2/2"):
+            self.sweep("--resume", self.latest(), "--shard", shard)
+        for path in glob.glob(self.latest("shards/2-of-2*.jsonl")):
+            os.remove(path)
+        done = self.sweep("--resume", self.latest(), "--for", "0s")
+        self.assertEqual(done.returncode, 5, done.stdout)
+        self.assertIn("2 runs lost", done.stdout)
+
+    def test_an_unfinished_sweep_is_no_pass(self):
+        self.sweep(self.tiny, "--seeds", "1..4", "--runs", "0")
+        self.sweep("--resume", self.latest(), "--runs", "1")
+        done = self.sweep("--resume", self.latest(), "--for", "0s")
+        self.assertEqual(done.returncode, 4, done.stdout)
+
+    def test_a_scenario_cannot_drop_out_of_a_sweep(self):
+        a = self.write("a.toml", FAILS.format(name="a", sync="none"))
+        self.sweep(self.folder, "--seeds", "1..2", "--runs", "0")
+        os.remove(a)
+        done = self.sweep("--resume", self.latest(), "--force")
+        self.assertEqual(done.returncode, 2, done.stdout)
+
+    def test_a_named_file_runs_with_all_seeds_also_after_its_folder(self):
+        self.write("tiny.toml", "seed = 1\n" + house.TINY)
+        _, summary = self.sweep_json(self.folder, self.tiny, "--seeds", "1..3")
+        self.assertEqual(summary["runs"], 3)
+
     def test_a_fault_that_never_fires_fails_the_sweep(self):
         path = self.write("waits.toml", house.TINY + """[faults]
 timeline = [

@@ -246,7 +246,8 @@ class Resume(InScratch):
         [line] = [line for line in done.stdout.splitlines()
                   if "scenario.toml" in line]
         words = shlex.split(line[line.rindex("replay "):])
-        again = house.wringer(*words, "--until", "100ms")
+        self.assertEqual(house.wringer(*words).returncode, 4)  # the same limit
+        again = house.wringer(*words, "--until", "100ms", "--set", "run.limits.wall=2min")
         self.assertEqual(again.returncode, 0, again.stderr)
         with open(self.latest("invocation.json"), encoding="utf-8") as file:
             self.assertEqual(json.load(file)["worker_bytes"], 3 << 30)
