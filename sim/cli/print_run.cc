@@ -230,7 +230,7 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
 std::string DesignLine(const sim::Scenario& s) {
   return absl::StrCat(Counted(s.cluster.nodes, "node"), ", ",
                       sim::DesignOf(s).Summary(s), ", ", WalWords(s.wal), ", ",
-                      s.workload.clients, " clients");
+                      Counted(s.workload.clients, "client"));
 }
 
 reports::RunReport BriefReportOf(const PrintedRun& run) {

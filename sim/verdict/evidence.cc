@@ -305,6 +305,10 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
     // Replicas may hold equal data for a moment while their logs differ.
     if (check.id == "convergence" && result.end == RunEnd::kStuck) {
       SetUntested("the cluster did not come to rest", &check);
+      // A difference is then no violation, but [expect] is not met either.
+      if (!check.promised && IsStated(expect, check.id)) {
+        check.status = CheckStatus::kNotApplicable;
+      }
     }
     if (check.status == CheckStatus::kNotApplicable &&
         IsStated(expect, check.id)) {

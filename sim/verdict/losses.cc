@@ -24,22 +24,23 @@ std::string FaultText(const LedgerEntry& entry) {
                       reports::MomentText(entry.fired_at));
 }
 
-// Returns the last fault that destroyed data between the call of the write and
-// `until`; null if there was none.
-const LedgerEntry* TakerOf(const RunResult& result, const Operation& write,
-                           Nanos until) {
+// Returns the faults that destroyed data between the call of the write and
+// `until`, the latest first.
+std::vector<const LedgerEntry*> TakersOf(const RunResult& result,
+                                         const Operation& write, Nanos until) {
   const auto at = [](const LedgerEntry& entry) {
     return InfoOf(entry.fault.kind).at_end ? entry.ended_at : entry.fired_at;
   };
-  const LedgerEntry* taker = nullptr;
+  std::vector<const LedgerEntry*> takers;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective || !TakesData(entry)) {
       continue;
     }
     if (at(entry) < write.call_ns || at(entry) > until) continue;
-    if (taker == nullptr || at(entry) > at(*taker)) taker = &entry;
+    takers.push_back(&entry);
   }
-  return taker;
+  std::ranges::stable_sort(takers, {}, [&](auto* one) { return -at(*one); });
+  return takers;
 }
 
 std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
@@ -49,9 +50,20 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
                           ? result.load_ended
                           : history.op(finding.witness_op).return_ns;
   const std::string version = reports::VersionText(write.op_id);
-  const LedgerEntry* taker = TakerOf(result, write, until);
-  if (taker == nullptr) {
+  const auto takers = TakersOf(result, write, until);
+  if (takers.empty()) {
     return absl::StrCat(version, " was lost: the next leader did not have it.");
+  }
+  const LedgerEntry* taker = takers.front();
+  if (takers.size() > 1) {
+    constexpr std::size_t kNamed = 4;
+    std::string text =
+        absl::StrCat(version, " was lost by the ", FaultText(*taker),
+                     ", or by an earlier fault: ");
+    for (std::size_t i = 1; i < std::min(takers.size(), kNamed); ++i) {
+      absl::StrAppend(&text, i > 1 ? ", " : "", FaultText(*takers[i]));
+    }
+    return text + (takers.size() > kNamed ? ", and more." : ".");
   }
   // Use only the text before the first comma: it says what the disk lost.
   const std::string& effect = taker->effect.text;

@@ -231,8 +231,9 @@ std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
     unknown += bucket.unknown;
   }
   std::string out = absl::StrCat(
-      report.clients, " clients made ", CountText(ok + failed + unknown),
-      " operations in ", DurationText(report.load_to_ns), ": ",
+      Plural(report.clients, "client"), " made ",
+      CountText(ok + failed + unknown), " operations in ",
+      DurationText(report.load_to_ns), ": ",
       failed + unknown == 0
           ? "all were answered."
           : absl::StrCat(CountText(ok), " were answered, ", CountText(failed),

@@ -35,6 +35,12 @@ void LeaderLogs::OnRole(const replica::RoleChanged& role) {
   const bool begins =
       role.role == replication::Role::kLeader && role.term == log.newest;
   if (begins) terms_[role.term] = log.before_newest;
+  // A single node reports its role before it appends. After a wipe, it leads
+  // its former terms again, so the next append must replace the recorded log.
+  if (role.role == replication::Role::kLeader &&
+      role.term > log.entries.last().term) {
+    terms_.erase(role.term);
+  }
 }
 
 bool LeaderLogs::LeaderHad(Term term, LogPosition entry) const {
