@@ -288,6 +288,13 @@ class Quorum final : public Design {
   }
 
   Mistake CheckWriteLevel(const Scenario& s) const override {
+    if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny &&
+        !SyncsBeforeAck(s.wal)) {
+      return {
+          "level \"any\" promises a synced copy or hint, but this wal.sync "
+          "answers before it syncs",
+          "use wal.sync = \"every\" or \"group\", or write = \"default\""};
+    }
     if (s.workload.levels.write.kind != WriteLevelSpec::Kind::kAny ||
         s.replication.quorum.hints) {
       return {};

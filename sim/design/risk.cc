@@ -113,7 +113,8 @@ Weakness LateSync(const Scenario& s) {
     return WeakIf(AsksForMemory(s.workload.levels.write),
                   "acknowledges writes before it syncs them");
   }
-  if (s.wal.sync == SyncPolicy::kNone) {
+  if (s.wal.sync == SyncPolicy::kNone ||
+      !SyncsAtIntervals(s.storage, DesignOf(s).facts().has_log)) {
     return {kWorst,
             "does not sync its WAL, so a power loss may cost many writes"};
   }

@@ -151,6 +151,12 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
     alone.faults.random.reset();
     may = MayViolate(alone, {*kind});
   }
+  // A failed sync drops unsynced writes, as a power loss does.
+  if (kind == FaultKind::kIoError && !SyncsBeforeAck(scenario.wal) &&
+      (entry.fault.on.sync || entry.fault.on.write_back) &&
+      !DesignOf(scenario).facts().has_log) {
+    may |= MayViolate(scenario, {FaultKind::kPowerLoss});
+  }
   const std::vector<NodeId>& losers = result.silent_losers;
   const bool silent =
       TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {

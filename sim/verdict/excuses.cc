@@ -41,8 +41,14 @@ class Excuses {
       }
     }
     const std::vector<Term>& kept = result.forks->kept;
+    absl::flat_hash_set<reports::NameId> leaders;
     for (const NodeEvent& event : history_.node_events()) {
+      if (event.kind == NodeEventKind::kFollower &&
+          leaders.erase(event.node) > 0) {
+        step_downs_.push_back(&event);
+      }
       if (event.kind != NodeEventKind::kLeader) continue;
+      leaders.insert(event.node);
       const bool abandoned = !absl::c_linear_search(kept, Term(event.term));
       leaderships_.push_back({event.ns, event.node, abandoned});
     }
@@ -64,7 +70,15 @@ class Excuses {
   // True if the read may have seen a write that is not in the final log, or may
   // have missed a write that is in it.
   bool Misled(const Operation& read) const {
-    return dropped_.contains(read.observed_tag) || Outdated(read);
+    // An outdated leader may answer, step down, and lead again before its
+    // answer reaches the client.
+    const auto answered_before = [&](const NodeEvent* event) {
+      return event->node == read.node && read.call_ns < event->ns &&
+             event->ns < read.return_ns && Outdated(read, event->ns);
+    };
+    return dropped_.contains(read.observed_tag) ||
+           Outdated(read, read.return_ns) ||
+           absl::c_any_of(step_downs_, answered_before);
   }
 
  private:
@@ -74,17 +88,18 @@ class Excuses {
     bool abandoned = false;
   };
 
-  // True if the node that answered led a term that left no entry in the final
-  // log, or if another node had replaced it as leader. The second case counts
-  // only from `from_ns_` on, because no fault excuses an earlier read.
-  bool Outdated(const Operation& read) const {
+  // True if, at `ns`, the node that answered led a term that left no entry in
+  // the final log, or if another node had replaced it as leader. The second
+  // case counts only from `from_ns_` on, because no fault excuses an earlier
+  // read.
+  bool Outdated(const Operation& read, std::int64_t ns) const {
     for (auto leadership = leaderships_.rbegin();
          leadership != leaderships_.rend(); ++leadership) {
-      if (leadership->from_ns > read.return_ns) continue;
+      if (leadership->from_ns > ns) continue;
       if (leadership->node == read.node) return leadership->abandoned;
       if (leadership->abandoned) continue;
       const bool failover = std::next(leadership) != leaderships_.rend();
-      return failover && read.return_ns >= from_ns_;
+      return failover && ns >= from_ns_;
     }
     return false;
   }
@@ -95,6 +110,7 @@ class Excuses {
   absl::flat_hash_set<reports::Tag> repeated_;
   absl::flat_hash_set<reports::Tag> retried_;
   std::vector<Leadership> leaderships_;  // by time
+  std::vector<const NodeEvent*> step_downs_;
 };
 
 }  // namespace

@@ -39,6 +39,13 @@ void CheckWal(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("wal.delay", "a sync interval cannot be 0s",
                        "give wal.delay, or sync = \"every\"");
   }
+  if (s.wal.sync == SyncPolicy::kInterval &&
+      !SyncsAtIntervals(s.storage, DesignOf(s).facts().has_log)) {
+    diagnostics->Warning("wal.sync",
+                         "SQLite does not sync at intervals, so in a "
+                         "leaderless cluster this acts like \"none\"",
+                         "use \"group\", or another storage.engine");
+  }
 }
 
 void CheckStorage(const Scenario& s, DiagnosticsByPath* diagnostics) {
