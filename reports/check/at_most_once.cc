@@ -91,6 +91,12 @@ class AtMostOnceChecker {
     if (history_.op(made).attempts < 2) return false;
     if (!OlderVersion(history_, made, newest)) return false;
     if (history_.op(seen_by).return_seq >= op.call_seq) return false;
+    // The epoch comes from the client. A lagging replica may have missed that
+    // the shard left its group and came back, and then answers for an older
+    // epoch.
+    const bool may_lag = op.read_given == ReadLevel::kLocal ||
+                         op.read_given == ReadLevel::kBounded;
+    if (may_lag && op.witness.epoch() != newer.witness.epoch()) return false;
     return op.witness.present() && newer.witness.present() &&
            op.witness.index > newer.witness.index;
   }

@@ -274,7 +274,8 @@ void PromiseOracle::OnDeath(const DeathNotice& death) {
   }
   Ledger* const ledger = ledgers_.Find(death.node);
   if (ledger == nullptr) return;
-  ledger->power_lost |= death.power_lost;
+  // A failed write-back drops unsynced data too, and the node may never notice.
+  ledger->power_lost |= death.MayLackUnsynced();
   ledger->damaged_in_boot = false;  // the next boot reads everything again
 }
 

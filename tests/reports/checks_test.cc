@@ -555,6 +555,11 @@ TEST(AtMostOnce, AVersionThatComesBackFurtherOnInTheLogWasAppliedTwice) {
   s[r].witness = {.index = 2, .sub = Witness::kAfterAll, .term = 1};
   s[again].witness = {.index = 3, .sub = Witness::kAfterAll, .term = 1};
   ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
+  // A later epoch proves it too, but not for a local read.
+  s[again].witness.index = (std::uint64_t{4} << Witness::kEntryBits) + 1;
+  ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
+  s[again].read_given = ReadLevel::kLocal;
+  EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
   // With a smaller log index it is only a stale read.
   s[again].witness.index = 1;
   EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
