@@ -122,6 +122,17 @@ std::uint64_t NodeDisk::TakeDamagedEnds() {
       }));
 }
 
+void NodeDisk::TellSeenLosses() {
+  auto places = std::pair(flipped_, broken_);
+  const std::uint64_t ends = TakeDamagedEnds();
+  // The next crash may still turn these places into the end of a log.
+  if (ends == 0) {
+    flipped_ = std::move(places.first);
+    broken_ = std::move(places.second);
+  }
+  on_losses(WithSeenLosses({.silent = ends}));
+}
+
 DiskLosses NodeDisk::TakeLosses() {
   DiskLosses taken;
   if (unsynced_ > unsynced_told_) {
