@@ -42,6 +42,9 @@ inline bool KeepsDurableWrites(Slice engine, const sqlite::Options& sqlite,
 // which version of the page is the newest.
 inline bool NoticesLostWrites(Slice engine) { return engine != "sqlite"; }
 
+// False if the engine's journal has no timer for SyncPolicy::kInterval.
+inline bool SyncsAtIntervals(Slice engine) { return engine != "sqlite"; }
+
 }  // namespace wringer::storage
 
 #endif  // WR_ENGINE_STORAGE_NAMES_H_

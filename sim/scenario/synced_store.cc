@@ -13,6 +13,10 @@ bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log) {
                                      beside_log);
 }
 
+bool SyncsAtIntervals(const StorageSpec& storage, bool beside_log) {
+  return beside_log || storage::SyncsAtIntervals(storage.engine);
+}
+
 bool NoticesLostWrites(const StorageSpec& storage) {
   return storage::NoticesLostWrites(storage.engine);
 }

@@ -12,11 +12,9 @@ bool SyncsItsStore(const StorageSpec& storage);
 // Whether writes that the engine reports as durable survive a power loss. Does
 // not consider wal.sync. `beside_log`: the model has a replicated log.
 bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log);
-// Whether wal.sync = "interval" works. Without a replicated log, writes are in
-// the engine's own journal, and that of SQLite has no timer.
-inline bool SyncsAtIntervals(const StorageSpec& storage, bool beside_log) {
-  return beside_log || storage.engine != "sqlite";
-}
+// Whether wal.sync = "interval" works. Without a replicated log, that depends
+// on the engine's own journal.
+bool SyncsAtIntervals(const StorageSpec& storage, bool beside_log);
 // Whether the engine detects that the disk has lost a write. If not, it may
 // serve old data.
 bool NoticesLostWrites(const StorageSpec& storage);
