@@ -373,6 +373,9 @@ absl::Status Connection::LimitLog(std::uint64_t bytes) {
 //
 // The copy needs no syncs, because the next boot removes it.
 absl::Status Connection::CopyTo(const std::string& path) {
+  // After a failed rollback, the next read repeats it from the journal. Do this
+  // while syncs are on, or a power loss leaves half a transaction.
+  WR_RETURN_IF_ERROR(ReadState().status());
   synced_.reset();
   WR_RETURN_IF_ERROR(
       Execute("PRAGMA secure_delete = ON; PRAGMA synchronous = OFF"));

@@ -359,6 +359,34 @@ TEST(SqliteEngine, ALargeDatabaseCanBeCopiedWithASmallCache) {
   EXPECT_TRUE(boot.Contents(view.get()) == model);
 }
 
+// A commit fails, and so does its rollback. The journal then stays, and the
+// next reader rolls the database back. Here that reader copies it for a view.
+TEST(SqliteEngine, ACopyAfterAFailedRollbackDoesNotLoseTheJournal) {
+  for (const JournalMode mode :
+       {JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist}) {
+    testing::FakeDisk disk;
+    EngineBoot boot(&disk, OptionsFor(mode));
+    ASSERT_TRUE(boot.Put("k", "old", 1).ok());
+    int failures = 2;
+    int syncs = 0;
+    disk.set_hook([&](FakeDisk::Op op, const std::string& path) {
+      if (op != FakeDisk::Op::kSync || !path.ends_with("sqlite.db")) {
+        return absl::OkStatus();
+      }
+      if (failures-- > 0) return absl::UnavailableError("I/O error");
+      ++syncs;
+      return absl::OkStatus();
+    });
+    ASSERT_FALSE(boot.Put("k", "new", 2).ok());
+    ASSERT_EQ(failures, 0);
+    const auto view = boot.engine().NewReadView();
+    boot.Do(
+        [](StorageEngine& e) { e.Replace()->Commit(Seq(3)).IgnoreError(); });
+    EXPECT_GT(syncs, 0) << "the journal was dropped before a sync";
+    EXPECT_EQ(boot.Get("k", view.get()), "old");
+  }
+}
+
 TEST(SqliteEngine, AViewIsCopiedOnlyIfAWriteFollows) {
   testing::FakeDisk disk;
   EngineBoot boot(&disk, OptionsFor(JournalMode::kTruncate));
