@@ -110,6 +110,11 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
   if (believable) {
     search->followed.push_back(hint);
   } else {
+    // A silent node outside the ring would never be asked again, although it
+    // may lead. So allow hints to it again after each round.
+    if (search->asked == options_.nodes.back()) {
+      std::erase_if(silent_, [this](NodeId node) { return !Knows(node); });
+    }
     search->asked = After(search->asked);
     if (avoids) search->asked = Open(search->asked, now);
     search->followed.clear();

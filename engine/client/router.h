@@ -42,7 +42,8 @@ class Router {
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
               Search* search);
   // An attempt at `node` timed out. The router ignores hints to `node` until
-  // OnHeard(node), because other nodes may still name a dead leader.
+  // OnHeard(node), because other nodes may still name a dead leader. A node
+  // that is not in options.nodes is ignored only for one round of the search.
   void OnSilence(NodeId node) { silent_.insert(node); }
   void OnHeard(NodeId node);
   // Call when `node` has executed `operation`.

@@ -132,6 +132,28 @@ TEST_F(ClientTest, AHintToASilentNodeIsNotFollowedAgain) {
   EXPECT_EQ(std::count(asked.begin(), asked.end(), dead), 1);
 }
 
+// The client does not know n4, so only a hint can lead to it.
+TEST_F(ClientTest, ANewLeaderIsAskedAgainAfterALostAnswer) {
+  options_.max_attempts = 20;
+  Start();
+  Submit(1);
+  const NodeId leader{4};
+  int asked = 0;
+  for (int i = 0; i < 12 && done_.empty(); ++i) {
+    while (sent_.empty()) Wait(10 * kMillisecond);
+    const Sent sent = Take();
+    if (sent.to != leader) {
+      Answer(sent, Outcome::kNotLeader, leader);
+    } else if (++asked == 1) {
+      Wait(options_.attempt_timeout);
+    } else {
+      Answer(sent);
+    }
+  }
+  EXPECT_EQ(asked, 2);
+  EXPECT_EQ(done_.size(), 1u);
+}
+
 // The first node names the one before it in the ring as leader. That one names
 // no leader, so the client goes on to the first node again. The third node must
 // still be asked.
