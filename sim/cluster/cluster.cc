@@ -503,6 +503,14 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt) {
   SimClientOptions options = ScriptOptions();
   client::ClientOptions& client = options.client;
   client.home = replicas_[attempt % replicas_.size()];
+  // Every probe guesses the leader at the same place of its list. Without the
+  // rotation, all probes could open their sessions at a former leader.
+  const auto rotate = [attempt](std::vector<NodeId>& nodes) {
+    const auto steps = static_cast<std::ptrdiff_t>(attempt % nodes.size());
+    absl::c_rotate(nodes, nodes.begin() + steps);
+  };
+  rotate(client.nodes);
+  for (client::GroupNodes& group : options.groups) rotate(group.nodes);
   client.max_attempts = kPatientAttempts;
   client.attempt_timeout = kProbeAttempt;
   // Allow enough time to look for the leader on every replica.
