@@ -60,8 +60,11 @@ void NodeDisk::Apply() {
   disk_->SetIgnoresSyncs(worst.ignores_syncs);
   // Each call of SetFull grants the spare bytes again.
   if (spare_ == worst.spare) return;
+  const bool fuller = spare_ && worst.spare && *worst.spare < *spare_;
   spare_ = worst.spare;
-  if (worst.spare) {
+  if (fuller) {
+    disk_->SetFull(std::min(*worst.spare, disk_->free_bytes()));
+  } else if (worst.spare) {
     disk_->SetFull(*worst.spare);
   } else {
     disk_->SetNotFull();

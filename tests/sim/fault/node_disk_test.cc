@@ -49,6 +49,16 @@ TEST_F(NodeDiskTest, OfSeveralConditionsTheWorstCounts) {
   EXPECT_EQ(d_.disk().free_bytes(), before);
 }
 
+TEST_F(NodeDiskTest, ASecondFullDiskFreesNoSpace) {
+  const DiskCondition first{.spare = 16 << 10};
+  const DiskCondition second{.spare = 8 << 10};
+  node_.Impose(&first);
+  d_.Install("/file", Fill('a', 12 << 10));
+  ASSERT_EQ(d_.disk().free_bytes(), 4096u);
+  node_.Impose(&second);
+  EXPECT_EQ(d_.disk().free_bytes(), 4096u);
+}
+
 TEST_F(NodeDiskTest, IgnoredSyncsLoseDataAtTheNextPowerLoss) {
   DiskCondition lies;
   lies.ignores_syncs = true;
