@@ -131,6 +131,16 @@ std::string TimeText(std::int64_t ns) {
   return Scaled(ns, 1'000'000'000, "s");
 }
 
+// Rounds like valueText in reports/viewer, because a page shows both texts.
+std::string ThousandthsText(std::int64_t value) {
+  const std::int64_t hundredths = (value + 5) / 10;
+  if (hundredths < 1'000) {
+    return absl::StrFormat("%d.%02d", hundredths / 100, hundredths % 100);
+  }
+  const std::int64_t tenths = (value + 50) / 100;
+  return absl::StrCat(CountText(std::uint64_t(tenths / 10)), ".", tenths % 10);
+}
+
 std::string BytesText(std::int64_t bytes) {
   if (bytes < 1'024) return Scaled(bytes, 1, "B");
   if (bytes < (1'023 << 10)) return Scaled(bytes, 1 << 10, "KiB");
@@ -168,11 +178,7 @@ std::string ValueText(Unit unit, std::int64_t value) {
     case Unit::kBytes:
       return BytesText(value);
     case Unit::kThousandths:
-      if (value < 10'000) {
-        return absl::StrFormat("%d.%02d", value / 1'000, value % 1'000 / 10);
-      }
-      return absl::StrFormat("%s.%d", CountText(std::uint64_t(value / 1'000)),
-                             value / 100 % 10);
+      return ThousandthsText(value);
   }
   return "";
 }

@@ -80,6 +80,13 @@ TEST(Statistics, DifferencesArePairedBySeed) {
   EXPECT_FALSE(DifferenceOf(c.cells[1], c.cells[0], Measure::kReadP99).known);
 }
 
+TEST(Measures, ThousandthsAreRoundedAsOnThePage) {
+  EXPECT_EQ(ValueText(Unit::kThousandths, 4'164), "4.16");
+  EXPECT_EQ(ValueText(Unit::kThousandths, 4'165), "4.17");
+  EXPECT_EQ(ValueText(Unit::kThousandths, 9'995), "10.0");
+  EXPECT_EQ(ValueText(Unit::kThousandths, 12'350), "12.4");
+}
+
 TEST(Needs, AreReadWithUnitsAndRefusedWithAReason) {
   Need need;
   EXPECT_EQ(ParseNeed("write_p99 < 5.5ms", &need), "");

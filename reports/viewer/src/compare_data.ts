@@ -152,7 +152,7 @@ export function valueText(unit: Measure['unit'], value: number): string {
     case 'bytes':
       return value < 1024 ? `${value} B` : value < 1 << 20 ? scaled(value / 1024, 'KiB')
         : value < 2 ** 30 ? scaled(value / 2 ** 20, 'MiB') : scaled(value / 2 ** 30, 'GiB');
-    case 'thousandths': return (value / 1000).toFixed(value < 10_000 ? 2 : 1);
+    case 'thousandths': return value < 9995 ? (Math.round(value / 10) / 100).toFixed(2) : (Math.round(value / 100) / 10).toFixed(1);
     default: return value.toLocaleString('en-US') + (unit === 'per-second' ? '/s' : '');
   }
 }
