@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -147,6 +148,11 @@ std::string PeerAddressOf(const DeployedNode& node) {
   const std::string& members = node.options.members;
   const std::size_t own = members.find(node.name + "=") + node.name.size() + 1;
   return members.substr(own, members.find(' ', own) - own);
+}
+
+bool HasPeerAddress(const DeployedNode& node, const NodeState& state) {
+  return absl::StrContains(state.options.members + " ",
+                           node.name + "=" + PeerAddressOf(node) + " ");
 }
 
 std::optional<Refusal> CheckSettings(const DeployedNode& node) {

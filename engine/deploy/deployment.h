@@ -35,6 +35,8 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const Roster& roster);
 // The address at which the other nodes reach `node`.
 std::string PeerAddressOf(const DeployedNode& node);
+// True if the node's folder already has the address PeerAddressOf(node).
+bool HasPeerAddress(const DeployedNode& node, const NodeState& state);
 // Returns why a node would refuse to start with its node.toml, or nullopt.
 std::optional<Refusal> CheckSettings(const DeployedNode& node);
 // Returns why the addresses of the nodes cannot be used, or nullopt if they

@@ -113,12 +113,8 @@ Outcome Restart(const Order& order) {
     return Outcome::kRefused;
   for (std::size_t i = 0; i < states.size() && states.size() > 1; ++i) {
     const DeployedNode& node = deployment.nodes[i];
-    const std::string& members = states[i].options.members;
-    const std::string own = node.name + "=" + PeerAddressOf(node) + " ";
-    if (states[i].pid == 0 || members.empty() ||
-        (members + " ").find(own) != std::string::npos) {
-      continue;
-    }
+    if (states[i].pid == 0 || states[i].options.members.empty()) continue;
+    if (HasPeerAddress(node, states[i])) continue;
     return order.Refuse(
         node.name + " would get an address that the other nodes do not know",
         "change all nodes at once: `down`, then `up`");

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/status_macros.h"
@@ -23,9 +22,8 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
   bool moved = false;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (states[i].pid == 0) continue;
+    if (!HasPeerAddress(nodes[i], states[i])) return false;
     const std::string& members = states[i].options.members;
-    const std::string own = nodes[i].name + "=" + PeerAddressOf(nodes[i]) + " ";
-    if (!absl::StrContains(members + " ", own)) return false;
     // If the node knows another number of members, the roster on this machine
     // may be out of date. So do not overwrite the node's member list.
     if (absl::c_count(members, '=') != std::ssize(nodes)) return false;
