@@ -90,8 +90,8 @@ void ReplicaSet::Boot() {
 
 void ReplicaSet::FindReplicas() {
   for (const auto& [group, place] : places_) {
-    RepeatUntilOk(env_, [&place = place->folder, this] {
-      return place.Read(env_->files);
+    RepeatUntilOk(env_, [&folder = place->folder, this] {
+      return folder.Read(env_->files);
     });
     BootPresent(group, place.get());
   }
@@ -99,8 +99,8 @@ void ReplicaSet::FindReplicas() {
   for (const auto& [group, place] : places_) {
     if (!place->folder.has_garbage()) continue;
     place->deleting = true;
-    env_->fibers->Spawn("delete", [this, group = group, place = place.get()] {
-      RemoveGarbage(group, place);
+    env_->fibers->Spawn("delete", [this, id = group, its_place = place.get()] {
+      RemoveGarbage(id, its_place);
     });
   }
 }

@@ -374,11 +374,11 @@ bool Replica::LacksSpace(const wire::Command& command) {
   if (role != replication::Role::kLeader && role != replication::Role::kPeer) {
     return false;
   }
-  constexpr Nanos kLookEvery = 100 * kMillisecond;
+  constexpr Nanos kSpaceCheckInterval = 100 * kMillisecond;
   const Nanos now = parts_.env->clock->Monotonic();
   if (now >= look_at_) {
     free_bytes_ = parts_.env->files->FreeBytes();
-    look_at_ = now + kLookEvery;
+    look_at_ = now + kSpaceCheckInterval;
   }
   const std::uint64_t reserve = parts_.options.reserve_bytes();
   // A client may always open a session: sessions are small and limited in

@@ -182,14 +182,14 @@ std::string NodesText(const RunReport& run, std::int64_t length_ns,
   };
   const auto [lag, last] = greatest_of(&ReportNodeCurve::lag);
   const auto [queue, busiest] = greatest_of(&ReportNodeCurve::disk_queue);
-  const auto lag_words = [&, &last = last](std::int64_t greatest) {
+  const auto lag_words = [&, &node = last](std::int64_t greatest) {
     return absl::StrCat("up to ",
                         CountText(static_cast<std::uint64_t>(greatest)), " ",
-                        run.lag_unit, ", ", last);
+                        run.lag_unit, ", ", node);
   };
-  const auto queue_words = [&busiest = busiest](std::int64_t greatest) {
+  const auto queue_words = [&node = busiest](std::int64_t greatest) {
     return absl::StrFormat("up to %d.%02d requests, %s", greatest / 1000,
-                           greatest % 1000 / 10, busiest);
+                           greatest % 1000 / 10, node);
   };
   return absl::StrCat(Line("lag", lag, style, lag_words, kLagOfNote),
                       Line("disk", queue, style, queue_words, kQueueOfNote));

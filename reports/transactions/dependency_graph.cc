@@ -270,7 +270,7 @@ Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
                            : rw == 1 ? 2
                            : wr      ? 1
                                      : 0;
-  constexpr Anomaly kNames[][3] = {
+  constexpr Anomaly kAnomalies[][3] = {
       {Anomaly::kG0, Anomaly::kG0Process, Anomaly::kG0Realtime},
       {Anomaly::kG1c, Anomaly::kG1cProcess, Anomaly::kG1cRealtime},
       {Anomaly::kGSingle, Anomaly::kGSingleProcess, Anomaly::kGSingleRealtime},
@@ -281,7 +281,7 @@ Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
   // and the first then wrote the key too.
   const bool lost = rw > 0 && steps.size() == 2 && !wr && one_key &&
                     variant == Variant::kPlain;
-  return lost ? Anomaly::kLostUpdate : kNames[kind][std::size_t(variant)];
+  return lost ? Anomaly::kLostUpdate : kAnomalies[kind][std::size_t(variant)];
 }
 
 std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,

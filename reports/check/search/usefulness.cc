@@ -5,11 +5,15 @@
 #include "absl/algorithm/container.h"
 
 namespace wringer::reports {
+namespace {
+
+using Guard = SequentialModel::Guard;
+
+}  // namespace
 
 Usefulness::Usefulness(const SequentialModel& model,
                        const std::vector<SearchOp>& ops)
     : model_(model) {
-  using Guard = SequentialModel::Guard;
   std::vector<const SearchOp*> unknown;
   for (const SearchOp& op : ops) {
     const Guard guard = model.GuardOf(op.action);

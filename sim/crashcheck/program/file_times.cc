@@ -9,6 +9,8 @@
 
 namespace wringer::sim {
 
+using Kind = FileOperation::Kind;
+
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state) {
   struct Changes {
@@ -17,7 +19,6 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
   };
   std::vector<Changes> files;  // by file number
   for (std::size_t i = 0; i < operation; ++i) {
-    using Kind = FileOperation::Kind;
     const FileOperation& op = recording.operations[i];
     if (op.kind != Kind::kWrite && op.kind != Kind::kResize) continue;
     if (files.size() <= op.file) files.resize(op.file + 1);
@@ -45,7 +46,6 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
 
 std::optional<ProgramCrash> WithNextTime(const Recording& recording,
                                          const ProgramCrash& crash) {
-  using Kind = FileOperation::Kind;
   if (crash.lost > 0) return std::nullopt;
   const auto& all = recording.operations;
   std::size_t next = crash.operation;
@@ -73,7 +73,6 @@ OldTimes::OldTimes(const Recording& recording,
       file_systems_ |= 1u << i;
     }
   }
-  using Kind = FileOperation::Kind;
   struct File {
     std::uint64_t written = 0;  // the file has no hole below this offset
     bool needs_commit = false;  // fdatasync would commit the journal

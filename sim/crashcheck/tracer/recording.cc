@@ -9,6 +9,9 @@
 namespace wringer::sim {
 namespace {
 
+using Kind = FileOperation::Kind;
+using Type = FileAttributes::Type;
+
 // Each field is written as its length, a colon, and its bytes.
 void PutField(Slice field, std::string* out) {
   absl::StrAppend(out, field.size(), ":", field);
@@ -35,7 +38,6 @@ T TakeNumber(Slice* packed) {
 }  // namespace
 
 FileAttributes::Type TypeOfMode(std::uint32_t mode) {
-  using Type = FileAttributes::Type;
   if (S_ISDIR(mode)) return Type::kFolder;
   if (S_ISLNK(mode)) return Type::kLink;
   if (S_ISSOCK(mode)) return Type::kSocket;
@@ -88,7 +90,6 @@ std::string ShownPath(const std::string& path) {
 }
 
 std::string Describe(const FileOperation& op) {
-  using Kind = FileOperation::Kind;
   std::string path = ShownPath(op.path);
   if (!op.synced.is_whole()) {
     path = absl::StrCat("bytes ", op.synced.low, " to ", op.synced.high, " of ",
