@@ -21,6 +21,11 @@ if(WR_SANITIZE)
   add_link_options(-fsanitize=${WR_SANITIZE})
 endif()
 
+# Not in CMAKE_CXX_FLAGS, so that cmake can configure before the profile exists.
+if(WR_PROFILE)
+  add_compile_options(-fprofile-use=${WR_PROFILE})
+endif()
+
 add_library(wringer_options INTERFACE)
 target_compile_features(wringer_options INTERFACE cxx_std_20)
 target_compile_options(

@@ -267,6 +267,71 @@ class Bench(Machine):
         self.assertIn("-L bench-gate", self.out)
 
 
+class Tuned(Machine):
+    """scripts/wringer-tuned. Each fake program prints the digest that is in
+    the file digest-PRESET."""
+
+    NINJA = """
+dir=$2
+case $3 in
+  -t) rm -f "$dir/sim/cli/wringer" ;;
+  -n) if [ -e "$dir/sim/cli/wringer" ]; then echo "ninja: no work to do."; fi ;;
+  *) mkdir -p "$dir/sim/cli"; /bin/cp "$STATE/tool" "$dir/sim/cli/wringer" ;;
+esac"""
+    TOOL = """
+preset=${0%/sim/cli/wringer}
+preset=${preset##*/}
+if [ "$1" = run ]; then cat "$STATE/digest-$preset"; exit; fi
+echo "$preset: $*"
+exit 3"""
+
+    def setUp(self):
+        super().setUp()
+        for tool in ("xargs", "sort", "diff"):
+            (self.bin / tool).symlink_to(shutil.which(tool))
+        for path, body in ((self.bin / "ninja", self.NINJA),
+                           (self.bin / "seq", "echo --swarm --seed 1"),
+                           (self.bin / "llvm-profdata-19", 'touch "$3"'),
+                           (self.state / "tool", self.TOOL)):
+            path.write_text('#!/bin/sh\necho "${0##*/} $*" >> "$STATE/calls"\n'
+                            f"{body}\n")
+            path.chmod(0o755)
+        for preset in ("profiling", "tuned"):
+            self.print_digest(preset, '{"digest":"1"}')
+
+    def print_digest(self, preset, text):
+        (self.state / f"digest-{preset}").write_text(text)
+
+    def sweep(self):
+        return self.run_script("scripts/wringer-tuned", "sweep")
+
+    def test_it_trains_once_and_runs_the_tuned_program(self):
+        self.assertEqual(self.sweep(), 3, self.err)
+        self.assertEqual(self.out, "tuned: sweep\n")
+        self.assertEqual(self.count("llvm-profdata-19 merge"), 1)
+        self.assertEqual(self.sweep(), 3)
+        self.assertEqual((self.err, self.count("wringer run")), ("", 0))
+
+    def test_a_new_training_program_renews_the_tuned_one(self):
+        self.sweep()
+        os.utime(self.checkout / "build/profiling/wringer.profdata", (0, 0))
+        self.assertEqual(self.sweep(), 3)
+        self.assertIn("building wringer in build/tuned", self.err)
+
+    def test_a_program_with_other_digests_is_never_used(self):
+        self.print_digest("tuned", '{"digest":"2"}')
+        for _ in range(2):
+            self.assertEqual(self.sweep(), 5)
+            self.assertIn("gives other digests", self.err)
+            self.assertEqual(self.out, "")
+
+    def test_training_runs_without_a_digest_are_an_error(self):
+        for preset in ("profiling", "tuned"):
+            self.print_digest(preset, "")
+        self.assertEqual(self.sweep(), 5)
+        self.assertIn("gave no digest", self.err)
+
+
 class DeterminismMatrix(Machine):
     """scripts/determinism-matrix; the arguments for its Python program are
     logged."""
