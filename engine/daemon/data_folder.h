@@ -91,8 +91,9 @@ struct CommitNote {
 
 // Writes a note that an entry of the group's log is committed. After a
 // restart the node can then execute the log up to the entry, and answer reads,
-// without a leader. The note is not synced: if it is lost, the node only
-// executes these entries later. Any thread may call this function.
+// without a leader. The note is not synced. If it is lost, the node executes
+// these entries later, and cannot notice that its log has lost its end. Any
+// thread may call this function.
 void NoteCommitted(const std::string& folder, GroupId group,
                    const CommitNote& note);
 // Returns zeros if there is no valid note.

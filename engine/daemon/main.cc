@@ -109,7 +109,7 @@ absl::StatusOr<NewNode> NodeToFormat(const CommandLine& line) {
   if (!line.like.empty()) {
     WR_ASSIGN_OR_RETURN(const Identity like, ReadIdentity(line.like));
     node.identity.cluster = like.cluster;
-    // The cluster has data, so an empty node must not vote at once.
+    // If that node has served, this empty one must catch up before it votes.
     node.identity.born |= like.born;
     WR_ASSIGN_OR_RETURN(node.secret, ReadSecret(line.like));
   }

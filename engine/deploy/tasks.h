@@ -11,7 +11,7 @@
 //                             else "new"
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
-//   certify FOLDER            stores certificates. Input: their text
+//   certify FOLDER            stores certificates. Input: lines "NAME HEX"
 //   write FOLDER              stores node.toml (input); the node reloads it
 //   ports ADDRESS...          returns the first address still in use after 3 s
 //   start FOLDER [systemd]    stores node.toml (input) and starts the node
@@ -25,8 +25,9 @@
 //                             only later changes are written
 //   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
-//   move FOLDER WHY           renames the folder if it exists; returns the new
-//                             name
+//   move FOLDER WHY           renames the folder, if it exists, to
+//   FOLDER.WHY-N;
+//                             returns that name
 #ifndef WR_ENGINE_DEPLOY_TASKS_H_
 #define WR_ENGINE_DEPLOY_TASKS_H_
 

@@ -71,8 +71,8 @@ void ForEachSector(const CrashUnit& u, Visit visit) {
 }
 
 // Drops each kept unit that needs a dropped unit. One forward pass is enough,
-// because a unit needs only earlier units. The exception is a truncation to
-// zero that needs the writes after it; FindBrokenRewrites checks these first.
+// because a unit needs only earlier units. Exception: a truncation to zero and
+// the writes that refill the file survive only together (FindBrokenRewrites).
 class Closer {
  public:
   Closer(const DiskProfile& profile, std::vector<CrashUnit>* units)
@@ -168,7 +168,7 @@ class Closer {
 };
 
 // The opposite of Closer: a backward pass that also keeps every unit that a
-// kept unit needs. It may keep too much, so Close runs afterwards.
+// kept unit needs. It ignores rewrites, so Close must still run afterwards.
 class Grower {
  public:
   Grower(const DiskProfile& profile, std::vector<CrashUnit>* units)

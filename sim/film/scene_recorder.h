@@ -30,7 +30,7 @@ namespace wringer::sim {
 class SceneRecorder final : public RunWitness {
  public:
   struct Options {
-    // The recorded time span, in simulated time since the boot.
+    // The recorded time span, in simulated time since the start of the run.
     Nanos from = std::numeric_limits<Nanos>::min();
     Nanos to = std::numeric_limits<Nanos>::max();
     std::size_t most_messages = 20'000;
@@ -82,7 +82,7 @@ class SceneRecorder final : public RunWitness {
   struct Before {
     std::vector<reports::SceneEvent> last;        // last event of each kind
     std::map<std::uint64_t, std::uint64_t> log;   // the last entries
-    std::map<std::uint64_t, std::uint64_t> held;  // stored write, by key
+    std::map<std::uint64_t, std::uint64_t> held;  // key number -> write's tag
   };
 
   // Forwards the events of a group other than the first one to the recorder.

@@ -10,16 +10,16 @@
 //             from it if their sum is large enough. So the sum stays >= 0.
 //   lock      takes a lock, unless another client has it; the client's next
 //             `lock` writes to the resource that the lock protects. A lock
-//             expires after 20 ms by its holder's clock, and the holder may not
-//             notice that. So each holder gets a greater number (fencing token)
-//             than the previous one, and the resource refuses a token that is
-//             less than the last one it has seen.
+//             expires after 20 ms, by the clock of whoever wants it next. The
+//             holder may not notice that. So each holder gets a greater number
+//             (fencing token) than the previous one, and the resource refuses a
+//             token that is less than the last one it has seen.
 //
 // The rules about sums hold if transactions are serializable. The seed and the
 // id of an operation determine the transaction (`lock` also depends on the lock
 // that the client holds). So a scenario that lists its operations
 // (`workload.script`) need not list their keys and amounts. The keys, such as
-// "k12/account", sort between the keys of the other operations, so that they
+// "k12/account3", sort between the keys of the other operations, so that they
 // are spread over all shards. Other operations never use them.
 #ifndef WR_SIM_WORKLOAD_TXN_SOURCE_H_
 #define WR_SIM_WORKLOAD_TXN_SOURCE_H_

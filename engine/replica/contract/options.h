@@ -65,9 +65,8 @@ struct ReplicaOptions {
   // A log position known to be committed, if the creator of the replica has
   // one. The replica can then execute the log up to it without asking a leader.
   LogPosition committed;
-  // This replica's log was once both committed and durable up to this index. If
-  // the log is now shorter, it has lost its end, which its files cannot show.
-  // Only Raft uses this.
+  // The log was once committed and durable up to this index. A shorter log has
+  // lost entries, even if its files look intact. Only Raft uses this.
   LogIndex once_durable;
   // Executes the whole log, even entries that may never have been committed.
   // Used to rescue the data of a node that will never join its group again.
@@ -87,9 +86,9 @@ struct ReplicaOptions {
   // executes config commands, serves other replicas and refuses clients.
   std::optional<config_service::ConfigServiceOptions> config_group;
   failure_detector::DetectorOptions detector;
-  // Keeps a digest (a hash) of the user data, to compare replicas and to check
-  // replica snapshots and audits. Each write must then read the version that it
-  // replaces. State that was once written without a digest never gets one.
+  // Keeps a hash of the user data, to compare replicas and to verify snapshots
+  // and stored data. Each write must then read the version that it replaces.
+  // Data that was once written with this option off never gets a digest.
   bool keeps_digest = true;
   // A checkpoint is made after this many applied bytes, or earlier if the
   // engine asks for one.
@@ -101,7 +100,7 @@ struct ReplicaOptions {
   // When a checkpoint truncates the log, this many bytes of log are kept. A
   // replica that was down can then catch up from the log instead of a snapshot.
   // All replicas keep these bytes, because each may become leader. The bytes
-  // are freed if the disk is nearly full.
+  // are freed if less than 2 * reserve_bytes() of the disk is free.
   std::uint64_t keep_log = 0;
   // Pause after a checkpoint or replica snapshot that failed because the disk
   // was full.

@@ -116,7 +116,7 @@ wire::ClientRequest ConfigMember::OwnRequest(OpKind kind) {
   request.command.seq = seq_;
   request.command.kind = kind;
   request.command.key = kViewKey;
-  // The default level means "durable" under the WAL's sync policy.
+  // The default level waits for a sync only if the WAL's sync policy does.
   request.write_level = replicator_->capabilities().default_write;
   request.read_level = {wire::ReadLevelKind::kStrong, 0};
   return request;

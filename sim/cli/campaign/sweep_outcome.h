@@ -28,7 +28,8 @@ struct SweepOutcome {
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
-  // The results of a sweep without a budget were collected before its last run.
+  // This process only collected results, and planned runs are missing. Always
+  // false if the sweep began with --for or --runs.
   bool unfinished = false;
 
   std::string command;   // repeats the sweep

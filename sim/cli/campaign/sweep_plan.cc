@@ -100,7 +100,7 @@ bool AddCorpus(const SweepOptions& options,
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
       const PlannedRun run{i, seed.seed};
       const bool known = absl::c_linear_search(*extra, run);
-      std::error_code error;  // set for the swarm, which is no file
+      std::error_code error;  // ignored: kSwarmPath is not a file
       const bool same =
           scenarios[i].path == seed.scenario ||
           std::filesystem::equivalent(scenarios[i].path, seed.scenario, error);
@@ -242,7 +242,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   if (!options->runs && !options->real_ns) ReadBudget(*json, options);
   options->began_with_budget = json->Find("runs") || json->Find("for_ns");
   ReadLimits(*json, options);
-  // Folders are listed again, so a missing file would drop out unnoticed.
+  // Resuming scans the folders again and would silently skip a deleted file.
   if (const Json* planned = json->Find("scenarios")) {
     for (const std::string& file : planned->names) {
       std::error_code error;
