@@ -8,8 +8,11 @@
 #include "sim/disk/profile.h"
 
 namespace wringer::sim {
+namespace {
 
 using Kind = FileOperation::Kind;
+
+}  // namespace
 
 DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state) {
