@@ -20,7 +20,16 @@ void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   HearPrimary(ready);
   primary_safe_ = std::max(primary_safe_, append.safe);
   if (intake_.installing()) return;
-  if (!Agrees(from, append, ready) || !Accept(from, append, ready)) return;
+  if (!Agrees(from, append, ready)) {
+    // A heartbeat during a snapshot refers to no entry. Answer its read round,
+    // which asks only for the epoch, or reads would wait for the snapshot.
+    const bool heartbeat =
+        append.prev == LogPosition{} && append.entries.empty();
+    if (!heartbeat || append.round == 0) return;
+    round_seen_ = std::max(round_seen_, append.round);
+    return Acknowledge(from, {}, {}, MetaPromise(), ready);
+  }
+  if (!Accept(from, append, ready)) return;
 
   const LogIndex end = append.prev.index + append.entries.size();
   agreed_ = std::max(agreed_, end);

@@ -62,9 +62,10 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
                          Ready& ready) {
   const bool has_all = progress.next > log_.last().index;
   if (progress.snapshotting && probe &&
-      (progress.paused || pb_.failover == FailoverRule::kUnfenced)) {
-    // Send a heartbeat: a paused snapshot waits for the answer, and one part
-    // may take so long that an unfenced backup would promote itself.
+      (progress.paused || pb_.failover == FailoverRule::kUnfenced ||
+       (InSync(to) && progress.round < round_))) {
+    // Send a heartbeat: a paused snapshot and a read round wait for the answer,
+    // and one part may take so long that an unfenced backup promotes itself.
     Send(to, {epoch(), Append{{}, safe_, round_, {}}}, MetaPromise(), ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
