@@ -12,8 +12,9 @@ void PromiseOracle::OnAppended(const replica::EntriesAppended& appended) {
   Ledger& ledger = ledgers_[appended.node];
   const LogIndex first = appended.entries->front().index;
   if (first <= ledger.end) ledger.check_at = first;
-  std::erase_if(ledger.known_damage,
-                [first](LogIndex damaged) { return damaged >= first; });
+  const auto replaced = [first](LogIndex damaged) { return damaged >= first; };
+  std::erase_if(ledger.known_damage, replaced);
+  std::erase_if(ledger.damage_at_halt, replaced);
   ledger.end = appended.entries->back().index;
   // A replica appends no entries while it installs a snapshot. So if a snapshot
   // is still pending here, the replica has refused it.
@@ -207,6 +208,10 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
     // cache.
     ledger.damaged |= needed > 0 && ledger.ever_damaged;
   }
+  for (const LogIndex damaged : ledger.damage_at_halt) {
+    ledger.known_damage.push_back(damaged);
+  }
+  std::ranges::sort(ledger.known_damage);
   ReleaseInstalled(view, &ledger);
   const bool held = !ledger.damaged && (promises_.synced || !ledger.power_lost);
   // Recovery may already have appended entries, so `found` is an upper bound of
@@ -264,7 +269,12 @@ void PromiseOracle::OnHalted(const replica::ReplicaHalted& halted) {
   if (!promises_.synced) ledger.log = {};
   // The node may have failed while a new leader was replacing its log.
   const std::optional<replica::ReplicaView> view = probe_->Look(halted.node);
-  if (view) ReleaseReplaced(*view, &ledger);
+  if (!view) return;
+  ReleaseReplaced(*view, &ledger);
+  const bool explained = ledger.ever_damaged && absl::IsDataLoss(halted.why);
+  if (explained && view->log_damaged != nullptr) {
+    ledger.damage_at_halt = *view->log_damaged;
+  }
 }
 
 void PromiseOracle::OnDeath(const DeathNotice& death) {

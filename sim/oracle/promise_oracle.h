@@ -110,6 +110,9 @@ class PromiseOracle final : public Oracle, public WorldObserver {
     // Damaged entries that the node's own recovery has reported, and whose
     // effects its state holds. Ascending.
     std::vector<LogIndex> known_damage;
+    // Damaged entries because of which the node halted. A later boot may read
+    // them from the page cache, although they are still damaged on the disk.
+    std::vector<LogIndex> damage_at_halt;
     // Set when the log was truncated: run check 3 once the log is durable up to
     // this index. 0: no check is pending.
     LogIndex check_at;
