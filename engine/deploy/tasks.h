@@ -26,8 +26,7 @@
 //   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
 //   move FOLDER WHY           renames the folder, if it exists, to
-//   FOLDER.WHY-N;
-//                             returns that name
+//                             FOLDER.WHY-N, and returns that name
 #ifndef WR_ENGINE_DEPLOY_TASKS_H_
 #define WR_ENGINE_DEPLOY_TASKS_H_
 

@@ -10,10 +10,11 @@
 //             from it if their sum is large enough. So the sum stays >= 0.
 //   lock      takes a lock, unless another client has it; the client's next
 //             `lock` writes to the resource that the lock protects. A lock
-//             expires after 20 ms, by the clock of whoever wants it next. The
-//             holder may not notice that. So each holder gets a greater number
-//             (fencing token) than the previous one, and the resource refuses a
-//             token that is less than the last one it has seen.
+//             expires after 20 ms. Other clients check this with their own
+//             clocks, so the holder may not notice that its lock has expired.
+//             Therefore each holder gets a greater number (fencing token) than
+//             the previous one, and the resource refuses a token that is less
+//             than the last one it has seen.
 //
 // The rules about sums hold if transactions are serializable. The seed and the
 // id of an operation determine the transaction (`lock` also depends on the lock
