@@ -455,11 +455,9 @@ LogPosition Replica::applied() const {
              : LogPosition{};
 }
 
-ReplicaView Replica::Inspect() const {
+ReplicaView Replica::InspectLog() const {
   ReplicaView view;
   view.id = parts_.options.replication.self;
-  view.incarnation = parts_.outbox->incarnation();
-  view.open_requests = driver_->open_requests();
   if (driver_->halted()) {
     view.state = ReplicaState::kHalted;
   } else if (driver_->started()) {
@@ -472,6 +470,14 @@ ReplicaView Replica::Inspect() const {
   view.durable = parts_.log->durable();
   view.log_proven = parts_.log->proven();
   view.log_damaged = &parts_.damaged;
+  return view;
+}
+
+ReplicaView Replica::Inspect() const {
+  ReplicaView view = InspectLog();
+  view.incarnation = parts_.outbox->incarnation();
+  view.open_requests = driver_->open_requests();
+  if (!driver_->started()) return view;
   if (parts_.applier != nullptr) {
     view.applied = parts_.applier->applied();
     view.state_digest = parts_.applier->state_digest();

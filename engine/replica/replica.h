@@ -81,6 +81,9 @@ class Replica {
                : 0;
   }
   ReplicaView Inspect() const;
+  // Faster than Inspect: sets only `id`, `state`, `replication`, `durable` and
+  // the fields about the log.
+  ReplicaView InspectLog() const;
   // The same as Inspect().replication.
   const replication::Status* status() const {
     return driver_->started() ? &parts_.replicator->status() : nullptr;

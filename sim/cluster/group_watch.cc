@@ -42,9 +42,10 @@ void GroupWatch::OnTermBegins(const replica::EntriesAppended& appended) {
   const LogPosition first = appended.entries->front().position();
   terms_.insert(first.term);
   bool survives = false;  // a replica may have old entries of this term
-  for (auto& [node, held] : may_hold_) {
-    survives |= held >= first.term;
-    held = std::max(held, first.term);
+  for (std::optional<Term>& held : may_hold_.values()) {
+    if (!held.has_value()) continue;
+    survives |= *held >= first.term;
+    held = std::max(*held, first.term);
   }
   if (!lost_silently_) return;
   const bool again = forgettable_.contains(first.term);
@@ -128,8 +129,8 @@ void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
   if (appended.leads && std::exchange(began_[appended.node], term) != term) {
     OnTermBegins(appended);
   }
-  Term& held = may_hold_[appended.node];
-  held = std::max(held, term);
+  std::optional<Term>& held = may_hold_[appended.node];
+  held = std::max(held.value_or(term), term);
   TellInterested(Oracle::kAppended,
                  [&](Oracle* oracle) { oracle->OnAppended(appended); });
 }

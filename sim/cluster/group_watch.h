@@ -145,7 +145,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   std::set<Term> begun_twice_;
   bool lost_silently_ = false;
   // The greatest term in a node's log, or in messages on their way to it.
-  std::map<NodeId, Term> may_hold_;
+  ByNode<std::optional<Term>> may_hold_;
   LogPosition newest_executed_;
   NodeId leader_;
   NodeId former_leader_;

@@ -26,6 +26,7 @@ class ByNode {
     return node.value() < values_.size() ? &values_[node.value()] : nullptr;
   }
   // The index is the node number.
+  std::vector<T>& values() { return values_; }
   const std::vector<T>& values() const { return values_; }
 
  private:

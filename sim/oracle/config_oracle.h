@@ -27,7 +27,7 @@ namespace wringer::sim {
 // REQUIRES: both are in ascending order.
 bool MajoritiesMeet(const std::vector<NodeId>& a, const std::vector<NodeId>& b);
 
-class ConfigOracle final : public Oracle, public StatusWatcher {
+class ConfigOracle final : public Oracle {
  public:
   explicit ConfigOracle(FindingLog* log) : log_(log) {}
 
@@ -41,7 +41,7 @@ class ConfigOracle final : public Oracle, public StatusWatcher {
   void OnEntriesLost(Term) override {
     if (!views_.empty()) forgettable_ = views_.rbegin()->first;
   }
-  void AfterEvent(NodeId node, const replication::Status* status) override {
+  void AfterEvent(NodeId node, const replication::Status* status) {
     Leader* const leader = leaders_.Find(node);
     if (status == nullptr || leader == nullptr) return;
     if (leader->leads) CheckLeader(node, *status, leader);

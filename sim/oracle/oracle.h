@@ -78,7 +78,7 @@ struct DeathNotice {
 class ReplicaProbe {
  public:
   virtual ~ReplicaProbe() = default;
-  // Nullopt if the node is down.
+  // The result of Replica::InspectLog; nullopt if the node is down.
   virtual std::optional<replica::ReplicaView> Look(NodeId node) const = 0;
   // Null if the node is down or booting.
   virtual const replication::Status* StatusOf(NodeId node) const = 0;
@@ -99,6 +99,8 @@ class ReplicaProbe {
       const std::vector<LogIndex>& known) const = 0;
 };
 
+// Some oracles also have a function AfterEvent(node, status), which is called
+// after an event of the node. `status` is null while the node is down or boots.
 class Oracle : public replica::ReplicaObserver {
  public:
   // The callbacks that run for every log entry. Most oracles need only some of
@@ -156,14 +158,6 @@ class Oracle : public replica::ReplicaObserver {
 
  private:
   std::array<bool, kAnswered + 1> ignored_{};
-};
-
-// Inspects the status of a node after each event of that node.
-class StatusWatcher {
- public:
-  virtual ~StatusWatcher() = default;
-  // `status` is null while the node is down or booting.
-  virtual void AfterEvent(NodeId node, const replication::Status* status) = 0;
 };
 
 }  // namespace wringer::sim

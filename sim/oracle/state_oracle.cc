@@ -46,10 +46,9 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
 }
 
 void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
-  const auto [it, first] = cursors_.emplace(applied.node, applied.position);
-  if (first) return;
-  const LogPosition before = it->second;
-  it->second = applied.position;
+  const auto cursor = std::exchange(cursors_[applied.node], applied.position);
+  if (!cursor.has_value()) return;
+  const LogPosition before = *cursor;
   if (applied.position.index != before.index.next()) {
     log_->Add(applied.node, "fence",
               absl::StrCat("executed ", PositionText(applied.position),
@@ -65,15 +64,14 @@ void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
 
 void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   const auto cursor =
-      cursors_.emplace(installed.node, installed.position).first;
-  if (promises_.state_advances && installed.position < cursor->second) {
+      std::exchange(cursors_[installed.node], installed.position);
+  if (promises_.state_advances && cursor && installed.position < *cursor) {
     log_->Add(installed.node, "state",
               absl::StrCat("installed a snapshot at ",
                            PositionText(installed.position),
-                           " and had executed ", PositionText(cursor->second)),
+                           " and had executed ", PositionText(*cursor)),
               installed.position.index);
   }
-  cursor->second = installed.position;
   if (installed.position.index == LogIndex()) return;
   if (installed.node == promises_.witness) return;
   const Slot& slot = At(installed.position.index);

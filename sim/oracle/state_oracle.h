@@ -13,10 +13,11 @@
 #ifndef WR_SIM_ORACLE_STATE_ORACLE_H_
 #define WR_SIM_ORACLE_STATE_ORACLE_H_
 
-#include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -28,7 +29,7 @@ class StateOracle final : public Oracle {
 
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
-  void OnBoot(NodeId node, Incarnation) override { cursors_.erase(node); }
+  void OnBoot(NodeId node, Incarnation) override { cursors_[node].reset(); }
   // If the only copy is wiped, there is nothing left to compare with.
   void OnDeath(const DeathNotice& death) override {
     if (death.disk_wiped && promises_.only_copy) slots_.clear();
@@ -69,8 +70,8 @@ class StateOracle final : public Oracle {
   bool final_;  // executed entries are final
   std::set<Term> reused_;
   FindingLog* const log_;
-  std::vector<Slot> slots_;                // by index, from 1
-  std::map<NodeId, LogPosition> cursors_;  // since the last boot
+  std::vector<Slot> slots_;                     // by index, from 1
+  ByNode<std::optional<LogPosition>> cursors_;  // since the last boot
 };
 
 }  // namespace wringer::sim

@@ -6,5 +6,5 @@ wringer_library(
   DEPS engine_base engine_log_store engine_query engine_replica
        engine_replication
        reports_history sim_cluster sim_core sim_design sim_disk sim_fault sim_oracle
-       sim_scenario absl::status absl::statusor
+       sim_scenario absl::inlined_vector absl::status absl::statusor
   PRIVATE_DEPS engine_env sim_workload absl::strings)

@@ -9,6 +9,7 @@
 
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/base/types.h"
 #include "sim/core/world.h"
 #include "sim/oracle/by_node.h"
@@ -33,7 +34,7 @@ class GroupEvents final : public WorldObserver {
   }
 
  private:
-  ByNode<std::vector<WorldObserver*>> observers_;
+  ByNode<absl::InlinedVector<WorldObserver*, 2>> observers_;
 };
 
 }  // namespace wringer::sim

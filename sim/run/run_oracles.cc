@@ -86,27 +86,32 @@ void RunOracles::AfterEvent(const EventRecord& event) {
   if (claims_ != nullptr) claims_->AfterEvent(event);
   promises_.AfterEvent(event);
   if (watches_leases_) leases_.AfterEvent(event);
-  const auto& watchers = IsReplica(event.node) ? watchers_ : group_watchers_;
-  if (watchers.empty() || event.node == kNoNode || IsClient(event.node)) return;
-  const replica::Replica* const replica = ReplicaOn(event.node);
-  if (!ShowToElections(event.node, replica)) return;
-  const replication::Status* const status =
-      replica != nullptr ? replica->status() : nullptr;
-  for (StatusWatcher* watcher : watchers) {
-    watcher->AfterEvent(event.node, status);
+  const NodeId node = event.node;
+  if (IsReplica(node)) {
+    if (elections_ != nullptr) ShowToElections(node, elections_.get());
+    if (versions_ != nullptr) versions_->AfterEvent(node, StatusOf(node));
+  } else if (IsConfigNode(node) && group_elections_ != nullptr) {
+    ShowToElections(node, group_elections_.get());
   }
 }
 
-bool RunOracles::ShowToElections(NodeId node, const replica::Replica* replica) {
-  const Elections& elections = IsReplica(node) ? elections_ : group_elections_;
-  if (elections.losses == nullptr) return true;
+void RunOracles::ShowToElections(NodeId node, Elections* elections) {
+  const replica::Replica* const replica = ReplicaOn(node);
   const std::pair now(replica, replica != nullptr ? replica->changes() : 0);
-  if (shown_[node] == now) return elections.amnesias->waits();
-  shown_[node] = now;
-  if (replica == nullptr || replica->status() == nullptr) return true;
-  const log_store::LogStore& log = replica->log();
-  elections.losses->OnLog(node, log.durable().log, log.proven());
-  return true;
+  const bool changed = std::exchange(shown_[node], now) != now;
+  if (!changed && !elections->amnesias.waits()) return;
+  const replication::Status* const status =
+      replica != nullptr ? replica->status() : nullptr;
+  if (changed && status != nullptr) {
+    const log_store::LogStore& log = replica->log();
+    elections->losses.OnLog(node, log.durable().log, log.proven());
+  }
+  votes_.AfterEvent(node, status);
+  if (IsReplica(node)) configs_.AfterEvent(node, status);
+  elections->commits.AfterEvent(node, status);
+  elections->majorities.AfterEvent(node, status);
+  elections->amnesias.AfterEvent(node, status);
+  elections->memberships.AfterEvent(node, status);
 }
 
 void RunOracles::WatchReplicas() {
@@ -160,7 +165,6 @@ void RunOracles::WatchStores() {
   versions_ =
       std::make_unique<VersionOracle>(OraclePromisesOf(scenario_), &findings_);
   Observe(versions_.get());
-  watchers_.push_back(versions_.get());
 }
 
 void RunOracles::WatchConfigGroup() {
@@ -183,26 +187,18 @@ void RunOracles::WatchLeases() {
 
 void RunOracles::WatchElections() {
   if (!cluster_->config_members().empty()) {
-    group_watchers_.push_back(&votes_);
-    group_elections_ = NewElections(cluster_->ConfigNodes(),
-                                    cluster_->ConfigNodes(), &group_watchers_);
+    const std::vector<NodeId>& nodes = cluster_->ConfigNodes();
+    group_elections_ = std::make_unique<Elections>(this, nodes, nodes);
     cluster_->AddConfigObserver(&votes_);
-    cluster_->AddConfigObserver(group_elections_.losses.get());
-    cluster_->AddConfigObserver(group_elections_.commits.get());
-    cluster_->AddConfigObserver(group_elections_.majorities.get());
-    cluster_->AddConfigObserver(group_elections_.amnesias.get());
-    cluster_->AddConfigObserver(group_elections_.memberships.get());
+    for (Oracle* oracle : group_elections_->all()) {
+      cluster_->AddConfigObserver(oracle);
+    }
   }
   if (!DesignOf(scenario_).facts().votes) return;
-  watchers_.insert(watchers_.end(), {&votes_, &configs_});
-  elections_ = NewElections(group_.nodes, cluster_->FirstMembers(group_.group),
-                            &watchers_);
+  elections_ = std::make_unique<Elections>(
+      this, group_.nodes, cluster_->FirstMembers(group_.group));
   Observe(&votes_);
-  Observe(elections_.losses.get());
-  Observe(elections_.commits.get());
-  Observe(elections_.majorities.get());
-  Observe(elections_.amnesias.get());
-  Observe(elections_.memberships.get());
+  for (Oracle* oracle : elections_->all()) Observe(oracle);
 }
 
 void RunOracles::WatchShards() {
@@ -283,26 +279,18 @@ std::optional<LogForks> RunOracles::ForksFrom(
   return result;
 }
 
-RunOracles::Elections RunOracles::NewElections(
-    const std::vector<NodeId>& nodes, const std::vector<NodeId>& first_voters,
-    std::vector<StatusWatcher*>* watchers) {
-  Elections elections;
-  elections.losses = std::make_unique<SilentLosses>(this, [this](NodeId id) {
-    cluster_->TellSilentLoss(id, /*only_log=*/true);
-  });
-  elections.commits = std::make_unique<CommitOracle>(
-      nodes, this, elections.losses.get(), &findings_);
-  elections.majorities = std::make_unique<MajorityOracle>(
-      OraclePromisesOf(scenario_), nodes, this, &findings_,
-      nodes == group_.nodes ? world_ : nullptr);
-  elections.amnesias = std::make_unique<AmnesiaOracle>(this, &findings_);
-  elections.memberships =
-      std::make_unique<MembershipOracle>(first_voters, this, &findings_);
-  watchers->insert(watchers->end(),
-                   {elections.commits.get(), elections.majorities.get(),
-                    elections.amnesias.get(), elections.memberships.get()});
-  return elections;
-}
+RunOracles::Elections::Elections(RunOracles* run,
+                                 const std::vector<NodeId>& nodes,
+                                 const std::vector<NodeId>& first_voters)
+    : losses(run,
+             [cluster = run->cluster_](NodeId id) {
+               cluster->TellSilentLoss(id, /*only_log=*/true);
+             }),
+      commits(nodes, run, &losses, &run->findings_),
+      majorities(OraclePromisesOf(run->scenario_), nodes, run, &run->findings_,
+                 nodes == run->group_.nodes ? run->world_ : nullptr),
+      amnesias(run, &run->findings_),
+      memberships(first_voters, run, &run->findings_) {}
 
 const replica::Replica* RunOracles::ReplicaOn(NodeId id) const {
   const SimNode* node = cluster_->FindProcess(id);
@@ -313,7 +301,7 @@ const replica::Replica* RunOracles::ReplicaOn(NodeId id) const {
 std::optional<replica::ReplicaView> RunOracles::Look(NodeId id) const {
   const replica::Replica* const replica = ReplicaOn(id);
   if (replica == nullptr) return std::nullopt;
-  return replica->Inspect();
+  return replica->InspectLog();
 }
 
 const replication::Status* RunOracles::StatusOf(NodeId id) const {

@@ -5,6 +5,7 @@
 #ifndef WR_SIM_RUN_RUN_ORACLES_H_
 #define WR_SIM_RUN_RUN_ORACLES_H_
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -93,25 +94,30 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   const LineageOracle& lineage() const { return lineage_; }
   // Nodes whose damaged disks lost the end of the log in an undetectable way.
   std::vector<NodeId> SilentLosers() const {
-    return elections_.losses ? elections_.losses->Nodes()
-                             : std::vector<NodeId>();
+    return elections_ ? elections_->losses.Nodes() : std::vector<NodeId>();
   }
 
  private:
   // The oracles of elections, for the replicas or for the config group.
   struct Elections {
-    std::unique_ptr<SilentLosses> losses;
-    std::unique_ptr<CommitOracle> commits;
-    std::unique_ptr<MajorityOracle> majorities;
-    std::unique_ptr<AmnesiaOracle> amnesias;
-    std::unique_ptr<MembershipOracle> memberships;
+    // `first_voters` are the initial voters among `nodes`.
+    Elections(RunOracles* run, const std::vector<NodeId>& nodes,
+              const std::vector<NodeId>& first_voters);
+    std::array<Oracle*, 5> all() {
+      return {&losses, &commits, &majorities, &amnesias, &memberships};
+    }
+
+    SilentLosses losses;
+    CommitOracle commits;
+    MajorityOracle majorities;
+    AmnesiaOracle amnesias;
+    MembershipOracle memberships;
   };
 
   // Passes the event to the oracles that check something after each event.
   void AfterEvent(const EventRecord& event) override;
-  // Passes the durable end of the log to the election oracles. Returns false if
-  // they need not run, because the replica has not changed since the last call.
-  bool ShowToElections(NodeId node, const replica::Replica* replica);
+  // Does nothing if the node's replica has not changed since the last call.
+  void ShowToElections(NodeId node, Elections* elections);
 
   void WatchReplicas();
   void WatchAdmissions();
@@ -120,11 +126,6 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   void WatchLeases();
   void WatchElections();
   void WatchShards();
-  // Creates the election oracles for `nodes` and adds them to `watchers`.
-  // `first_voters` are the initial voters.
-  Elections NewElections(const std::vector<NodeId>& nodes,
-                         const std::vector<NodeId>& first_voters,
-                         std::vector<StatusWatcher*>* watchers);
 
   void Observe(Oracle* oracle) { cluster_->AddObserver(oracle, group_.group); }
   // Returns the node's replica of this group; for a config node, its replica of
@@ -174,10 +175,8 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   std::unique_ptr<AdmissionOracle> admissions_;  // primary-backup, sync
   std::unique_ptr<OwnerOracle> owners_;          // checks all groups
   std::unique_ptr<DecisionOracle> decisions_;    // checks all groups
-  std::vector<StatusWatcher*> watchers_;         // watch the replicas
-  std::vector<StatusWatcher*> group_watchers_;   // watch the config group
-  Elections elections_;                          // raft
-  Elections group_elections_;                    // for the config group
+  std::unique_ptr<Elections> elections_;         // raft
+  std::unique_ptr<Elections> group_elections_;   // for the config group
   // The replica that the election oracles last saw, and its Replica::changes at
   // that time.
   ByNode<std::pair<const replica::Replica*, std::uint64_t>> shown_;

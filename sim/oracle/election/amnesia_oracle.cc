@@ -39,14 +39,11 @@ void AmnesiaOracle::OnApplied(const replica::EntryApplied& applied) {
 
 void AmnesiaOracle::OnDeath(const DeathNotice& death) {
   if (!death.disk_wiped) return;
-  const auto it = now_.find(death.node);
-  if (it == now_.end()) return;
-  Memory& memory = it->second;
+  Memory memory = std::exchange(now_[death.node], {});
   memory.log.TruncateAfter(memory.promised);
   if (memory.promised > LogIndex()) {
     lost_[death.node].push_back(std::move(memory.log));
   }
-  now_.erase(it);
 }
 
 void AmnesiaOracle::CheckVotes(NodeId node) {

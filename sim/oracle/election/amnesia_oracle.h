@@ -21,12 +21,13 @@
 #include <map>
 #include <vector>
 
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/log/term_runs.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
 
-class AmnesiaOracle final : public Oracle, public StatusWatcher {
+class AmnesiaOracle final : public Oracle {
  public:
   AmnesiaOracle(const ReplicaProbe* probe, FindingLog* log)
       : probe_(probe), log_(log) {}
@@ -38,12 +39,12 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   void OnDeath(const DeathNotice& death) override;
   // A damaged disk may lose entries before a later wipe, so stop tracking the
   // node's log.
-  void OnDiskDamaged(NodeId node) override { now_.erase(node); }
+  void OnDiskDamaged(NodeId node) override { now_[node] = {}; }
   // The node may now have an old copy of its disk, which shows no sign of the
   // wipe. So stop checking its votes.
   void OnSilentLoss(NodeId node) override { lost_.erase(node); }
   void OnUnsyncedLoss() override { holds_ = false; }
-  void AfterEvent(NodeId node, const replication::Status*) override {
+  void AfterEvent(NodeId node, const replication::Status*) {
     if (waits()) CheckVotes(node);
   }
 
@@ -61,7 +62,7 @@ class AmnesiaOracle final : public Oracle, public StatusWatcher {
   bool holds_ = true;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;
-  std::map<NodeId, Memory> now_;
+  ByNode<Memory> now_;
   // For each node that lost its disk: the acknowledged part of its lost logs.
   std::map<NodeId, std::vector<TermRuns>> lost_;
   TermRuns committed_;

@@ -31,7 +31,7 @@
 
 namespace wringer::sim {
 
-class CommitOracle final : public Oracle, public StatusWatcher {
+class CommitOracle final : public Oracle {
  public:
   // `nodes`: the voting group. `losses` must get each event before this oracle.
   CommitOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
@@ -51,7 +51,7 @@ class CommitOracle final : public Oracle, public StatusWatcher {
     committed_ = {};
     first_term_ = term;
   }
-  void AfterEvent(NodeId node, const replication::Status* status) override;
+  void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
   struct Elector {

@@ -32,7 +32,7 @@
 
 namespace wringer::sim {
 
-class MajorityOracle final : public HeldLogs, public StatusWatcher {
+class MajorityOracle final : public HeldLogs {
  public:
   // `nodes`: the voting group. `world` is needed if one of them is a witness.
   MajorityOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
@@ -48,7 +48,7 @@ class MajorityOracle final : public HeldLogs, public StatusWatcher {
     leaders_.erase(death.node);
   }
   void OnUnsyncedLoss() override { holds_ = false; }
-  void AfterEvent(NodeId node, const replication::Status* status) override;
+  void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
   // `next` is empty, except in a joint configuration.

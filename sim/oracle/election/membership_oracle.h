@@ -28,7 +28,7 @@
 
 namespace wringer::sim {
 
-class MembershipOracle final : public Oracle, public StatusWatcher {
+class MembershipOracle final : public Oracle {
  public:
   // `nodes`: the initial voters, ascending.
   MembershipOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
@@ -43,7 +43,7 @@ class MembershipOracle final : public Oracle, public StatusWatcher {
   // membership change. So it stops checking if there has been such a change.
   void OnEntriesLost(Term) override { holds_ &= changes_.empty(); }
   void OnTermReused(Term) override { holds_ = false; }
-  void AfterEvent(NodeId node, const replication::Status* status) override;
+  void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
   struct Voters {

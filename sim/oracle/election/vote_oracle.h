@@ -19,7 +19,7 @@
 
 namespace wringer::sim {
 
-class VoteOracle final : public Oracle, public StatusWatcher {
+class VoteOracle final : public Oracle {
  public:
   VoteOracle(const ReplicaProbe* probe, FindingLog* log)
       : probe_(probe), log_(log) {}
@@ -28,7 +28,7 @@ class VoteOracle final : public Oracle, public StatusWatcher {
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override { Release(node); }
   void OnUnsyncedLoss() override { holds_ = false; }
-  void AfterEvent(NodeId node, const replication::Status* status) override {
+  void AfterEvent(NodeId node, const replication::Status* status) {
     if (!holds_ || (status != nullptr && NothingNew(node, *status))) return;
     Check(node, status);
   }

@@ -17,7 +17,7 @@
 
 namespace wringer::sim {
 
-class VersionOracle final : public Oracle, public StatusWatcher {
+class VersionOracle final : public Oracle {
  public:
   VersionOracle(const OraclePromises& promises, FindingLog* log)
       : promises_(promises), log_(log) {}
@@ -25,7 +25,7 @@ class VersionOracle final : public Oracle, public StatusWatcher {
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override { clocks_[node] = Clock(); }
-  void AfterEvent(NodeId node, const replication::Status* status) override;
+  void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
   struct Clock {

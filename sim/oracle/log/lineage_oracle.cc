@@ -28,10 +28,10 @@ void LineageOracle::OnApplied(const replica::EntryApplied& applied) {
   if (applied.node == witness_) return;
   const std::uint64_t index = applied.position.index.value();
   const auto term = static_cast<std::uint32_t>(applied.position.term.value());
-  Place& standing = last_executed_[applied.node];
+  std::optional<Place>& standing = last_executed_[applied.node];
   // A replica that restarted executes again the entries that its disk had not
   // stored yet.
-  Place parent = Ancestor(standing, index - 1);
+  Place parent = Ancestor(standing.value_or(0), index - 1);
   if (parent == kUnknown) parent = OnlyOneAt(index - 1);
   for (Place here = FirstAt(index); here != 0;
        here = entries_[here].next_here) {
@@ -47,10 +47,11 @@ void LineageOracle::OnApplied(const replica::EntryApplied& applied) {
                       .next_here = at_index_[index],
                       .index = static_cast<std::uint32_t>(index),
                       .term = term,
-                      .state_digest = applied.state_digest});
+                      .state_digest = applied.state_digest,
+                      .first_op = ops_.size()});
   standing = static_cast<Place>(entries_.size() - 1);
-  AddOps(standing, applied);
-  at_index_[index] = standing;
+  AddOps(*standing, applied);
+  at_index_[index] = *standing;
 }
 
 void LineageOracle::AddOps(Place place, const replica::EntryApplied& applied) {
@@ -72,16 +73,16 @@ void LineageOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
 // A replica may have died after it stored a snapshot and before it reported the
 // installation. So check at each boot which entry its state belongs to.
 void LineageOracle::OnServing(const replica::ReplicaView& view) {
-  const auto standing = last_executed_.find(view.id);
-  if (standing == last_executed_.end()) return;
-  const Place known = Ancestor(standing->second, view.applied.index.value());
+  const std::optional<Place> standing = last_executed_[view.id];
+  if (!standing.has_value()) return;
+  const Place known = Ancestor(*standing, view.applied.index.value());
   if (known != kUnknown && IsAt(known, view.applied, view.state_digest)) return;
   Stand(view.id, view.applied, view.state_digest);
 }
 
 void LineageOracle::Stand(NodeId node, LogPosition at,
                           std::uint64_t state_digest) {
-  Place& standing = last_executed_[node];
+  std::optional<Place>& standing = last_executed_[node];
   standing = at.index.value() == 0 ? 0 : kUnknown;
   for (Place here = FirstAt(at.index.value()); here != 0;
        here = entries_[here].next_here) {
@@ -104,7 +105,7 @@ void LineageOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   if (index == 0) return;
   const Place place = Ancestor(LastExecutedOf(answer.node), index);
   if (place == kUnknown) return;
-  auto op = absl::c_lower_bound(ops_, std::pair(place, OpId()));
+  auto op = ops_.begin() + std::ptrdiff_t(entries_[place].first_op);
   if (op == ops_.end() || op->first != place) {
     answered_.emplace_back(answer.version.op, place);
   }

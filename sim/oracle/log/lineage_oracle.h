@@ -14,12 +14,12 @@
 #define WR_SIM_ORACLE_LOG_LINEAGE_ORACLE_H_
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "sim/oracle/by_node.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {
@@ -69,8 +69,8 @@ class LineageOracle final : public Oracle {
 
   // The entry that the replica has executed last; kUnknown if it is not known.
   Place LastExecutedOf(NodeId node) const {
-    const auto standing = last_executed_.find(node);
-    return standing == last_executed_.end() ? kUnknown : standing->second;
+    const std::optional<Place>* const last = last_executed_.Find(node);
+    return last == nullptr ? kUnknown : last->value_or(kUnknown);
   }
   // Whether the execution of the entry changed the user data. False if the data
   // before it is not known. REQUIRES: `place` is known.
@@ -93,6 +93,7 @@ class LineageOracle final : public Oracle {
     std::uint32_t index = 0;
     std::uint32_t term = 0;
     std::uint64_t state_digest = 0;  // after executing the entry
+    std::size_t first_op = 0;  // index in ops_, if the entry has operations
   };
   // The entries that the survivors have executed.
   struct Line {
@@ -127,7 +128,7 @@ class LineageOracle final : public Oracle {
   std::vector<Entry> entries_ = {Entry{}};
   std::vector<Place> at_index_;  // by index; 0: none yet
   // The last entry that each replica executed.
-  std::map<NodeId, Place> last_executed_;
+  ByNode<std::optional<Place>> last_executed_;
   std::vector<std::pair<Place, OpId>> ops_;  // sorted by Place
   std::vector<std::pair<OpId, Place>> answered_;
 };

@@ -15,8 +15,13 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   wire::CommandView command;
   if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
   if (command.kind == wire::OpKind::kExpire) return;  // no client requested it
-  Places& places = effects_[{command.client.value(), command.seq.value()}];
-  for (const LineageOracle::Place earlier : places) {
+  std::vector<Effect>& effects = effects_[command.client];
+  // Search from the end, because request numbers mostly ascend.
+  auto same = effects.end();
+  while (same != effects.begin() && std::prev(same)->seq >= command.seq) --same;
+  if (same == effects.end() || same->seq != command.seq) ++requests_;
+  for (; same != effects.end() && same->seq == command.seq; ++same) {
+    const LineageOracle::Place earlier = same->place;
     if (!lineage_->Follows(place, earlier)) continue;
     log_->Add(applied.node, "once",
               absl::StrCat("executed request ", command.seq.value(),
@@ -26,7 +31,7 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
                            lineage_->IndexOf(earlier), " before"),
               applied.position.index);
   }
-  places.push_back(place);
+  effects.insert(same, {command.seq, place});
   known_[place] = true;
 }
 

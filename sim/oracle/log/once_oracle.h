@@ -12,11 +12,9 @@
 #define WR_SIM_ORACLE_LOG_ONCE_ORACLE_H_
 
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/inlined_vector.h"
 #include "sim/oracle/log/lineage_oracle.h"
 #include "sim/oracle/oracle.h"
 
@@ -30,19 +28,23 @@ class OnceOracle final : public Oracle {
 
   void OnApplied(const replica::EntryApplied& applied) override;
 
-  std::uint64_t requests_checked() const { return effects_.size(); }
+  std::uint64_t requests_checked() const { return requests_; }
 
  private:
-  using Request = std::pair<std::uint64_t, std::uint64_t>;  // client, number
-  using Places = absl::InlinedVector<LineageOracle::Place, 1>;
+  // An entry that changed the data, and the number of its request.
+  struct Effect {
+    RequestSeq seq;
+    LineageOracle::Place place = 0;
+  };
 
   const LineageOracle* const lineage_;
   FindingLog* const log_;
   // Indexed by LineageOracle::Place: whether the entry is in effects_. All
   // replicas execute the same entries, so most calls of OnApplied return early.
   std::vector<bool> known_;
-  // Entries that changed the data, by request. Never iterated.
-  absl::flat_hash_map<Request, Places> effects_;
+  // For each client, sorted by `seq`. The map is never iterated.
+  absl::flat_hash_map<ClientId, std::vector<Effect>> effects_;
+  std::uint64_t requests_ = 0;
 };
 
 }  // namespace wringer::sim
