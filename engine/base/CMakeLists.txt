@@ -17,6 +17,8 @@ wringer_library(
     types.cc
   HEADERS
     check.h
+    containers/flat_queue.h
+    containers/resize.h
     counted.h
     crc32c.h
     group.h

@@ -15,7 +15,7 @@ void Writer::Grow(std::size_t bytes) {
   const bool fits = used + bytes <= out_->capacity();
   const std::size_t size =
       fits ? std::min(used + ahead, out_->capacity()) : used + ahead;
-  out_->append(size - out_->size(), '\0');
+  ResizeForOverwrite(out_, size);
   at_ = out_->data() + used;
   end_ = out_->data() + out_->size();
 }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/containers/resize.h"
 #include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
 #include "engine/base/types.h"
@@ -75,7 +76,7 @@ class Writer {
 
   void Flush() {
     if (at_ == nullptr) return;
-    out_->erase(std::size_t(at_ - out_->data()));
+    ResizeForOverwrite(out_, std::size_t(at_ - out_->data()));
     at_ = end_ = nullptr;
   }
 

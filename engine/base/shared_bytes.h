@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <new>
 #include <string>
 #include <utility>
@@ -38,7 +39,10 @@ class SharedBytes {
     return *this;
   }
   ~SharedBytes() {
-    if (block_ != nullptr && --block_->holders == 0) ::operator delete(block_);
+    if (block_ == nullptr || --block_->holders > 0) return;
+    // With the size, the allocator can reuse the block at once.
+    std::allocator<char>().deallocate(reinterpret_cast<char*>(block_),
+                                      sizeof(Block) + block_->size);
   }
 
   const char* data() const {
@@ -46,6 +50,8 @@ class SharedBytes {
   }
   std::size_t size() const { return block_ == nullptr ? 0 : block_->size; }
   bool empty() const { return size() == 0; }
+  // Loads the reference count into the CPU cache.
+  void Prefetch() const { __builtin_prefetch(block_); }
 
   friend bool operator==(const SharedBytes& a, const SharedBytes& b) {
     return a.block_ == b.block_ || Slice(a) == Slice(b);
@@ -60,7 +66,8 @@ class SharedBytes {
 
   static Block* Make(Slice bytes) {
     if (bytes.empty()) return nullptr;
-    void* const memory = ::operator new(sizeof(Block) + bytes.size());
+    void* const memory =
+        std::allocator<char>().allocate(sizeof(Block) + bytes.size());
     Block* const block = ::new (memory) Block{bytes.size(), 1};
     std::memcpy(block + 1, bytes.data(), bytes.size());
     return block;

@@ -20,6 +20,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "engine/base/check.h"
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 
@@ -93,7 +94,7 @@ class WaitQueue {
 
  private:
   Fibers* fibers_;
-  std::deque<FiberId> waiting_;
+  FlatQueue<FiberId> waiting_;
 };
 
 // Mutual exclusion between fibers. Needed only for sections that yield: code

@@ -35,9 +35,16 @@ class Trace {
  public:
   virtual ~Trace() = default;
   // Whether the trace of `component` is on. Do not build a text if it is off.
-  virtual bool on(Component component) const = 0;
+  bool on(Component component) const { return (on_ & Bit(component)) != 0; }
   // `word` is the kind of event, as "subject.verb" ("msg.send", "raft.commit").
   virtual void Log(Component component, Slice word, Slice detail) = 0;
+
+  static constexpr std::uint32_t Bit(Component component) {
+    return 1u << unsigned(component);
+  }
+
+ protected:
+  std::uint32_t on_ = 0;  // a Bit for each component that is traced
 };
 
 }  // namespace wringer::env

@@ -78,6 +78,11 @@ class Frames {
 // are wrong, so each return is slow. Inlining avoids one return, and saves one
 // frame when a fiber is unwound.
 inline void Frames::ToFiber(Fiber* fiber, const ThreadFrames& thread) {
+  // The fiber will return through its newest frames. Load them all at once,
+  // because other code has probably evicted them from the CPU cache.
+  for (int line = 0; line < 6; ++line) {
+    __builtin_prefetch(static_cast<const char*>(context_) + 64 * line);
+  }
   const ExceptionState mine = *thread.exceptions;
   *thread.exceptions = exceptions_;
   SanitizerLeave(&loop_sanitizer_, sanitizer_, /*last=*/false);

@@ -1,6 +1,7 @@
 #include "engine/log_store/log_replay.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
@@ -59,10 +60,18 @@ void LogReplay::OnEntry(const LogRecord& record,
   // Ignore the entry if its index is too far ahead to be right.
   if (index != image_.last().index.next()) return;
   image_.Append({.term = record.last.term, .place = place});
-  entries_.push_back({.term = record.last.term,
-                      .index = index,
-                      .kind = record.entry_kind,
-                      .payload = record.payload});
+  entries_.push_back({.entry = {.term = record.last.term,
+                                .index = index,
+                                .kind = record.entry_kind,
+                                .payload = {}},
+                      .borrowed = record.payload});
+}
+
+void LogReplay::OnSegmentEnd() {
+  for (auto it = entries_.rbegin(); it != entries_.rend(); ++it) {
+    if (!it->entry.payload.empty()) return;  // of an earlier segment
+    it->entry.payload = std::exchange(it->borrowed, {});
+  }
 }
 
 void LogReplay::OnTruncate(const LogRecord& record) {
@@ -117,10 +126,10 @@ void LogReplay::FillTo(LogIndex until) {
   image_.AppendDamaged(until, hole_ ? hole_verdict_ : SlotVerdict::kMissing);
   while (entries_.size() < image_.size()) {
     const LogIndex index = image_.base().index + (entries_.size() + 1);
-    entries_.push_back({.term = image_.TermAt(index),
-                        .index = index,
-                        .kind = replication::EntryKind::kNoop,
-                        .payload = {}});
+    entries_.push_back({.entry = {.term = image_.TermAt(index),
+                                  .index = index,
+                                  .kind = replication::EntryKind::kNoop,
+                                  .payload = {}}});
   }
 }
 
@@ -149,8 +158,11 @@ replication::RecoveredLog LogReplay::TakeLog() {
   log.base = image_.base();
   log.restarted = restarted_;
   log.end_lost = end_lost_;
-  log.entries.assign(std::make_move_iterator(entries_.begin()),
-                     std::make_move_iterator(entries_.end()));
+  log.entries.reserve(entries_.size());
+  for (Replayed& replayed : entries_) {
+    WR_CHECK(replayed.borrowed.empty());
+    log.entries.push_back(std::move(replayed.entry));
+  }
   entries_.clear();
   for (LogIndex i = log.base.index.next(); image_.Holds(i); ++i) {
     if (image_.At(i).verdict == SlotVerdict::kOk) continue;

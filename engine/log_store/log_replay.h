@@ -27,7 +27,10 @@ class LogReplay : public wal::RecordSink {
  public:
   void OnRecord(const wal::RecordPlace& place, Slice payload) override;
   void OnDamage(const wal::Damage& damage) override;
-  // Call once, after the last record.
+  // Copies the payloads. This is done so late, because a later record of the
+  // segment has often dropped most of its entries.
+  void OnSegmentEnd() override;
+  // Call once, after the last segment.
   void Finish();
 
   const LogImage& image() const { return image_; }
@@ -37,6 +40,11 @@ class LogReplay : public wal::RecordSink {
   replication::RecoveredLog TakeLog();
 
  private:
+  struct Replayed {
+    replication::LogEntry entry;
+    Slice borrowed{};  // the payload, until it is copied into `entry`
+  };
+
   void OnEntry(const LogRecord& record, const wal::RecordPlace& place);
   void OnTruncate(const LogRecord& record);
   void OnState(const LogRecord& record);
@@ -46,7 +54,7 @@ class LogReplay : public wal::RecordSink {
 
   LogImage image_;
   // One per slot of `image_`. Damaged entries have no payload.
-  std::deque<replication::LogEntry> entries_;
+  std::deque<Replayed> entries_;
   Lineage lineage_;
   bool restarted_ = false;  // the log was restarted and has no new entry
   bool end_lost_ = false;

@@ -273,6 +273,7 @@ void LogStoreImpl::EvictCache() {
   const std::uint64_t unsafe =
       image_.last().index - std::min(durable_.log.index, image_.last().index);
   while (cache_.size() > options_.cached_entries + unsafe) cache_.pop_front();
+  replication::PrefetchOldest(cache_);
 }
 
 // Removes the WAL segments that hold none of the remaining entries.

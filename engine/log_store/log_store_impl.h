@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/env/env.h"
 #include "engine/log_store/log_image.h"
@@ -104,11 +105,11 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   // `pending_` is ordered by LSN.
   DurableMark durable_;
   LogPosition written_;
-  std::deque<Pending> pending_;
+  FlatQueue<Pending> pending_;
   // Number of elements at the front of pending_ that are already written.
   std::size_t pending_written_ = 0;
   LogPosition proven_;
-  std::deque<Pending> unproven_;  // durable, but not yet in proven()
+  FlatQueue<Pending> unproven_;  // durable, but not yet in proven()
 
   // The last entries of the log, without gaps: all that are not yet durable,
   // and up to cached_entries durable ones.

@@ -21,6 +21,7 @@ wringer_library(
     engine_replica
     engine_shard
     absl::function_ref
+    absl::inlined_vector
     absl::status
     absl::statusor
   PRIVATE_DEPS

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
@@ -63,6 +64,7 @@ absl::Status ReplicaSet::Add(const ReplicaOptions& options) {
   WR_ASSIGN_OR_RETURN(
       std::unique_ptr<Replica> replica,
       Replica::Create(options, env, observer_of_(options.group)));
+  by_group_.emplace_back(options.group, replica.get());
   all_.push_back(std::move(replica));
   if (options.group == kClusterGroup) on_directory_(all_.back().get());
   return absl::OkStatus();
@@ -75,6 +77,8 @@ std::unique_ptr<Replica> ReplicaSet::Take(GroupId group, Replicas* from) {
   WR_CHECK(found != from->end());
   std::unique_ptr<Replica> replica = std::move(*found);
   from->erase(found);
+  const auto place = absl::c_find(by_group_, std::pair(group, replica.get()));
+  if (place != by_group_.end()) by_group_.erase(place);
   return replica;
 }
 

@@ -16,6 +16,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "engine/env/env.h"
 #include "engine/node/fiber_scope.h"
@@ -47,8 +48,8 @@ class ReplicaSet {
 
   // Returns null if the node has no replica of `group`.
   replica::Replica* Find(GroupId group) const {
-    for (const auto& replica : all_) {
-      if (replica->group() == group) return replica.get();
+    for (const auto& [id, replica] : by_group_) {
+      if (id == group) return replica;
     }
     return nullptr;
   }
@@ -78,7 +79,7 @@ class ReplicaSet {
   Place* PlaceOf(GroupId group);
   absl::Status Add(const replica::ReplicaOptions& options);
   // Removes the group's replica from `from`, where it must be, and returns it.
-  static std::unique_ptr<replica::Replica> Take(GroupId group, Replicas* from);
+  std::unique_ptr<replica::Replica> Take(GroupId group, Replicas* from);
 
   // These run on fibers.
   void FindReplicas();
@@ -94,6 +95,8 @@ class ReplicaSet {
   bool found_ = false;  // the folders have been read
   std::map<GroupId, std::unique_ptr<Place>> places_;
   Replicas all_;
+  // The same as `all_`. Find runs for each message, and needs no other memory.
+  absl::InlinedVector<std::pair<GroupId, replica::Replica*>, 2> by_group_;
   Replicas closing_;
 };
 

@@ -50,7 +50,7 @@ bool Write(Slice text, int wait_ms) {
 }  // namespace
 
 absl::Status LogTrace::SetLevel(Slice level) {
-  decltype(on_) on{};
+  std::uint32_t on = 0;
   if (level != "info") {
     for (const Slice name : absl::StrSplit(level, ',')) {
       const env::Component component = Find(name);
@@ -58,7 +58,7 @@ absl::Status LogTrace::SetLevel(Slice level) {
         return absl::InvalidArgumentError(
             absl::StrCat("log: \"", name, "\" is not one of info", Known()));
       }
-      on[std::size_t(component)] = true;
+      on |= Bit(component);
     }
   }
   on_ = on;

@@ -10,7 +10,6 @@
 #ifndef WR_ENGINE_POSIX_LOG_TRACE_H_
 #define WR_ENGINE_POSIX_LOG_TRACE_H_
 
-#include <array>
 #include <cstddef>
 #include <string>
 
@@ -33,9 +32,6 @@ class LogTrace final : public env::Trace {
 
   void Say(Slice word, Slice detail);
 
-  bool on(env::Component component) const override {
-    return on_[std::size_t(component)];
-  }
   void Log(env::Component, Slice word, Slice detail) override {
     Say(word, detail);
   }
@@ -43,7 +39,6 @@ class LogTrace final : public env::Trace {
  private:
   const env::Clock* const clock_;
   const std::string name_;
-  std::array<bool, std::size_t(env::Component::kCount)> on_{};
   std::string line_;
   std::size_t dropped_ = 0;  // lines since the last one that was written
 };

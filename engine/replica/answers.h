@@ -8,12 +8,12 @@
 #ifndef WR_ENGINE_REPLICA_ANSWERS_H_
 #define WR_ENGINE_REPLICA_ANSWERS_H_
 
-#include <deque>
 #include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/replica/contract/host.h"
 #include "engine/replica/contract/introspection.h"
@@ -90,7 +90,7 @@ class Answers {
   Tickets tickets_;
   ApplyWaiters waiters_;
   // The tickets of the entries that are not executed yet, sorted by index.
-  std::deque<std::pair<LogIndex, replication::Ticket>> appended_;
+  FlatQueue<std::pair<LogIndex, replication::Ticket>> appended_;
   std::string body_;
 };
 

@@ -57,6 +57,8 @@ void Driver::Take(const replication::Input& input) {
     std::swap(collecting_, carrying_);
     CarryOut(*carrying_);
     carrying_->Clear();
+    // Use the same Ready again if possible, because it is in the CPU cache.
+    if (!stepped_) std::swap(collecting_, carrying_);
   }
   pumping_ = false;
   const bool had_role = last_role_.role != Role::kStarting;

@@ -1,5 +1,7 @@
 #include "engine/replica/promises.h"
 
+#include <utility>
+
 #include "engine/base/check.h"
 
 namespace wringer::replica {
@@ -10,16 +12,20 @@ using replication::Promise;
 // Inserts `output` so that `queue` stays sorted, with equal keys in arrival
 // order. Searches from the end, because keys mostly arrive in ascending order.
 template <typename Key>
-void InsertOrdered(std::deque<std::pair<Key, Promises::Output>>& queue, Key key,
+void InsertOrdered(FlatQueue<std::pair<Key, Promises::Output>>& queue, Key key,
                    Promises::Output&& output) {
   auto place = queue.end();
   while (place != queue.begin() && std::prev(place)->first > key) --place;
-  queue.emplace(place, key, std::move(output));
+  if (place == queue.end()) {
+    queue.emplace_back(key, std::move(output));
+  } else {
+    queue.insert(place, std::pair(key, std::move(output)));
+  }
 }
 
 // Moves the outputs that wait for `reached` or less to `*ready`.
 template <typename Key>
-void TakeUpTo(std::deque<std::pair<Key, Promises::Output>>& queue, Key reached,
+void TakeUpTo(FlatQueue<std::pair<Key, Promises::Output>>& queue, Key reached,
               Promises::Outputs* ready) {
   while (!queue.empty() && queue.front().first <= reached) {
     ready->push_back(std::move(queue.front().second));
@@ -76,7 +82,7 @@ Promises::Fate Promises::Judge(const Promise& promise) const {
   }
 }
 
-void Promises::Hold(Output output) {
+void Promises::Hold(Output&& output) {
   const Promise& promise = PromiseOf(output);
   switch (WaitOf(promise)) {
     case Wait::kWritten:
@@ -104,18 +110,22 @@ Promises::Fate Promises::Offer(Output& output) {
 void Promises::Release(Outputs* leaving, Outputs* broken) {
   const log_store::DurableMark mark = log_->durable();
   const LogIndex written = log_->written().index;
-  Outputs& ready = ready_;
-  TakeUpTo(by_written_, written, &ready);
-  TakeUpTo(by_log_, mark.log.index, &ready);
-  TakeUpTo(by_meta_, mark.meta, &ready);
-  for (Output& output : merged_) ready.push_back(std::move(output));
+  const std::size_t first = leaving->size();
+  TakeUpTo(by_written_, written, leaving);
+  TakeUpTo(by_log_, mark.log.index, leaving);
+  TakeUpTo(by_meta_, mark.meta, leaving);
+  for (Output& output : merged_) leaving->push_back(std::move(output));
   merged_.clear();
-  for (Output& output : ready) {
-    const Fate fate = Offer(output);
-    if (fate == Fate::kLeave) leaving->push_back(std::move(output));
-    if (fate == Fate::kBroken) broken->push_back(std::move(output));
+  // Some of these outputs still wait for another part of their promise.
+  auto kept = leaving->begin() + std::ptrdiff_t(first);
+  for (auto output = kept; output != leaving->end(); ++output) {
+    const Fate fate = Offer(*output);
+    if (fate == Fate::kBroken) broken->push_back(std::move(*output));
+    if (fate != Fate::kLeave) continue;
+    if (kept != output) *kept = std::move(*output);
+    ++kept;
   }
-  ready.clear();
+  leaving->erase(kept, leaving->end());
 }
 
 void Promises::OnTruncated(LogIndex after, Outputs* broken) {
@@ -135,7 +145,9 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
     by_log_.pop_back();
   }
   // Outputs in the other queues may also name a truncated entry.
-  std::erase_if(by_meta_, [&](auto& one) { return take_if_lost(one.second); });
+  for (auto& [meta, output] : std::exchange(by_meta_, {})) {
+    if (!take_if_lost(output)) by_meta_.emplace_back(meta, std::move(output));
+  }
   for (auto& [merge, outputs] : by_merge_) std::erase_if(outputs, take_if_lost);
 }
 

@@ -12,13 +12,13 @@
 #define WR_ENGINE_REPLICA_PROMISES_H_
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <set>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/log_store/log_store.h"
 #include "engine/replication/replicator.h"
@@ -42,7 +42,7 @@ class Promises {
   // sent at once.
   Fate Judge(const replication::Promise& promise) const;
   // REQUIRES: Judge has just returned kHeld for the promise.
-  void Hold(Output output);
+  void Hold(Output&& output);
 
   // True if an output waits for a log write to reach the page cache.
   bool waits_for_writes() const { return !by_written_.empty(); }
@@ -68,7 +68,7 @@ class Promises {
 
  private:
   template <typename Key>
-  using Queue = std::deque<std::pair<Key, Output>>;
+  using Queue = FlatQueue<std::pair<Key, Output>>;
 
   // The first part of a promise that does not hold.
   enum class Wait { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
@@ -90,7 +90,6 @@ class Promises {
   std::map<replication::StoreOp, Outputs> by_merge_;
   Outputs merged_;  // outputs whose merge is done
   std::set<replication::StoreOp> merging_;
-  Outputs ready_;  // a member to reuse its memory
 };
 
 }  // namespace wringer::replica

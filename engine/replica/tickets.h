@@ -4,12 +4,12 @@
 #ifndef WR_ENGINE_REPLICA_TICKETS_H_
 #define WR_ENGINE_REPLICA_TICKETS_H_
 
-#include <deque>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/replication/replicator.h"
 #include "engine/wire/messages.h"
@@ -92,7 +92,7 @@ class ApplyWaiters {
   void Clear() { waiting_.clear(); }
 
  private:
-  std::deque<replication::ReplyAfterApply> waiting_;
+  FlatQueue<replication::ReplyAfterApply> waiting_;
 };
 
 }  // namespace wringer::replica

@@ -46,9 +46,7 @@ void LogView::Append(LogEntry entry) {
   cache_.push_back(std::move(entry));
   if (cache_.size() <= cached_entries_) return;
   cache_.pop_front();
-  // Prefetch the entry that is evicted next. It was last used long ago, so it
-  // is probably not in the CPU cache.
-  __builtin_prefetch(cache_.front().payload.data());
+  PrefetchOldest(cache_);
 }
 
 void LogView::TruncateAfter(LogIndex after) {

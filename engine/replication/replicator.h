@@ -420,7 +420,12 @@ struct Ready {
 };
 
 inline void Arm(std::uint8_t timer, Nanos after, Ready& ready) {
-  ready.timers.push_back({timer, true, after});
+  // Field by field: a copy would read a wide word right after narrow stores,
+  // and the processor stalls on that.
+  TimerCommand& command = ready.timers.emplace_back();
+  command.id = timer;
+  command.armed = true;
+  command.after = after;
 }
 inline void Disarm(std::uint8_t timer, Ready& ready) {
   ready.timers.push_back({timer, false, 0});

@@ -10,11 +10,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
 #include "engine/replication/replicator.h"
@@ -116,7 +116,7 @@ struct Shipping {
   // ascending. Only an answer that covers one of these indexes makes room in
   // the window. If every answer did, each repeated answer would cause one more
   // message, and a slow link would stay overloaded.
-  std::deque<LogIndex> flying;
+  FlatQueue<LogIndex> flying;
   bool fetching = false;  // older entries are being read for this follower
   bool snapshotting = false;
   bool reading_part = false;  // the replica has not answered a SnapshotRead

@@ -3,6 +3,7 @@
 #define WR_ENGINE_REPLICATION_TYPES_H_
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,14 @@ struct LogEntry {
   LogPosition position() const { return {term, index}; }
   bool operator==(const LogEntry&) const = default;
 };
+
+// Prefetches the entries that a cache will evict next. They were last used long
+// ago, so they are probably not in the CPU cache.
+inline void PrefetchOldest(const std::deque<LogEntry>& cache) {
+  if (cache.size() < 8) return;
+  cache[1].payload.Prefetch();
+  __builtin_prefetch(&cache[4]);
+}
 
 // The bytes that a model keeps in its node's MetaCell (term and vote, epoch,
 // clock bound ...), and their version. Only the model knows their format.

@@ -112,12 +112,15 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
     (session.evicted ? evicted_ : open).insert({session.last_used, client});
     sessions_.insert_or_assign(client, std::move(session));
   }
-  for (const auto& [last_used, client] : open) {
-    sessions_.at(client).place = by_use_.insert(by_use_.end(), client);
-  }
-  // `by_use_` is sorted by last use, so a restarted replica evicts the same
+  // The sessions are sorted by last use, so a restarted replica evicts the same
   // sessions as the others. The mutant breaks this order.
-  if (WR_MUTANT(kSessionOrderLostAtBoot)) by_use_.sort();
+  std::vector<ClientId> order;
+  for (const auto& [last_used, client] : open) order.push_back(client);
+  if (WR_MUTANT(kSessionOrderLostAtBoot)) std::sort(order.begin(), order.end());
+  for (const ClientId client : order) {
+    sessions_.at(client).use = ++uses_;
+    by_use_.emplace(uses_, client);
+  }
   return it->status();
 }
 
@@ -162,8 +165,8 @@ bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
   if (!is_new) return !it->second.evicted;
   it->second.key = KeyWith(kRecordPrefix, client.value());
   it->second.floor = seq;
-  it->second.place = by_use_.insert(by_use_.end(), client);
   Touch(it->second, at);
+  by_use_.emplace(it->second.use, client);
   Write(it->second, batch);
   if (by_use_.size() > options_.max_sessions) EvictOldest(batch);
   return true;
@@ -207,7 +210,7 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
 
 void SessionTable::Touch(Session& session, LogIndex at) {
   session.last_used = at;
-  by_use_.splice(by_use_.end(), by_use_, session.place);
+  session.use = ++uses_;
 }
 
 void SessionTable::RaiseFloor(Session& session, RequestSeq floor,
@@ -233,9 +236,19 @@ void SessionTable::DropLarge(Session& session, RequestSeq last,
   }
 }
 
+// Removes the least recently used session from `by_use_`, and returns it.
+ClientId SessionTable::TakeOldest() {
+  while (true) {
+    const auto [use, client] = *by_use_.begin();
+    by_use_.erase(by_use_.begin());
+    const std::uint64_t last_use = sessions_.at(client).use;
+    if (last_use == use) return client;
+    by_use_.emplace(last_use, client);
+  }
+}
+
 void SessionTable::EvictOldest(storage::WriteBatch* batch) {
-  const ClientId client = by_use_.front();
-  by_use_.pop_front();
+  const ClientId client = TakeOldest();
   Session& session = sessions_.at(client);
   evicted_.insert({session.last_used, client});
   session.evicted = true;

@@ -31,7 +31,7 @@
 #define WR_ENGINE_SESSION_SESSION_TABLE_H_
 
 #include <cstddef>
-#include <list>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -106,6 +106,7 @@ class SessionTable {
     std::string key;  // key of its record in the storage engine
     bool evicted = false;
     LogIndex last_used;
+    std::uint64_t use = 0;  // the value of `uses_` at its last use
     RequestSeq floor;
     // Results of requests above the floor, ascending. Usually one or two, but a
     // thousand if the client still waits for an old request.
@@ -113,8 +114,7 @@ class SessionTable {
     // The encoded results, as stored in the record, which is written after each
     // request.
     std::string bytes;
-    std::map<RequestSeq, Result> large;   // results with their own record
-    std::list<ClientId>::iterator place;  // in by_use_, if not evicted
+    std::map<RequestSeq, Result> large;  // results with their own record
   };
 
   using Place = std::vector<Kept>::const_iterator;
@@ -126,6 +126,7 @@ class SessionTable {
   static void DropLarge(Session& session, RequestSeq last,
                         storage::WriteBatch* batch);
   bool LoadLarge(Slice key, Slice bytes);
+  ClientId TakeOldest();
   void EvictOldest(storage::WriteBatch* batch);
   static void Write(const Session& session, storage::WriteBatch* batch);
   static void Encode(const Session& session, std::string* out);
@@ -135,9 +136,10 @@ class SessionTable {
   std::string encoded_;  // a member to reuse its memory
   // Never iterated, because the order differs between runs.
   absl::flat_hash_map<ClientId, Session> sessions_;
-  // Open sessions, least recently used first. Entries are executed in log
-  // order, so a session that is used moves to the end.
-  std::list<ClientId> by_use_;
+  std::uint64_t uses_ = 0;
+  // The open sessions, by the value that Session::use had when they were
+  // inserted. Only TakeOldest updates the order, because evictions are rare.
+  std::map<std::uint64_t, ClientId> by_use_;
   std::set<std::pair<LogIndex, ClientId>> evicted_;
 };
 

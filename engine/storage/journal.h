@@ -16,12 +16,12 @@
 #define WR_ENGINE_STORAGE_JOURNAL_H_
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/env/env.h"
@@ -112,7 +112,7 @@ class Journal final : private wal::WalListener {
     Lsn end;
     SequenceNumber seq;
   };
-  std::deque<Unsynced> unsynced_;
+  FlatQueue<Unsynced> unsynced_;
   SequenceNumber synced_;
 };
 

@@ -14,11 +14,11 @@
 #define WR_ENGINE_WAL_GROUP_QUEUE_H_
 
 #include <cstdint>
-#include <deque>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/env/file_system.h"
@@ -91,7 +91,7 @@ class GroupQueue {
   // sector with synced records. It is 1 if a torn write cannot damage adjacent
   // bytes.
   const std::uint64_t group_align_;
-  std::deque<WorkItem> items_;
+  FlatQueue<WorkItem> items_;
   std::string spare_;
   // Where the next record goes.
   WalId wal_;

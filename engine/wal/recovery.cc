@@ -176,6 +176,7 @@ absl::Status Recoverer::Replay(std::size_t i) {
   result_.segments.push_back({c.number, c.header->start});
   WR_ASSIGN_OR_RETURN(const std::string bytes, ReadAll(i));
   Scan(i, bytes);
+  sink_->OnSegmentEnd();
   if (tail_ == Tail::kRewrite) KeepTail(c, bytes);
   return absl::OkStatus();
 }

@@ -58,8 +58,10 @@ struct RecordPlace {
 class RecordSink {
  public:
   virtual ~RecordSink() = default;
+  // `payload` stays valid until the next call of OnSegmentEnd has returned.
   virtual void OnRecord(const RecordPlace& place, Slice payload) = 0;
   virtual void OnDamage(const Damage& damage) = 0;
+  virtual void OnSegmentEnd() {}
 };
 
 struct RecoveredSegment {

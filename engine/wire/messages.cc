@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/base/containers/resize.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/presence.h"
 
@@ -92,7 +93,7 @@ void EncodeFrame(const FrameHeader& header, Slice body, std::string* out) {
   const Slice fields(reinterpret_cast<const char*>(words), kHeaderBytes);
   const std::uint32_t crc = Crc32c(body, Crc32c(fields));
   const std::size_t start = out->size();
-  out->resize(start + kHeaderBytes + body.size() + kTrailerBytes);
+  ResizeForOverwrite(out, start + kHeaderBytes + body.size() + kTrailerBytes);
   char* const at = out->data() + start;
   std::memcpy(at, words, kHeaderBytes);
   if (!body.empty()) {

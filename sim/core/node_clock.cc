@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/base/mul_div.h"
+
 namespace wringer::sim {
 
 Nanos NodeClock::WhenMonotonic(Nanos monotonic, Nanos now) const {

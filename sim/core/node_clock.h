@@ -15,7 +15,6 @@
 #include <cstdint>
 
 #include "engine/base/check.h"
-#include "engine/base/mul_div.h"
 #include "engine/base/types.h"
 #include "engine/env/clock.h"
 #include "sim/core/event.h"
@@ -91,15 +90,16 @@ class NodeClock {
     if (drift_ppb_ == 0) [[likely]] {
       return anchor_reading_ + elapsed;
     }
-    // The reading is rounded down, so the time that a slow clock loses is
-    // rounded up.
-    const auto true_ns = static_cast<std::uint64_t>(elapsed);
-    if (drift_ppb_ > 0) {
-      const auto gained = MulDiv(true_ns, std::uint64_t(drift_ppb_), kBillion);
-      return anchor_reading_ + elapsed + static_cast<Nanos>(gained);
-    }
-    const auto lost = MulDivUp(true_ns, std::uint64_t(-drift_ppb_), kBillion);
-    return anchor_reading_ + elapsed - static_cast<Nanos>(lost);
+    std::int64_t product;
+    const Nanos gained = __builtin_mul_overflow(elapsed, drift_ppb_, &product)
+                             ? Billionths(__int128{elapsed} * drift_ppb_)
+                             : Billionths(product);
+    return anchor_reading_ + elapsed + gained;
+  }
+  // Divides by a billion and rounds down, also if `n` is negative.
+  template <typename Int>
+  static Nanos Billionths(Int n) {
+    return static_cast<Nanos>(n / kBillion - (n % kBillion < 0));
   }
 
   Nanos anchor_true_ = 0;

@@ -40,7 +40,7 @@ NodeTrace* TraceHub::ForNode(NodeId node) {
     if (trace->node_ == node) return trace.get();
   }
   nodes_.push_back(std::unique_ptr<NodeTrace>(new NodeTrace(this, node)));
-  nodes_.back()->mask_ = MaskFor(node);
+  nodes_.back()->on_ = MaskFor(node);
   return nodes_.back().get();
 }
 
@@ -48,7 +48,7 @@ void TraceHub::Listen(TraceFilter filter, Sink sink) {
   filter_ = std::move(filter);
   sink_ = std::move(sink);
   for (const std::unique_ptr<NodeTrace>& trace : nodes_) {
-    trace->mask_ = MaskFor(trace->node_);
+    trace->on_ = MaskFor(trace->node_);
   }
 }
 
@@ -63,7 +63,7 @@ std::uint32_t TraceHub::MaskFor(NodeId node) const {
   }
   std::uint32_t mask = 0;
   for (Component component : filter_.components) {
-    mask |= 1u << unsigned(component);
+    mask |= env::Trace::Bit(component);
   }
   return filter_.components.empty() ? ~std::uint32_t{0} : mask;
 }

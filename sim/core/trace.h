@@ -49,9 +49,6 @@ class TraceHub;
 
 class NodeTrace final : public env::Trace {
  public:
-  bool on(env::Component component) const override {
-    return (mask_ >> unsigned(component)) & 1u;
-  }
   void Log(env::Component component, Slice word, Slice detail) override;
 
  private:
@@ -60,7 +57,6 @@ class NodeTrace final : public env::Trace {
 
   TraceHub* hub_;
   NodeId node_;
-  std::uint32_t mask_ = 0;  // one bit per component
 };
 
 class TraceHub {

@@ -68,6 +68,7 @@ void World::OnDropped(EventFn fn, EventFn dropped) {
 [[gnu::always_inline]] inline void World::Dispatch(EventIndex index) {
   const Event& event = queue_.at(index);
   WR_CHECK(event.at >= now_);
+  __builtin_prefetch(event.object);
   now_ = event.at;
   NodeRuntime* owner = nullptr;
   if (event.node != kNoNode) {

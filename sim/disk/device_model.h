@@ -93,7 +93,7 @@ class QueueTime {
       return std::min(done, now) - std::min(arrived, now);
     }
   };
-  static constexpr std::size_t kRoomLeast = 16;
+  static constexpr std::size_t kRoomLeast = 8;
 
   // Forgets requests that have ended, so that the list stays short.
   void MakeRoom(Nanos now) {

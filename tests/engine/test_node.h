@@ -19,7 +19,6 @@ namespace wringer::testing {
 
 class SilentTrace : public env::Trace {
  public:
-  bool on(env::Component) const override { return false; }
   void Log(env::Component, Slice, Slice) override {}
 };
 

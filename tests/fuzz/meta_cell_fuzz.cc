@@ -25,6 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
     replay.OnRecord({.size = 1}, bytes.substr(at, end - at));
     at = end + 1;
   }
+  replay.OnSegmentEnd();
   replay.Finish();
   const auto log = replay.TakeLog();
   LogIndex next = log.base.index.next();

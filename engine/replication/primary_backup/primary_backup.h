@@ -47,6 +47,7 @@
 #include <set>
 #include <vector>
 
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
 #include "engine/replication/options.h"
@@ -310,8 +311,8 @@ class PrimaryBackup : public Replicator {
   // Primary.
   std::map<NodeId, Progress> progress_;
   Broadcast broadcast_;
-  std::deque<PendingWrite> writes_;  // by index
-  std::deque<PendingRead> reads_;
+  FlatQueue<PendingWrite> writes_;  // by index
+  FlatQueue<PendingRead> reads_;
   Term primary_since_;     // the epoch in which this node became primary
   LogIndex epoch_start_;   // the first entry of this epoch, which is empty
   Nanos epoch_began_ = 0;  // monotonic time when this epoch began

@@ -101,7 +101,7 @@ void PrimaryBackup::ReleaseReads(Ready& ready) {
   if (reads_.empty()) return;
   const std::uint64_t answered = AnsweredRound();
   while (!reads_.empty() && reads_.front().round <= answered) {
-    const PendingRead& read = reads_.front();
+    const PendingRead read = reads_.front();
     if (read.ticket == Ticket{0}) {
       AnswerFresh(read.backup, read.id, read.at_least, ready);
     } else {

@@ -65,6 +65,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/containers/flat_queue.h"
 #include "engine/base/random.h"
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
@@ -335,8 +336,8 @@ class Raft : public Replicator {
   // Rule 11: spare voters get entries up to here. Unset outside a period.
   std::optional<LogIndex> spare_end_;
   std::map<NodeId, std::uint64_t> pardoned_;  // rule 9: voters to pardon
-  std::deque<PendingWrite> writes_;
-  std::deque<PendingRead> reads_;
+  FlatQueue<PendingWrite> writes_;
+  FlatQueue<PendingRead> reads_;
   std::uint64_t round_ = 0;
   // Send time of each round that still lacks a quorum of answers.
   std::map<std::uint64_t, Nanos> round_sent_at_;

@@ -1,9 +1,14 @@
 // engine/base: encoding and decoding, hashes, checksums and random draws.
+#include <algorithm>
 #include <cstdint>
+#include <deque>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "engine/base/coding.h"
+#include "engine/base/containers/flat_queue.h"
+#include "engine/base/containers/resize.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/hash.h"
 #include "engine/base/marks.h"
@@ -15,6 +20,51 @@
 
 namespace wringer {
 namespace {
+
+TEST(FlatQueue, BehavesLikeADeque) {
+  RandomStream random(1);
+  FlatQueue<int> queue;
+  std::deque<int> model;
+  for (int i = 0; i < 20'000; ++i) {
+    const bool grows = i / 500 % 2 == 0;
+    if (model.empty() || random.Below(10) < (grows ? 7u : 3u)) {
+      const auto back =
+          std::ptrdiff_t(random.Below(4) / 3 * (model.size() / 2));
+      queue.insert(queue.end() - back, i);
+      model.insert(model.end() - back, i);
+    } else if (random.Below(8) == 0) {
+      queue.pop_back();
+      model.pop_back();
+    } else {
+      ASSERT_EQ(queue.front(), model.front());
+      queue.pop_front();
+      model.pop_front();
+    }
+    ASSERT_EQ(queue.size(), model.size());
+    ASSERT_EQ(queue.empty(), model.empty());
+    ASSERT_TRUE(std::ranges::equal(queue, model));
+  }
+}
+
+TEST(FlatQueue, FreesPoppedElementsEvenIfItIsNeverEmpty) {
+  const auto shared = std::make_shared<int>();
+  FlatQueue<std::shared_ptr<int>> queue;
+  queue.push_back(shared);
+  for (int i = 0; i < 1000; ++i) {
+    queue.push_back(shared);
+    queue.pop_front();
+    ASSERT_LE(shared.use_count(), 10);
+  }
+}
+
+TEST(Resize, KeepsTheOldBytesAndTheFinalZero) {
+  std::string text = "abc";
+  ResizeForOverwrite(&text, 100);
+  std::fill(text.begin() + 3, text.end(), 'x');
+  EXPECT_EQ(text.c_str(), "abc" + std::string(97, 'x'));
+  ResizeForOverwrite(&text, 2);
+  EXPECT_STREQ(text.c_str(), "ab");
+}
 
 TEST(Coding, RoundTripsEveryField) {
   std::string bytes;

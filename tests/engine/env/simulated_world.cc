@@ -10,7 +10,6 @@ namespace {
 
 class SilentTrace final : public env::Trace {
  public:
-  bool on(env::Component) const override { return false; }
   void Log(env::Component, Slice, Slice) override {}
 };
 

@@ -52,6 +52,7 @@ class Stream {
  private:
   Stream& Add(const std::string& bytes) {
     if (!damaged_) replay_.OnRecord({.size = 1}, bytes);
+    replay_.OnSegmentEnd();
     return *this;
   }
   LogReplay replay_;
@@ -253,6 +254,7 @@ TEST(LogReplay, GarbagePayloadsNeverCrashAndNeverGrowWithoutBound) {
       }
       if (random.Below(4) == 0) bytes.resize(at);
       replay.OnRecord({.size = 1}, bytes);
+      replay.OnSegmentEnd();
       if (random.Below(5) == 0) replay.OnDamage({});
     }
     replay.Finish();
