@@ -32,7 +32,9 @@ target_compile_options(
   wringer_options
   INTERFACE
     # Floating-point contraction differs between compilers and CPUs.
-    -ffp-contract=off -fno-omit-frame-pointer
+    -ffp-contract=off
+    # A defect of a node names its callers, which needs frame pointers.
+    $<$<BOOL:${WR_FRAME_POINTERS}>:-fno-omit-frame-pointer>
     # No paths of this machine in the binaries. The name of the build directory
     # is not in them either, so ccache can share results between presets with
     # equal flags.

@@ -279,19 +279,24 @@ case $3 in
   *) mkdir -p "$dir/sim/cli"; /bin/cp "$STATE/tool" "$dir/sim/cli/wringer" ;;
 esac"""
     TOOL = """
-preset=${0%/sim/cli/wringer}
+preset=${0%/sim/cli/*}
+preset=${preset%/raw/*}
 preset=${preset##*/}
 if [ "$1" = run ]; then cat "$STATE/digest-$preset"; exit; fi
 echo "$preset: $*"
 exit 3"""
+    BOLT = '! [ -e "$STATE/bolt-fails" ] && /bin/cp "$1" "$3"'
 
     def setUp(self):
         super().setUp()
-        for tool in ("xargs", "sort", "diff"):
-            (self.bin / tool).symlink_to(shutil.which(tool))
+        for tool in ("xargs", "sort", "diff", "sed"):
+            if not (self.bin / tool).exists():
+                (self.bin / tool).symlink_to(shutil.which(tool))
         for path, body in ((self.bin / "ninja", self.NINJA),
                            (self.bin / "seq", "echo --swarm --seed 1"),
                            (self.bin / "llvm-profdata-19", 'touch "$3"'),
+                           (self.bin / "llvm-bolt-19", self.BOLT),
+                           (self.bin / "merge-fdata-19", ":"),
                            (self.state / "tool", self.TOOL)):
             path.write_text('#!/bin/sh\necho "${0##*/} $*" >> "$STATE/calls"\n'
                             f"{body}\n")
@@ -317,6 +322,13 @@ exit 3"""
         os.utime(self.checkout / "build/profiling/wringer.profdata", (0, 0))
         self.assertEqual(self.sweep(), 3)
         self.assertIn("building wringer in build/tuned", self.err)
+        self.assertIn("arranging the code", self.err)
+
+    def test_a_failure_of_bolt_is_an_error(self):
+        (self.state / "bolt-fails").touch()
+        self.assertEqual(self.sweep(), 5)
+        self.assertIn("see build/tuned/bolt.log", self.err)
+        self.assertEqual(self.out, "")
 
     def test_a_program_with_other_digests_is_never_used(self):
         self.print_digest("tuned", '{"digest":"2"}')
