@@ -672,16 +672,14 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
 // The symptom if there is no strong one. `error` is the one that most failed
 // operations had; it may be empty.
 Symptom WeakSymptom(const NodeCurves& curves, const std::string& error,
-                    bool has_leader, const Interval& time) {
+                    const Interval& time) {
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
   const std::string busy = absl::StrCat("the disk of ", disk.node, " was busy");
   // "not leader" can also mean a slow leader: after a timeout, the client asks
-  // the other nodes. A leaderless coordinator answers "unavailable" if the
-  // replicas are too slow.
-  const Slice of_slow_nodes = has_leader ? "not leader" : "unavailable";
+  // the other nodes.
   const bool late =
-      error == "no answer" || (Slice(error) == of_slow_nodes && disk_busy);
+      error == "no answer" || (error == "not leader" && disk_busy);
   if (!error.empty() && !late) {
     // StrongSymptom has already reported a long queue that makes progress.
     const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
@@ -797,9 +795,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const NodeCurves curves = CurvesOf(result, stream.group);
   const std::optional<Symptom> strong = StrongSymptom(
       scenario, result, streams.GroupsOf(stream), curves, failures, time);
-  const bool has_leader = DesignOf(scenario).facts().has_leader;
-  Symptom symptom =
-      strong ? *strong : WeakSymptom(curves, error, has_leader, time);
+  Symptom symptom = strong ? *strong : WeakSymptom(curves, error, time);
   if (!strong && leaders.next.size() > 1) {
     symptom = {symptom.kind, absl::StrCat("the leader changed ",
                                           leaders.next.size(), " times")};

@@ -157,31 +157,6 @@ TEST_F(ServingTest, ALoadThatIsTooMuchFromTheBeginningProvesNothing) {
       << LineOf(verdict);
 }
 
-TEST_F(ServingTest, LeaderlessTimeoutsWithBusyDisksAreAnOverload) {
-  scenario_.replication.model = ReplicationModel::kQuorum;
-  const auto fail_from = [this](std::uint64_t ms) {
-    for (OpIndex i = OpIndex(ms / 100); i < kLoad / 100; ++i) {
-      s_[i].outcome = Outcome::kUnknown;
-      s_[i].error = s_.history.InternName("unavailable");
-    }
-  };
-  const auto failing = [this] {
-    const Verdict verdict = Judged();
-    return verdict.failing() == nullptr ? "" : verdict.failing()->id;
-  };
-  WriteUntil(kLoad);
-  auto& disk = result_.curves.nodes[0].disk_queue;
-  disk.assign(40, 1000);
-  AddFault(kFaultAt, kFaultAt + 1000);
-  fail_from(kFaultAt);
-  EXPECT_EQ(failing(), "liveness/metastable");
-  result_.ledger.entries().clear();
-  fail_from(1000);
-  EXPECT_TRUE(Judged().undecided());
-  disk.assign(40, 500);
-  EXPECT_EQ(failing(), "liveness/unserved");
-}
-
 TEST_F(ServingTest, ALogThatGrewBeforeTheFaultProvesNothing) {
   AddFault(kFaultAt, kFaultAt + 1000);
   WriteUntil(kFaultAt);
