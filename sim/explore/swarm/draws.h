@@ -66,6 +66,10 @@ void DrawNetwork(std::uint64_t seed, NetworkSpec* network);
 // raises thresholds so that the state is not rewritten every few entries.
 // Changes nothing if the state is small.
 void FitLargeState(Scenario* scenario);
+// Lets an engine on a hard disk use the page cache. The drawn caches of the
+// engines are tiny, so with direct I/O nearly every read needs a seek. The disk
+// is then too slow for the drawn load, and a correct design fails to serve.
+void FitHardDisk(Scenario* scenario);
 void DrawDisk(std::uint64_t seed, DiskSpec* disk);
 void DrawClocks(std::uint64_t seed, ClockSpec* clocks);
 // REQUIRES: nodes, model and run are final, because they limit targets and

@@ -98,6 +98,12 @@ void FitLargeState(Scenario* s) {
   }
 }
 
+void FitHardDisk(Scenario* s) {
+  if (s->disk.device != DiskDevice::kHdd7200) return;
+  s->storage.lsm.direct_io = false;
+  s->storage.btree.direct_io = false;
+}
+
 void Reconcile(const SwarmOptions& options, Scenario* scenario) {
   if (!options.beyond) {
     for (const ReplicationModel model : AllModels()) {

@@ -106,6 +106,7 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   if (!base.network.links.empty()) s.workload.clients = base.workload.clients;
   swarm::DrawDisk(seed, &s.disk);
   swarm::FitLargeState(&s);
+  swarm::FitHardDisk(&s);
   KeepReplication(base.replication, options, &s.replication);
   KeepStorage(base.storage, &s.storage);
   Keep(base.network, &s.network);

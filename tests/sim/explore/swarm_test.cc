@@ -130,6 +130,26 @@ TEST(Swarm, AStatedWalStays) {
   }
 }
 
+TEST(Swarm, DirectIoIsDrawnOnlyWithoutAHardDisk) {
+  std::set<DiskDevice> direct;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario s = Drawn(seed);
+    if (s.storage.lsm.direct_io || s.storage.btree.direct_io) {
+      direct.insert(s.disk.device);
+    }
+  }
+  EXPECT_FALSE(direct.contains(DiskDevice::kHdd7200));
+  EXPECT_TRUE(direct.contains(DiskDevice::kCloudVolume));
+}
+
+TEST(Swarm, DirectIoOfTheBaseStaysOnAHardDisk) {
+  Scenario base;
+  base.storage.lsm.direct_io = true;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_TRUE(DrawSwarm(base, seed).storage.lsm.direct_io) << seed;
+  }
+}
+
 TEST(Swarm, EveryModelWithReplicasLosesDisks) {
   std::set<ReplicationModel> models;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
