@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
@@ -101,16 +102,22 @@ void DropDamagedPrefix(LogStore* log, LogPosition applied,
 // SQLite opens a database even if its write-ahead log is missing, and then
 // lacks the newest commits. The engine does not remove that log when it stops,
 // so the log must exist if the header of the database says that there is one.
+// A power loss can turn the header into garbage, which SQLite repairs from its
+// rollback journal. So the format counts only after the right first bytes.
 absl::Status CheckSqliteLogExists(env::FileSystem* files,
                                   const std::string& database) {
-  constexpr std::uint64_t kFormatInHeader = 18;
-  constexpr char kWalFormat[] = "\x02";
+  constexpr Slice kMagic("SQLite format 3", 16);
+  constexpr std::size_t kFormatInHeader = 18;
+  constexpr char kWalFormat = 2;
   const absl::Status log = files->Stat(database + "-wal").status();
   if (!absl::IsNotFound(log)) return log;
   WR_ASSIGN_OR_RETURN(const auto file, files->Open(database, {}));
-  std::string format;
-  WR_RETURN_IF_ERROR(file->ReadAt(kFormatInHeader, 1, &format));
-  if (format != kWalFormat) return absl::OkStatus();
+  std::string header;
+  WR_RETURN_IF_ERROR(file->ReadAt(0, kFormatInHeader + 1, &header));
+  const bool has_log = header.size() > kFormatInHeader &&
+                       absl::StartsWith(header, kMagic) &&
+                       header[kFormatInHeader] == kWalFormat;
+  if (!has_log) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(database, "-wal is missing"));
 }
 
