@@ -34,10 +34,10 @@ struct Unsealed {
 
 // Checks header and frames of the log up to `sealed`, and collects the valid
 // frames after it. The file may be longer: SQLite writes a new log over the
-// frames of an old one.
+// frames of an old one. If nothing is sealed, sets `*salt` to that of the
+// header.
 absl::Status CheckLog(env::File* log, const std::string& path,
-                      const std::string& salt, std::uint64_t sealed,
-                      Unsealed* rest) {
+                      std::string* salt, std::uint64_t sealed, Unsealed* rest) {
   std::string bytes;
   WR_RETURN_IF_ERROR(log->ReadAt(0, kLogHeaderBytes, &bytes));
   if (bytes.size() < kLogHeaderBytes) {
@@ -46,9 +46,14 @@ absl::Status CheckLog(env::File* log, const std::string& path,
   const std::uint32_t magic = BigEndian(bytes, 0);
   LogChecksum checksum((magic & 1) != 0);
   checksum.Add(Slice(bytes).substr(0, kChecksumInHeader));
-  if ((magic & ~1u) != kMagic || !checksum.Matches(bytes, kChecksumInHeader) ||
-      Slice(bytes).substr(kSaltInHeader, kLogSaltBytes) != salt) {
+  if ((magic & ~1u) != kMagic || !checksum.Matches(bytes, kChecksumInHeader)) {
     return sealed > 0 ? Damaged(path, 0) : absl::OkStatus();
+  }
+  // An unsealed header may differ from read to read: after a failed sync, the
+  // page cache has the new header and the disk has the old one.
+  if (sealed == 0) *salt = bytes.substr(kSaltInHeader, kLogSaltBytes);
+  if (Slice(bytes).substr(kSaltInHeader, kLogSaltBytes) != *salt) {
+    return Damaged(path, 0);
   }
   const std::uint64_t frame = kFrameHeaderBytes + BigEndian(bytes, 8);
   if (sealed == 0) rest->Add(0, bytes);
@@ -59,7 +64,7 @@ absl::Status CheckLog(env::File* log, const std::string& path,
     if (valid) {
       checksum.AddFrame(bytes);
       valid = checksum.Matches(bytes, kChecksumInFrame) &&
-              Slice(bytes).substr(kSaltInFrame, kLogSaltBytes) == salt;
+              Slice(bytes).substr(kSaltInFrame, kLogSaltBytes) == *salt;
     }
     if (!valid) return is_sealed ? Damaged(path, at) : absl::OkStatus();
     if (!is_sealed) rest->Add(at, bytes);
@@ -105,14 +110,15 @@ absl::Status LogSeal::Check() {
     salt_ = header.substr(kSaltInHeader, kLogSaltBytes);
   }
   Unsealed rest;
-  absl::Status checked = CheckLog(log->get(), log_path_, salt_, sealed_, &rest);
+  absl::Status checked =
+      CheckLog(log->get(), log_path_, &salt_, sealed_, &rest);
   const std::uint64_t end =
       rest.bytes.empty() ? sealed_ : rest.offset + rest.bytes.size();
   // A faulty read can look like the end of the log, so read again.
   if (absl::IsDataLoss(checked) || end < (*log)->Size()) {
     (*log)->Advise(env::Advice::kDontNeed);
     rest = {};
-    checked = CheckLog(log->get(), log_path_, salt_, sealed_, &rest);
+    checked = CheckLog(log->get(), log_path_, &salt_, sealed_, &rest);
   }
   WR_RETURN_IF_ERROR(checked);
   if (rest.bytes.empty()) return absl::OkStatus();

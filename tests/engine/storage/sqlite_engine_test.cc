@@ -472,6 +472,36 @@ TEST(SqliteEngine, AFailedStartKeepsTheLog) {
   EXPECT_GT(failed_starts, 0);
 }
 
+// After a checkpoint, SQLite begins the log again with a new header. If its
+// sync fails, the old header returns when the page leaves the page cache.
+TEST(SqliteEngine, TheOldHeaderOfTheLogMayReturnDuringAStart) {
+  const EngineOptions options = OptionsFor(JournalMode::kWal);
+  FakeDisk before;
+  {
+    EngineBoot boot(&before, options);
+    ASSERT_TRUE(boot.Put("k", "old", 1).ok());
+    boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+    before.set_hook([](FakeDisk::Op op, const std::string& file) {
+      const bool fails = op == FakeDisk::Op::kSync && file.ends_with("-wal");
+      return fails ? absl::UnavailableError("I/O error") : absl::OkStatus();
+    });
+    ASSERT_FALSE(boot.Put("k", "new", 2).ok());
+  }
+  before.set_hook(nullptr);
+  for (int drop_at = 0; drop_at < 12; ++drop_at) {
+    const std::unique_ptr<FakeDisk> disk = before.Clone();
+    int reads = 0;
+    disk->set_hook([&](FakeDisk::Op op, const std::string& file) {
+      const bool counts = op == FakeDisk::Op::kRead && file.ends_with("-wal");
+      if (counts && reads++ == drop_at) disk->DropCaches();
+      return absl::OkStatus();
+    });
+    EngineBoot again(disk.get(), options);
+    ASSERT_TRUE(again.opened()) << drop_at << ": " << again.status();
+    EXPECT_EQ(again.Get("k"), "old") << drop_at;
+  }
+}
+
 // A page that became free may have been torn by a power loss before.
 TEST(SqliteEngine, AScrubLeavesOutFreePages) {
   testing::FakeDisk disk;
