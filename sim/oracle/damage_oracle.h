@@ -37,8 +37,9 @@ class DamageOracle final : public Oracle {
         log_(log) {}
 
   void OnDiskDamaged(NodeId node) override { NoteDamage(node); }
+  // Like a power loss, a failed write or sync loses only unsynced data.
   void OnDiskError(NodeId node, bool read) override {
-    if (!read) NoteDamage(node);
+    if (!read && !safe_) NoteDamage(node);
   }
   void OnDeath(const DeathNotice& death) override {
     // A wipe removes the damage. But if the node dies while it discards damaged

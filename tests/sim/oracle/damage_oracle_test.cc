@@ -49,11 +49,14 @@ TEST_F(DamageOracleTest, AFaultExplainsDamageUntilTheDiskIsWiped) {
   EXPECT_TRUE(IsBug(oracle_));
 }
 
-TEST_F(DamageOracleTest, AFailedWriteExplainsDamageButAFailedReadDoesNot) {
-  oracle_.OnDiskError(kNode, /*read=*/true);
-  EXPECT_TRUE(IsBug(oracle_));
+TEST_F(DamageOracleTest, AFailedWriteExplainsOnlyDamageToWhatIsNeverSynced) {
   oracle_.OnDiskError(kNode, /*read=*/false);
-  EXPECT_FALSE(IsBug(oracle_));
+  EXPECT_TRUE(IsBug(oracle_));
+  DamageOracle unsynced({kNode}, false, [](NodeId) { return false; }, &log_);
+  unsynced.OnDiskError(kNode, /*read=*/true);
+  EXPECT_TRUE(IsBug(unsynced));
+  unsynced.OnDiskError(kNode, /*read=*/false);
+  EXPECT_FALSE(IsBug(unsynced));
 }
 
 TEST_F(DamageOracleTest, APowerLossExplainsDamageToWhatIsNeverSynced) {
