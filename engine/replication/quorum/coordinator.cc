@@ -80,6 +80,7 @@ void QuorumReplicator::OnSubmit(const Submit& submit, Ready& ready) {
   // clock is ahead of ours. Its next write must get a greater one.
   Observe({submit.request.token.version, NodeId{}, OpId{}});
   SetDeadline(id, &op);
+  op.counts_until = now_.monotonic + CountingTime();
   if (!deadline_armed_) {
     deadline_armed_ = true;
     Arm(kDeadline, q_.request_timeout, ready);
@@ -284,6 +285,8 @@ bool QuorumReplicator::CountsHints(const Operation& op) const {
 }
 
 bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
+  // After a pause of this node, answers may come before the deadline's timer.
+  if (now_.monotonic > op.counts_until) return false;
   if (!op.read && keeps_dots() && !op.stored.contains(options_.self) &&
       ring_.Owns(options_.self, op.command.key)) {
     return false;

@@ -139,6 +139,7 @@ void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
     // Put the incarnation into the ids of the requests, so that answers to
     // requests from before the restart are ignored.
     rebuild_->rounds = std::uint64_t{start.incarnation.value()} << 32;
+    rebuild_->repeat_at = now_.monotonic + CountingTime() + CountingTime() / 4;
     AskForRebuild(ready);
   }
 }

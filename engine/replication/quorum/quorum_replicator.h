@@ -23,6 +23,13 @@
 //     as a backup), answers no reads as an owner until it has read everything
 //     back from enough other nodes (a rebuild). If one of those nodes also has
 //     an old copy, the data of all other nodes is needed.
+//     A running write may still count a copy that was on the lost disk, and get
+//     its other copies only after the rebuild has read these nodes (Michael et
+//     al., Recovering Shared Objects Without Stable Storage, DISC 2017). So an
+//     operation counts copies only for a limited time, and a rebuild reads
+//     everything again after that time. For this, clock rates may differ by at
+//     most a quarter. The first reading is not delayed, because another disk
+//     may be lost soon.
 //  8. With scope = region, W and R count only owners in the coordinator's
 //     region (except at write level `all`), and the other regions get a write
 //     afterwards. Regions may write a key at the same time. With versions =
@@ -68,9 +75,20 @@ struct Rebuild {
   // True if an item could not be stored because the disk was full. Then
   // everything is read again.
   bool again = false;
+  // When no operation counts a copy of the lost disk any more. Reset when the
+  // reading after that time begins.
+  std::optional<Nanos> repeat_at;
+  // True once all data was read. From then on, other nodes may rebuild from
+  // this one. Otherwise two nodes could wait for each other forever.
+  bool copied = false;
   std::uint64_t rounds = 0;
   // Identifies the current attempt in requests and answers.
   std::uint64_t question() const { return rebuild_id + rounds; }
+  void BeginAgain() {
+    ++rounds;
+    next.clear();
+    complete.clear();
+  }
 };
 
 class QuorumReplicator : public Replicator {
@@ -109,6 +127,7 @@ class QuorumReplicator : public Replicator {
     std::set<NodeId> hinting;  // owners whose hint is being written
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
+    Nanos counts_until = 0;    // no copies count after this time (rule 7)
   };
   // A key with writes in progress at this node. The local store may not have
   // the newest value yet. Only used if keeps_dots(): see rule 8.
@@ -278,9 +297,12 @@ class QuorumReplicator : public Replicator {
   }
   // True if an answer of this owner counts toward `w` and `r`.
   bool InScope(NodeId owner) const;
+  // How long an operation counts copies. Hints may extend its deadline once.
+  Nanos CountingTime() const { return 2 * q_.request_timeout; }
   bool rebuilding() const { return rebuild_.has_value(); }
+  bool lacks_data() const { return rebuilding() && !rebuild_->copied; }
   bool has_old_copy() const {
-    return rebuilding() && rebuild_->rebuild_id % 2 == 0;
+    return lacks_data() && rebuild_->rebuild_id % 2 == 0;
   }
 
   const ReplicationOptions options_;

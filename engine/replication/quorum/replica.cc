@@ -159,6 +159,11 @@ bool QuorumReplicator::HasCopiedEnough() const {
 }
 
 void QuorumReplicator::AskForRebuild(Ready& ready) {
+  if (rebuild_->repeat_at && now_.monotonic >= *rebuild_->repeat_at) {
+    rebuild_->repeat_at.reset();
+    if (rebuild_->copied) rebuild_->needs_all = false;
+    rebuild_->BeginAgain();
+  }
   for (NodeId node : options_.members) {
     if (node == options_.self || rebuild_->complete.contains(node)) continue;
     Send(node, RebuildRequest{rebuild_->question(), rebuild_->next[node]}, {},
@@ -172,7 +177,7 @@ void QuorumReplicator::OnRebuildRequest(NodeId from,
                                         const RebuildRequest& request,
                                         Ready& ready) {
   if (rebuilding()) rebuild_->rebuild_too.insert(from);
-  if (rebuilding() && !has_old_copy()) return;  // this node has lost its data
+  if (lacks_data() && !has_old_copy()) return;
   // The other node repeats its request after each timeout. If a scan takes
   // longer than that, further scans would only delay the answer more and more.
   if (!rebuild_scans_.insert(from).second) return;
@@ -211,12 +216,12 @@ void QuorumReplicator::MaybeRebuilt(Ready& ready) {
     // An item could not be stored, so start again. The timer sends the
     // requests.
     rebuild_->again = false;
-    ++rebuild_->rounds;
-    rebuild_->next.clear();
-    rebuild_->complete.clear();
+    rebuild_->BeginAgain();
     return;
   }
   if (!HasCopiedEnough()) return;
+  rebuild_->copied = true;
+  if (rebuild_->repeat_at) return;
   WR_MARK(kQuorumRebuilt);
   rebuild_.reset();
   status_.forgot = false;

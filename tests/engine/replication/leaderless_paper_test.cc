@@ -24,12 +24,12 @@ using quorum::WriteRequest;
 // n1 coordinates; three owners, N = 3, W = 2, R = 2.
 class QuorumPaper : public ::testing::Test {
  protected:
-  void Boot(VersionScheme versions, RepairRule repair,
-            ReplicationOptions options = {}) {
+  Ready Boot(VersionScheme versions, RepairRule repair,
+             ReplicationOptions options = {}) {
     options.model = "quorum";
     options.self = NodeId{1};
     options.members = {NodeId{1}, NodeId{2}, NodeId{3}};
-    options.bootstrap = true;
+    options.bootstrap = !blank_;
     options.quorum.versions = versions;
     options.quorum.repair = repair;
     options.quorum.gc_grace = kSecond / 2;
@@ -37,8 +37,10 @@ class QuorumPaper : public ::testing::Test {
     model_ = *NewReplicator(options);
     Start start;
     start.incarnation = Incarnation{1};
-    const Ready ready = Give(start);
+    start.log.blank = blank_;
+    Ready ready = Give(start);
     if (ready.meta) Give(Durable{.log = {}, .meta = ready.meta->version});
+    return ready;
   }
   Ready Give(InputBody body) {
     Ready ready;
@@ -119,6 +121,7 @@ class QuorumPaper : public ::testing::Test {
   static constexpr Nanos kHintReplay = kSecond / 10;
   std::unique_ptr<Replicator> model_;
   Nanos now_ = kSecond;
+  bool blank_ = false;  // n1 boots with an empty disk
 };
 
 TEST_F(QuorumPaper, ASlowScanForHintsIsNotRepeatedWhileItRuns) {
@@ -147,6 +150,45 @@ TEST_F(QuorumPaper, ARepeatedRequestOfARebuildStartsNoSecondScan) {
       Give(StoreScanDone{.op = scans[0].op, .items = {}, .ok = false});
   EXPECT_TRUE(failed.sends.empty());
   EXPECT_EQ(Hear(2, request).store_scans.size(), 1u);
+}
+
+TEST_F(QuorumPaper, ARebuildReadsAgainAfterRunningWritesHaveEnded) {
+  blank_ = true;
+  const auto answer = [this](const Ready& ready) {
+    const auto requests = Said<quorum::RebuildRequest>(ready);
+    for (const auto& [to, request] : requests) {
+      Hear(to.value(), quorum::RebuildReply{request.rebuild_id, {}});
+    }
+    return requests.size();
+  };
+  const Ready booted = Boot(VersionScheme::kAbd, RepairRule::kNone);
+  const quorum::RebuildRequest of_n2{1, ""};
+  EXPECT_TRUE(Hear(2, of_n2).store_scans.empty());
+  EXPECT_EQ(answer(booted), 2u);
+  // n1 now gives its data to others, but answers no reads yet.
+  EXPECT_EQ(Hear(2, of_n2).store_scans.size(), 1u);
+  const Timer timer{booted.timers.back().id};
+  now_ += 2 * QuorumOptions().request_timeout;
+  EXPECT_EQ(answer(Give(timer)), 0u);
+  EXPECT_TRUE(Hear(2, ReadRequest{1, "k"}).store_reads.empty());
+
+  now_ += QuorumOptions().request_timeout;
+  EXPECT_EQ(answer(Give(timer)), 2u);
+  EXPECT_EQ(Hear(2, ReadRequest{1, "k"}).store_reads.size(), 1u);
+}
+
+// The disk of n2 may have been lost and rebuilt while n1 was paused.
+TEST_F(QuorumPaper, AWriteCountsNoCopiesAfterALongPause) {
+  const Nanos limit = 2 * QuorumOptions().request_timeout;
+  for (const Nanos pause : {limit, limit + 1}) {
+    Boot(VersionScheme::kAbd, RepairRule::kNone);
+    const auto writes = Said<WriteRequest>(TwoAnswers(Give(Write()), 5));
+    ASSERT_FALSE(writes.empty());
+    const WriteAck ack{writes[0].second.id};
+    EXPECT_TRUE(Hear(2, ack).replies.empty());
+    now_ += pause;
+    EXPECT_EQ(Hear(3, ack).replies.empty(), pause > limit);
+  }
 }
 
 TEST_F(QuorumPaper, HintsAreSoughtOnlyIfThereMayBeSome) {
