@@ -37,9 +37,13 @@ class DamageOracle final : public Oracle {
         log_(log) {}
 
   void OnDiskDamaged(NodeId node) override { NoteDamage(node); }
-  // Like a power loss, a failed write or sync loses only unsynced data.
+  // A failed write or sync loses only unsynced data. The running engine may
+  // read that data, but after a restart it must not depend on it.
   void OnDiskError(NodeId node, bool read) override {
-    if (!read && !safe_) NoteDamage(node);
+    if (read) return;
+    if (!safe_) return NoteDamage(node);
+    write_failed_.insert(node);
+    ever_damaged_ = true;
   }
   void OnDeath(const DeathNotice& death) override {
     // A wipe removes the damage. But if the node dies while it discards damaged
@@ -48,11 +52,13 @@ class DamageOracle final : public Oracle {
     if (erased) damaged_.erase(death.node);
     aside_.erase(death.node);
     scrubbed_.erase(death.node);
+    write_failed_.erase(death.node);
     if (death.power_lost && !safe_) NoteDamage(death.node);
   }
   void OnStateLost(NodeId node, const absl::Status& damage) override {
     aside_.insert(node);
-    if (damaged_.contains(node) || hides_losses_(node)) return;
+    if (damaged_.contains(node) || write_failed_.contains(node)) return;
+    if (hides_losses_(node)) return;
     log_->Add(node, "damage",
               absl::StrCat("no fault had damaged its disk, but its data is "
                            "damaged: ",
@@ -98,7 +104,8 @@ class DamageOracle final : public Oracle {
   const bool safe_;
   const std::function<bool(NodeId)> hides_losses_;
   FindingLog* const log_;
-  std::set<NodeId> damaged_;  // nodes with a disk that a fault has damaged
+  std::set<NodeId> damaged_;       // nodes with a disk that a fault has damaged
+  std::set<NodeId> write_failed_;  // since their boot
   bool ever_damaged_ = false;
   std::set<NodeId> aside_;  // nodes that found damage since their boot
   std::map<NodeId, Scrub> scrubbed_;

@@ -49,13 +49,19 @@ TEST_F(DamageOracleTest, AFaultExplainsDamageUntilTheDiskIsWiped) {
   EXPECT_TRUE(IsBug(oracle_));
 }
 
-TEST_F(DamageOracleTest, AFailedWriteExplainsOnlyDamageToWhatIsNeverSynced) {
-  oracle_.OnDiskError(kNode, /*read=*/false);
+TEST_F(DamageOracleTest, AFailedWriteExplainsDamageUntilARestart) {
+  oracle_.OnDiskError(kNode, /*read=*/true);
   EXPECT_TRUE(IsBug(oracle_));
+  oracle_.OnDiskError(kNode, /*read=*/false);
+  EXPECT_FALSE(IsBug(oracle_));
+  oracle_.OnDeath({.node = kNode, .incarnation = {}});
+  EXPECT_TRUE(IsBug(oracle_));
+}
+
+TEST_F(DamageOracleTest, AFailedWriteExplainsDamageToWhatIsNeverSynced) {
   DamageOracle unsynced({kNode}, false, [](NodeId) { return false; }, &log_);
-  unsynced.OnDiskError(kNode, /*read=*/true);
-  EXPECT_TRUE(IsBug(unsynced));
   unsynced.OnDiskError(kNode, /*read=*/false);
+  unsynced.OnDeath({.node = kNode, .incarnation = {}});
   EXPECT_FALSE(IsBug(unsynced));
 }
 
