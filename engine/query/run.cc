@@ -267,6 +267,7 @@ absl::StatusOr<Answer> Run::Finish() {
     WR_RETURN_IF_ERROR(MergeTotals(&answer));
   }
   for (Part& part : parts_) answer.groups.push_back(std::move(part.answer));
+  answer.epoch = epoch_;
   return answer;
 }
 

@@ -717,7 +717,7 @@ void Cluster::OnScanned(const query::Answer& answer) {
       const KeysServed served{.node = group.node,
                               .group = group.group,
                               .keys = shard.keys,
-                              .routed = shard.since,
+                              .routed = answer.epoch,
                               .at = group.at.index};
       TellServed(served);
     }
