@@ -48,7 +48,7 @@ struct Answer {
   std::vector<Total> totals{};      // all other verbs
   std::vector<std::string> plan{};  // only for `explain`, which reads no keys
   std::vector<GroupAnswer> groups{};
-  ShardEpoch epoch{};          // of the shard table; the requests carried it
+  ShardEpoch epoch{};          // the epoch that the client sent
   std::uint64_t examined = 0;  // keys that the groups read
   std::uint64_t pages = 0;
   shard::Placement placement = shard::Placement::kRange;  // of the shards

@@ -103,7 +103,7 @@ void DropDamagedPrefix(LogStore* log, LogPosition applied,
 // lacks the newest commits. The engine does not remove that log when it stops,
 // so the log must exist if the header of the database says that there is one.
 // A power loss can turn the header into garbage, which SQLite repairs from its
-// rollback journal. So the format counts only after the right first bytes.
+// rollback journal. So ignore a header that lacks SQLite's magic string.
 absl::Status CheckSqliteLogExists(env::FileSystem* files,
                                   const std::string& database) {
   constexpr Slice kMagic("SQLite format 3", 16);

@@ -285,7 +285,8 @@ bool QuorumReplicator::CountsHints(const Operation& op) const {
 }
 
 bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
-  // After a pause of this node, answers may come before the deadline's timer.
+  // Late copies must not count (rule 7). The deadline's timer does not ensure
+  // this: after a pause, this node may handle answers before the timer.
   if (now_.monotonic > op.counts_until) return false;
   if (!op.read && keeps_dots() && !op.stored.contains(options_.self) &&
       ring_.Owns(options_.self, op.command.key)) {

@@ -75,8 +75,8 @@ struct Rebuild {
   // True if an item could not be stored because the disk was full. Then
   // everything is read again.
   bool again = false;
-  // When no operation counts a copy of the lost disk any more. Reset when the
-  // reading after that time begins.
+  // The rebuild reads all data again at this time (rule 7). Empty once that
+  // second reading has begun.
   std::optional<Nanos> repeat_at;
   // True once all data was read. From then on, other nodes may rebuild from
   // this one. Otherwise two nodes could wait for each other forever.
