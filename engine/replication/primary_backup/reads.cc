@@ -123,11 +123,6 @@ void PrimaryBackup::MaybeShrinkForReads(Ready& ready) {
       safe_ < epoch_start_ || WR_MUTANT(kPbReadsWaitForDead)) {
     return;
   }
-  std::vector<NodeId> kept = view_.in_sync;
-  std::erase_if(kept, [&](NodeId node) {
-    const auto it = progress_.find(node);
-    return it != progress_.end() && it->second.round < round_;
-  });
   // A failover asks only the remaining backups. So wait until enough of them
   // have the writes that the removed ones have acknowledged.
   const auto position = AwaitedFor(safe_.next());
@@ -135,6 +130,16 @@ void PrimaryBackup::MaybeShrinkForReads(Ready& ready) {
       !AckRuleIsOff() && pb_.visible == Visibility::kAfterAck;
   const LogIndex acked =
       safe_is_acked ? safe_ : AckedIn(view_.in_sync, position);
+  // A backup may answer the round and then fail before it has these writes. So
+  // the wait for it is limited, too.
+  const bool overdue = waited >= 2 * pb_.degrade_after;
+  std::vector<NodeId> kept = view_.in_sync;
+  std::erase_if(kept, [&](NodeId node) {
+    const auto it = progress_.find(node);
+    if (it == progress_.end()) return false;
+    const Progress& backup = it->second;
+    return backup.round < round_ || (overdue && backup.*position < acked);
+  });
   if (AckedIn(kept, position) >= acked) ProposeInSync(std::move(kept), ready);
 }
 
