@@ -115,6 +115,35 @@ void Client::OnSessionOpened(bool ok) {
   LaunchQueued();
 }
 
+void Client::OnSessionUnknown(Requests::iterator it) {
+  const Pending& request = it->second;
+  const bool ours = request.client == client_ && registered_;
+  if (ours) registered_ = false;  // launch nothing more in this session
+  // A new session cannot detect a duplicate of an attempt in the old one.
+  const bool again = request.operation.kind != OpKind::kRegisterSession &&
+                     request.open.empty() && HasAttemptsLeft(request);
+  again ? Requeue(it) : GiveUp(it);
+  if (ours) OpenSession(/*pause=*/0);
+}
+
+void Client::Requeue(Requests::iterator it) {
+  Pending& request = it->second;
+  env_->fibers->CancelTimer(request.timer);
+  const auto later = std::find_if(
+      queued_.begin(), queued_.end(),
+      [&](const Queued& queued) { return queued.called > request.called; });
+  queued_.insert(later, {.operation = std::move(request.operation),
+                         .called = request.called,
+                         .attempts = request.attempts,
+                         .locked = request.locked});
+  pending_.erase(it);
+  // The timer may be set for a later deadline.
+  if (queue_timer_.value() != 0) env_->fibers->CancelTimer(queue_timer_);
+  queue_timer_ = env::TimerId{};
+  LaunchQueued();
+  ArmQueueTimer();
+}
+
 // ---- launching ----
 
 void Client::Submit(Operation operation) {
@@ -155,8 +184,10 @@ void Client::ExpireQueued() {
     queued_.pop_front();
     Completion completion;
     completion.op = queued.operation.op;
-    completion.fate = Fate::kFailed;  // it was never sent
-    completion.reason = Outcome::kUnavailable;
+    completion.fate = Fate::kFailed;  // it has no open attempt
+    completion.reason =
+        queued.attempts == 0 ? Outcome::kUnavailable : Outcome::kSessionUnknown;
+    completion.attempts = queued.attempts;
     completion.called = queued.called;
     completion.returned = now;
     completion.group = options_.group;
@@ -181,6 +212,8 @@ void Client::Launch(Queued&& queued, Nanos pause) {
   request.operation = std::move(queued.operation);
   request.client = client_;
   request.called = queued.called;
+  request.attempts = queued.attempts;
+  request.locked = queued.locked;
   request.target =
       request.operation.node != kNoNode
           ? request.operation.node
@@ -347,13 +380,7 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
         std::find(request.open.begin(), request.open.end(), reply.attempt);
     if (answered != request.open.end()) request.open.erase(answered);
   }
-  if (outcome == Outcome::kSessionUnknown) {
-    const bool ours = request.client == client_ && registered_;
-    if (ours) registered_ = false;  // launch nothing more in this session
-    GiveUp(it);
-    if (ours) OpenSession(/*pause=*/0);
-    return;
-  }
+  if (outcome == Outcome::kSessionUnknown) return OnSessionUnknown(it);
   // A full disk is final only with a single node. Otherwise another node may
   // have space, so retry.
   const bool full = outcome == Outcome::kNoSpace && options_.nodes.size() == 1;
@@ -422,12 +449,14 @@ bool Client::MaySendAgain(const Pending& request) const {
          request.open.empty();
 }
 
+bool Client::HasAttemptsLeft(const Pending& request) const {
+  const std::uint32_t free = request.locked + request.other_boot;
+  return request.attempts - free < options_.max_attempts;
+}
+
 void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {
   Pending& request = it->second;
-  const std::uint32_t free = request.locked + request.other_boot;
-  if (request.attempts - free >= options_.max_attempts) {
-    return GiveUp(it);
-  }
+  if (!HasAttemptsLeft(request)) return GiveUp(it);
   if (!MaySendAgain(request)) {  // an answer may still arrive
     return Rearm(it->first, request, Left(request));
   }

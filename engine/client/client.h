@@ -21,7 +21,9 @@
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
 // numbers continue through all sessions of a client. Operations wait for the
-// session, and fail if their deadline passes before they were sent.
+// session, and fail if their deadline passes before they were sent. An
+// operation that was refused because its session was evicted is sent again in
+// the new session, but only if it has no open attempt.
 #ifndef WR_ENGINE_CLIENT_CLIENT_H_
 #define WR_ENGINE_CLIENT_CLIENT_H_
 
@@ -88,12 +90,18 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   struct Queued {
     Operation operation;
     Nanos called = 0;
+    // As in Pending. They are 0, except after Requeue.
+    std::uint32_t attempts = 0;
+    std::uint32_t locked = 0;
   };
 
   void OnTimer(std::uint64_t cookie) override;
   // Pauses for `pause` before the first attempt; 0: no pause.
   void OpenSession(Nanos pause);
   void OnSessionOpened(bool ok);
+  void OnSessionUnknown(Requests::iterator it);
+  // Puts the operation back into the queue, to be sent in the next session.
+  void Requeue(Requests::iterator it);
   void Launch(Queued&& queued, Nanos pause);
   // Returns true if `operation` can be sent now. Most operations must wait for
   // the session, which only a leader can open; some reads need no session.
@@ -122,6 +130,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // waits for an answer until the deadline.
   void Retry(Requests::iterator it, NodeId next, bool prompt);
   bool MaySendAgain(const Pending& request) const;
+  bool HasAttemptsLeft(const Pending& request) const;
   Nanos Left(const Pending& request) const;
   void GiveUp(Requests::iterator it);
   void Finish(Requests::iterator it, Fate fate, NodeId node,

@@ -418,19 +418,48 @@ TEST_F(ClientTest, AWriteForAnEarlierBootMayHaveBeenExecutedInIt) {
   EXPECT_EQ(Take().request.boot, 0u);
 }
 
-TEST_F(ClientTest, AnUnknownSessionEndsTheOperationAndOpensAnother) {
+TEST_F(ClientTest, AWriteThatAnUnknownSessionRefusedIsSentInANewOne) {
   Start();
   const ClientId old = client_->session();
   Submit(7);
   Answer(Take(), Outcome::kSessionUnknown);
-  ASSERT_EQ(done_.size(), 1u);
-  EXPECT_EQ(done_[0].fate, Fate::kFailed);
   const Sent registration = Take();
   EXPECT_EQ(registration.request.command.kind, OpKind::kRegisterSession);
   EXPECT_NE(registration.request.command.client, old);
+  EXPECT_TRUE(sent_.empty());
   Answer(registration);
-  Submit(8);
-  EXPECT_EQ(Take().request.command.client, registration.request.command.client);
+  const Sent again = Take();
+  EXPECT_EQ(again.request.command.op, OpId{7});
+  EXPECT_EQ(again.request.command.client, registration.request.command.client);
+  EXPECT_GT(again.request.command.seq, registration.request.command.seq);
+  Answer(again);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kOk);
+  EXPECT_EQ(done_[0].attempts, 2u);
+}
+
+TEST_F(ClientTest, TheLimitOfAttemptsHoldsAcrossSessions) {
+  options_.max_attempts = 2;
+  Start();
+  Submit(7);
+  Answer(Take(), Outcome::kSessionUnknown);
+  Answer(Take());  // the registration
+  Answer(Take(), Outcome::kSessionUnknown);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kFailed);
+  EXPECT_EQ(done_[0].reason, Outcome::kSessionUnknown);
+}
+
+TEST_F(ClientTest, AWriteThatWaitsForANewSessionKeepsItsDeadline) {
+  Start();
+  Submit(7);
+  Wait(options_.attempt_timeout / 2);
+  Answer(Take(), Outcome::kSessionUnknown);
+  Wait(options_.deadline);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kFailed);
+  EXPECT_EQ(done_[0].reason, Outcome::kSessionUnknown);
+  EXPECT_EQ(done_[0].returned - done_[0].called, options_.deadline);
 }
 
 TEST_F(ClientTest, AnUnknownSessionAfterAnOpenAttemptIsUnknown) {
