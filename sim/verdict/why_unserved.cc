@@ -587,6 +587,17 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 // A leader refuses writes if less than this is free (Replica::LacksSpace).
 constexpr std::uint64_t kReserve = 16 << 20;
 
+Reason SessionsReason(const Scenario& scenario) {
+  if (scenario.cluster.sessions >= scenario.workload.clients) {
+    return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
+  }
+  return {Reason::Kind::kSessions,
+          absl::StrCat(scenario.workload.clients,
+                       " clients evicted each other's sessions, because the "
+                       "cluster keeps only ",
+                       scenario.cluster.sessions, ": raise cluster.sessions")};
+}
+
 Reason NoSpaceReason(const RunResult& result,
                      const std::vector<NodeId>& members, const Interval& time) {
   std::set<std::string> full;
@@ -769,9 +780,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
             "raise disk.capacity"};
   }
   if (error == "no space") return NoSpaceReason(result, members, time);
-  if (error == "session unknown") {
-    return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
-  }
+  if (error == "session unknown") return SessionsReason(scenario);
   const Leaders leaders = LeadersIn(result, stream.group, time);
   const bool led = leaders.mostly_led && leaders.next.empty();
   const Away away = AwayOf(result, members, led, wait, time);

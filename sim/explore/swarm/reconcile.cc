@@ -58,13 +58,15 @@ void FitClients(Scenario* s) {
 // transactions over several groups, nodes need sessions too, to end abandoned
 // transactions and to move shards.
 void FitSessions(Scenario* s) {
-  // Clients that do not wait for their answers need one session each.
-  if (s->workload.pace.kind == PaceSpec::Kind::kOpen) {
-    s->cluster.sessions = std::max(s->cluster.sessions, s->workload.clients);
-  }
+  // Clients that do not wait for their answers need one session each. Other
+  // clients still evict each other, but a part of their writes succeeds.
+  const bool open = s->workload.pace.kind == PaceSpec::Kind::kOpen;
+  const std::uint32_t clients = s->workload.clients;
+  s->cluster.sessions =
+      std::max(s->cluster.sessions, open ? clients : clients / 2 + 1);
   if (!s->workload.mix.has_transactions() || s->cluster.groups < 2) return;
   s->cluster.sessions =
-      std::max(s->cluster.sessions, s->workload.clients + 2 * s->cluster.nodes);
+      std::max(s->cluster.sessions, clients + 2 * s->cluster.nodes);
 }
 
 }  // namespace
