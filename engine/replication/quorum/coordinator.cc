@@ -239,7 +239,8 @@ void QuorumReplicator::Collected(std::uint64_t id, Ready& ready) {
   }
   // Owners that already hold the value need not be asked to store it.
   for (const auto& [node, held] : op.replies) {
-    if (!IsStale(held, op.value)) op.stored.insert(node);
+    if (IsStale(held, op.value) || op.wiped.contains(node)) continue;
+    op.stored.insert(node);
   }
   StartStore(id, q_.w, ready);
 }
@@ -309,9 +310,18 @@ void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
   if (it == operations_.end()) return;
   Operation& op = it->second;
   if (!absl::c_linear_search(op.owners, owner)) return;
+  if (op.wiped.contains(owner)) return;  // it may have answered before the loss
   op.stored.insert(owner);
   if (op.phase == Operation::Phase::kStore && StoreSatisfied(op)) {
     Answer(id, ready);
+  }
+}
+
+void QuorumReplicator::ForgetCopies(NodeId owner) {
+  for (auto& [id, op] : operations_) {
+    if (op.phase == Operation::Phase::kDone) continue;
+    op.stored.erase(owner);
+    op.wiped.insert(owner);
   }
 }
 

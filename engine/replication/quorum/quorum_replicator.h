@@ -25,11 +25,13 @@
 //     an old copy, the data of all other nodes is needed.
 //     A running write may still count a copy that was on the lost disk, and get
 //     its other copies only after the rebuild has read these nodes (Michael et
-//     al., Recovering Shared Objects Without Stable Storage, DISC 2017). So an
-//     operation counts copies only for a limited time, and a rebuild reads
-//     everything again after that time. For this, clock rates may differ by at
-//     most a quarter. The first reading is not delayed, because another disk
-//     may be lost soon.
+//     al., Recovering Shared Objects Without Stable Storage, DISC 2017). So a
+//     node that gets a request of the rebuild stops counting that copy, and the
+//     rebuild reads everything again after all nodes have answered. The first
+//     reading is not delayed, because another disk may be lost soon.
+//     With W > 2, a rebuild may skip nodes that do not answer. Then it waits
+//     for the limited time in which their operations count copies. Only this
+//     case needs clocks: their rates may differ by at most a quarter.
 //  8. With scope = region, W and R count only owners in the coordinator's
 //     region (except at write level `all`), and the other regions get a write
 //     afterwards. Regions may write a key at the same time. With versions =
@@ -75,7 +77,9 @@ struct Rebuild {
   // True if an item could not be stored because the disk was full. Then
   // everything is read again.
   bool again = false;
-  // The rebuild reads all data again at this time (rule 7). Empty once that
+  // Members that have answered, and so no longer count this node's lost copies.
+  std::set<NodeId> informed;
+  // When the other members no longer count them either (rule 7). Empty once the
   // second reading has begun.
   std::optional<Nanos> repeat_at;
   // True once all data was read. From then on, other nodes may rebuild from
@@ -125,6 +129,7 @@ class QuorumReplicator : public Replicator {
     std::set<NodeId> stored;   // owners that hold `value` durably
     std::set<NodeId> hinted;   // owners for whom a durable hint is kept
     std::set<NodeId> hinting;  // owners whose hint is being written
+    std::set<NodeId> wiped;    // owners whose copy may be lost (rule 7)
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
     Nanos counts_until = 0;    // no copies count after this time (rule 7)
@@ -221,6 +226,8 @@ class QuorumReplicator : public Replicator {
   void RepairStale(const Operation& op, Ready& ready);
   void OnStored(std::uint64_t id, NodeId owner, Ready& ready);
   void OnHinted(std::uint64_t id, NodeId owner, Ready& ready);
+  // Running operations no longer count copies on `owner`, which lost its disk.
+  void ForgetCopies(NodeId owner);
   bool CountsHints(const Operation& op) const;
   bool StoreSatisfied(const Operation& op) const;
   void Answer(std::uint64_t id, Ready& ready);
@@ -252,6 +259,7 @@ class QuorumReplicator : public Replicator {
   void OnRebuildReply(NodeId from, RebuildReply reply, Ready& ready);
   void MaybeRebuilt(Ready& ready);
   bool HasCopiedEnough() const;
+  bool MayReadAgain() const;
 
   // anti_entropy.cc
   void StartExchange(Ready& ready);

@@ -158,8 +158,17 @@ bool QuorumReplicator::HasCopiedEnough() const {
   return may_skip(missing, q_.w) && may_skip(missing - blank, q_.n - q_.r + 1);
 }
 
+// True if the second reading is due: no node counts a lost copy any more.
+bool QuorumReplicator::MayReadAgain() const {
+  if (!rebuild_->repeat_at) return false;
+  const std::size_t silent =
+      options_.members.size() - 1 - rebuild_->informed.size();
+  return silent == 0 ||
+         (silent + 2 <= q_.w && now_.monotonic >= *rebuild_->repeat_at);
+}
+
 void QuorumReplicator::AskForRebuild(Ready& ready) {
-  if (rebuild_->repeat_at && now_.monotonic >= *rebuild_->repeat_at) {
+  if (MayReadAgain()) {
     rebuild_->repeat_at.reset();
     if (rebuild_->copied) rebuild_->needs_all = false;
     rebuild_->BeginAgain();
@@ -176,6 +185,7 @@ void QuorumReplicator::AskForRebuild(Ready& ready) {
 void QuorumReplicator::OnRebuildRequest(NodeId from,
                                         const RebuildRequest& request,
                                         Ready& ready) {
+  if (request.from.empty()) ForgetCopies(from);  // the first page
   if (rebuilding()) rebuild_->rebuild_too.insert(from);
   if (lacks_data() && !has_old_copy()) return;
   // The other node repeats its request after each timeout. If a scan takes
@@ -189,6 +199,7 @@ void QuorumReplicator::OnRebuildReply(NodeId from, RebuildReply reply,
                                       Ready& ready) {
   if (!rebuilding() || reply.rebuild_id != rebuild_->question()) return;
   if (rebuild_->complete.contains(from)) return;
+  rebuild_->informed.insert(from);
   rebuild_->needs_all |= reply.old_copy;
   std::string& next = rebuild_->next[from];
   for (Item& item : reply.items) {

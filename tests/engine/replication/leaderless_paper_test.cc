@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -91,6 +92,17 @@ class QuorumPaper : public ::testing::Test {
     return Hear(2, ReadReply{requests[0].second.id, Value(time)});
   }
 
+  // The nodes in `up` answer the rebuild's requests in `asked`, without items.
+  // Returns the number of requests to all nodes.
+  std::size_t AnswerRebuild(const Ready& asked, std::set<std::uint32_t> up) {
+    const auto requests = Said<quorum::RebuildRequest>(asked);
+    for (const auto& [to, request] : requests) {
+      if (!up.contains(to.value())) continue;
+      Hear(to.value(), quorum::RebuildReply{request.rebuild_id, {}});
+    }
+    return requests.size();
+  }
+
   // The scans for hints that start within `time`, if none of them is answered.
   std::vector<StoreScan> HintScans(Nanos time) {
     std::vector<StoreScan> scans;
@@ -152,29 +164,55 @@ TEST_F(QuorumPaper, ARepeatedRequestOfARebuildStartsNoSecondScan) {
   EXPECT_EQ(Hear(2, request).store_scans.size(), 1u);
 }
 
-TEST_F(QuorumPaper, ARebuildReadsAgainAfterRunningWritesHaveEnded) {
+TEST_F(QuorumPaper, ARebuildReadsAgainAfterAllNodesHaveAnswered) {
   blank_ = true;
-  const auto answer = [this](const Ready& ready) {
-    const auto requests = Said<quorum::RebuildRequest>(ready);
-    for (const auto& [to, request] : requests) {
-      Hear(to.value(), quorum::RebuildReply{request.rebuild_id, {}});
-    }
-    return requests.size();
-  };
   const Ready booted = Boot(VersionScheme::kAbd, RepairRule::kNone);
+  const Timer timer{booted.timers.back().id};
   const quorum::RebuildRequest of_n2{1, ""};
   EXPECT_TRUE(Hear(2, of_n2).store_scans.empty());
-  EXPECT_EQ(answer(booted), 2u);
+  EXPECT_EQ(AnswerRebuild(booted, {2}), 2u);
+  // With W = 2, no waiting time replaces the answer of n3.
+  now_ += 100 * QuorumOptions().request_timeout;
+  EXPECT_EQ(AnswerRebuild(Give(timer), {2, 3}), 1u);
   // n1 now gives its data to others, but answers no reads yet.
   EXPECT_EQ(Hear(2, of_n2).store_scans.size(), 1u);
+  EXPECT_TRUE(Hear(2, ReadRequest{1, "k"}).store_reads.empty());
+
+  EXPECT_EQ(AnswerRebuild(Give(timer), {2, 3}), 2u);
+  EXPECT_EQ(Hear(2, ReadRequest{1, "k"}).store_reads.size(), 1u);
+}
+
+TEST_F(QuorumPaper, ARebuildThatSkipsANodeWaitsUntilItsWritesHaveEnded) {
+  blank_ = true;
+  ReplicationOptions options;
+  options.quorum.w = 3;
+  options.quorum.r = 1;
+  const Ready booted = Boot(VersionScheme::kAbd, RepairRule::kNone, options);
   const Timer timer{booted.timers.back().id};
+  EXPECT_EQ(AnswerRebuild(booted, {2}), 2u);
   now_ += 2 * QuorumOptions().request_timeout;
-  EXPECT_EQ(answer(Give(timer)), 0u);
+  EXPECT_EQ(AnswerRebuild(Give(timer), {2}), 1u);
   EXPECT_TRUE(Hear(2, ReadRequest{1, "k"}).store_reads.empty());
 
   now_ += QuorumOptions().request_timeout;
-  EXPECT_EQ(answer(Give(timer)), 2u);
+  EXPECT_EQ(AnswerRebuild(Give(timer), {2}), 2u);
   EXPECT_EQ(Hear(2, ReadRequest{1, "k"}).store_reads.size(), 1u);
+}
+
+// The acknowledgement from before the loss may arrive before or after the
+// request of the rebuild.
+TEST_F(QuorumPaper, AWriteCountsNoCopyOfANodeThatBeginsToRebuild) {
+  for (const bool late : {false, true}) {
+    Boot(VersionScheme::kAbd, RepairRule::kNone);
+    const Ready stores = TwoAnswers(Give(Write()), 5);
+    const WriteAck ack{Said<WriteRequest>(stores).at(0).second.id};
+    if (!late) Hear(2, ack);
+    Hear(2, quorum::RebuildRequest{1, ""});
+    if (late) Hear(2, ack);
+    EXPECT_TRUE(Hear(3, ack).replies.empty());
+    const Merged own{stores.merges.at(0).op, Version()};
+    EXPECT_EQ(Give(own).replies.size(), 1u);
+  }
 }
 
 // The disk of n2 may have been lost and rebuilt while n1 was paused.
